@@ -78,7 +78,8 @@ export const cliCodes = {
     httpStatus: 500,
     retry: 'after-change',
     meaning: 'This installation of Sutra could not be packed for a new project; nothing was written.',
-    remedy: 'Check that npm is on the PATH, and that the temporary folder has space. In a checkout, build first.',
+    remedy:
+      'Check that npm is on the PATH, and that the temporary folder has space. In a checkout, build first.',
   },
   'SUTRA.CLI.NOTATION_UNKNOWN': {
     httpStatus: 400,

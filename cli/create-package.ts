@@ -64,10 +64,15 @@ async function projectFiles(name: string, texts: Texts, model: PackageModel): Pr
   const named = (text: string): string => text.replaceAll('my-package', name);
   const files: (readonly [string, string | Uint8Array])[] = [
     // With their real names, npm and the compiler would take these templates for files of Sutra's own.
-    ...(await readTemplates('typescript')).map(([path, text]) => [named(path.replace(/\.tmpl$/, '')), named(text)] as const),
+    ...(await readTemplates('typescript')).map(
+      ([path, text]) => [named(path.replace(/\.tmpl$/, '')), named(text)] as const,
+    ),
     ...[...texts]
       .filter(([path]) => path !== 'README.md')
-      .map(([path, text]) => [`workflow/${path}`, /^flows\W/.test(path) ? FLOW_SCHEMA_LINE + text : text] as const),
+      .map(
+        ([path, text]) =>
+          [`workflow/${path}`, /^flows\W/.test(path) ? FLOW_SCHEMA_LINE + text : text] as const,
+      ),
     ['src/types.ts', packageTypes(model)],
     ['vendor/sutra-engine.tgz', await packEngine(join(templatesFolder(), '../..'))],
   ];
@@ -98,11 +103,7 @@ async function packageTexts(name: string, { tenant, notation, isProject }: Creat
       // The page for people names the model.
       .replaceAll(notations.flow.model, model)
       .replaceAll(/my-package|my-tenant/g, (found) => (found === 'my-package' ? name : tenant));
-  return new Map(
-    [...templates]
-      .map(([path, text]) => [named(path), named(text)] as const)
-      .sort(byPath),
-  );
+  return new Map([...templates].map(([path, text]) => [named(path), named(text)] as const).sort(byPath));
 }
 
 /** Only the name can be wrong: a process and an element of it cannot have one id. */
@@ -139,7 +140,9 @@ async function writeFiles(folder: string, files: Files): Promise<void> {
 
 /** `cli/templates` lies beside this file in the sources and above `dist/` once built. */
 function templatesFolder(): string {
-  const paths = ['templates/', '../../cli/templates/'].map((path) => fileURLToPath(new URL(path, import.meta.url)));
+  const paths = ['templates/', '../../cli/templates/'].map((path) =>
+    fileURLToPath(new URL(path, import.meta.url)),
+  );
   const found = paths.find((path) => existsSync(path));
   if (found === undefined) throw new Error('there is no folder cli/templates in the installation');
   return found;

@@ -38,21 +38,34 @@ export function devCommand(): Command {
     .description('Start an engine for development, and deploy a package each time that it is saved.')
     .argument('[folder]', 'a package, or a folder with packages in it', '.')
     .option('--types <file>', "keep the package's TypeScript types in this file")
-    .option('--exec <command>', 'run this shell command beside the engine, such as a worker; it gets ENGINE_URL')
+    .option(
+      '--exec <command>',
+      'run this shell command beside the engine, such as a worker; it gets ENGINE_URL',
+    )
     .option('--port <number>', 'the port (default: $SUTRA_HTTP_PORT, else 8080)')
-    .option('-c, --config <file>', 'configuration file (default: $SUTRA_CONFIG, else sutra.yaml if there is one)')
+    .option(
+      '-c, --config <file>',
+      'configuration file (default: $SUTRA_CONFIG, else sutra.yaml if there is one)',
+    )
     .action(dev);
 }
 
 async function dev(folder: string, options: DevOptions): Promise<void> {
   await checkFolder(folder, options);
-  const env = { ...processEnvironment(), ...(options.port !== undefined && { SUTRA_HTTP_PORT: options.port }) };
+  const env = {
+    ...processEnvironment(),
+    ...(options.port !== undefined && { SUTRA_HTTP_PORT: options.port }),
+  };
   const loaded = loadSettings({ env, ...(options.config !== undefined && { configFile: options.config }) });
   for (const warning of loaded.warnings ?? []) say(`warning: ${warning}`);
   const settings = forDevelopment(loaded);
   const engine = await (await loadEngine()).startEngine({ settings, secrets: loaded.secrets, log });
   // Without the environment's proxy.
-  const client = new EngineClient({ url: new URL(engine.url), key: undefined, fetch: nodeFetch(() => undefined) });
+  const client = new EngineClient({
+    url: new URL(engine.url),
+    key: undefined,
+    fetch: nodeFetch(() => undefined),
+  });
   const lint = { operator: operatorLimitsOf(settings) };
   const packages = new PackageWatch({ folder, client, lint, typesFile: options.types ?? null });
   const incidents = new IncidentWatch(client);
@@ -82,7 +95,10 @@ async function checkFolder(folder: string, { types }: DevOptions): Promise<void>
   const found = await packageFolders(folder);
   const code: CliCode = 'SUTRA.CLI.PACKAGE_NOT_FOUND';
   if (found.length === 0)
-    throw new EngineError(code, `${quoteText(folder)} is no package, and has none in it; "sutra create" makes one`);
+    throw new EngineError(
+      code,
+      `${quoteText(folder)} is no package, and has none in it; "sutra create" makes one`,
+    );
   if (found.length > 1 && types !== undefined)
     throw new EngineError(code, `--types needs one package; name one of ${found.join(', ')}`);
 }
@@ -90,7 +106,9 @@ async function checkFolder(folder: string, { types }: DevOptions): Promise<void>
 /** Every save is deployed without a key. So this engine must never be a replica of a real one, nor reachable from elsewhere. */
 function forDevelopment({ settings, entries }: LoadedSettings): Settings {
   const given = entries.filter(({ source }) => source !== 'default').map(({ key }) => key);
-  const ignored = given.filter((key) => /^sutra\.(?:datasource\.|auth\.|admin\.api-key|http\.(?:host|tls)|deployments\.dir)/.test(key));
+  const ignored = given.filter((key) =>
+    /^sutra\.(?:datasource\.|auth\.|admin\.api-key|http\.(?:host|tls)|deployments\.dir)/.test(key),
+  );
   if (ignored.length > 0) say(`sutra dev does not use ${ignored.join(', ')}`);
   return {
     ...settings,
@@ -120,6 +138,8 @@ function startWorker(command: string, url: string, lifecycle: Lifecycle): Proces
 
 function logLine(event: string, fields: Readonly<Record<string, unknown>> = {}): void {
   if (event === 'embedded-database') return;
-  const text = JSON.stringify(fields, (_key, value: unknown) => (value instanceof Error ? value.message : value));
+  const text = JSON.stringify(fields, (_key, value: unknown) =>
+    value instanceof Error ? value.message : value,
+  );
   process.stderr.write(`engine: ${event} ${onOneLine(text)}\n`);
 }

@@ -24,7 +24,8 @@ export class IncidentWatch {
     for (const incident of incidents.filter((each) => !this.#open.has(shown(each, 'id')))) {
       sayFindings([findingOf(incident, packages)], false);
       const id = shown(incident, 'instanceId');
-      if (id !== '' && shown(incident, 'processId') !== '') say(`    To see the instance: sutra instance show ${id}`);
+      if (id !== '' && shown(incident, 'processId') !== '')
+        say(`    To see the instance: sutra instance show ${id}`);
     }
     this.#open = new Set(incidents.map((each) => shown(each, 'id')));
   }

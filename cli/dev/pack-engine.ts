@@ -15,9 +15,14 @@ import type { CliCode } from '../codes.ts';
 export async function packEngine(root: string): Promise<Uint8Array> {
   const copy = await mkdtemp(join(tmpdir(), 'sutra-pack-'));
   try {
-    const manifest = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as Record<string, unknown> & { files: string[] };
+    const manifest = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as Record<
+      string,
+      unknown
+    > & { files: string[] };
     // Of a pattern, the whole folder. npm applies the pattern itself.
-    const shipped = manifest.files.filter((entry) => !entry.startsWith('!')).map((entry) => entry.replace(/\/[^/]*\*.*/, ''));
+    const shipped = manifest.files
+      .filter((entry) => !entry.startsWith('!'))
+      .map((entry) => entry.replace(/\/[^/]*\*.*/, ''));
     const filter = (path: string): boolean => basename(path) !== 'node_modules';
     for (const path of new Set(['README.md', ...shipped])) {
       await cp(join(root, path), join(copy, path), { recursive: true, dereference: true, filter });
@@ -28,7 +33,9 @@ export async function packEngine(root: string): Promise<Uint8Array> {
     return await readFile(join(copy, stdout.trim()));
   } catch (cause) {
     const code: CliCode = 'SUTRA.CLI.PACK_FAILED';
-    throw new EngineError(code, `Sutra cannot be packed for the project: ${asError(cause).message}`, { cause });
+    throw new EngineError(code, `Sutra cannot be packed for the project: ${asError(cause).message}`, {
+      cause,
+    });
   } finally {
     await rm(copy, { recursive: true, force: true });
   }

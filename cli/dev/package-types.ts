@@ -15,6 +15,7 @@ import { declareSchemas, type SchemaDeclarations } from './schema-declarations.t
 
 export const TYPES_HEADER = '// Written by `sutra types` from the schemas of a package. Do not edit it.\n';
 
+const PATH_BIND = /^\s*POST +(?=\/)/;
 const UNKNOWN = 'unknown';
 
 /** A variable, and the channel whose schema its value has passed. Null: it may get any value. */
@@ -31,8 +32,8 @@ export function packageTypes(model: PackageModel): string {
       return `${key}: { input: ${input}; result: ${typeAsJson(names, channel)} };`;
     });
   const messages = channels
-    .filter(({ transport, direction }) => transport === 'http' && direction === 'inbound')
-    .map((channel) => `${quoted(channel.bind.trim().replace(/^POST\s+/i, ''))}: ${typeAsJson(names, channel)};`);
+    .filter(({ bind }) => PATH_BIND.test(bind))
+    .map((channel) => `${quoted(channel.bind.replace(PATH_BIND, ''))}: ${typeAsJson(names, channel)};`);
   const inbound = channels
     .filter((channel) => channel.direction !== 'outbound' && transportKindOf(channel)?.hasWorkers === false)
     .map((channel) => `${quoted(channel.name)}: ${typeAsJson(names, channel)};`);
@@ -41,12 +42,18 @@ export function packageTypes(model: PackageModel): string {
   const starts = processes
     .filter(({ start }) => start.length > 0)
     .map(({ id }) => `${quoted(id)}: Types["variables"][${quoted(id)}];`);
-  const members = Object.entries({ tasks, messages, inbound, variables, starts }).flatMap(([key, lines]) => block(key, lines));
+  const members = Object.entries({ tasks, messages, inbound, variables, starts }).flatMap(([key, lines]) =>
+    block(key, lines),
+  );
   return [TYPES_HEADER, text, 'export interface Types {', ...indented(members), '}', ''].join('\n');
 }
 
 /** Every variable is optional, because an instance may not have come to the step that writes it. */
-function variableLines(process: ProcessDefinition, model: PackageModel, names: SchemaDeclarations['names']): string[] {
+function variableLines(
+  process: ProcessDefinition,
+  model: PackageModel,
+  names: SchemaDeclarations['names'],
+): string[] {
   const { types, isComplete } = variablesOf(process, new PayloadTypes(model.channels, model.schemas));
   const written = new Map<string, Set<string>>();
   for (const [variable, channel] of [...process.nodes.values()].flatMap(writesOf)) {
@@ -69,7 +76,9 @@ function writesOf(node: FlowNode): readonly Write[] {
   const computed = [
     ...mappings.map(({ to }) => (to.kind === 'variable' ? to.path[0] : null)),
     ...(node.kind === 'callActivity' ? (node.results ?? []).map(({ variable }) => variable) : []),
-    ...('triggers' in node ? node.triggers.map((each) => (each.kind === 'signal' ? each.variable : null)) : []),
+    ...('triggers' in node
+      ? node.triggers.map((each) => (each.kind === 'signal' ? each.variable : null))
+      : []),
     loop?.outputCollection,
   ];
   const writes: Write[] = [

@@ -70,9 +70,13 @@ export class PackageWatch {
       const findings = lintFiles(files, { ...this.#options.lint, folderName });
       const { model } = compileSavedPackage(files, { folderName });
       const refusals = model === null ? [] : await this.#deploy(folder, files, model);
-      const all = [...findings, ...refusals.filter(({ code }) => !findings.some((each) => each.code === code))];
+      const all = [
+        ...findings,
+        ...refusals.filter(({ code }) => !findings.some((each) => each.code === code)),
+      ];
       if (all.length > 0) sayFindings(all.map(inFolder(folder)));
-      if (model === null || refusals.length > 0) say(`${folder} is not deployed; save it again when it is corrected`);
+      if (model === null || refusals.length > 0)
+        say(`${folder} is not deployed; save it again when it is corrected`);
       else if (this.#options.typesFile !== null && (await writeTypes(model, this.#options.typesFile)))
         say(`wrote ${this.#options.typesFile}`);
     } catch (error) {
@@ -82,7 +86,11 @@ export class PackageWatch {
   }
 
   /** @returns why the engine refused it, which lint cannot always know */
-  async #deploy(folder: string, files: readonly PackageFile[], model: PackageModel): Promise<readonly Finding[]> {
+  async #deploy(
+    folder: string,
+    files: readonly PackageFile[],
+    model: PackageModel,
+  ): Promise<readonly Finding[]> {
     try {
       const answer = await this.#options.client.post('/admin/deployments', uploadOf(folder, files));
       this.#deployed.set(folder, { folder, model });
@@ -109,12 +117,20 @@ export async function packageFolders(folder: string): Promise<readonly string[]>
   return found;
 }
 
-function findingsOf({ code, message, place = {}, attributes: { findings } }: EngineError): readonly Finding[] {
+function findingsOf({
+  code,
+  message,
+  place = {},
+  attributes: { findings },
+}: EngineError): readonly Finding[] {
   return Array.isArray(findings) ? (findings as Finding[]) : [{ code, severity: 'error', message, place }];
 }
 
 export function sayFindings(findings: readonly Finding[], hasSummary = true): void {
-  const text = formatFindings(findings, { codes, isColoured: process.stdout.isTTY && process.stdout.hasColors() });
+  const text = formatFindings(findings, {
+    codes,
+    isColoured: process.stdout.isTTY && process.stdout.hasColors(),
+  });
   say(hasSummary ? text : text.slice(0, text.lastIndexOf('\n')));
 }
 

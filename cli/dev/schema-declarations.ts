@@ -38,19 +38,27 @@ export function declareSchemas(schemas: PackageModel['schemas']): SchemaDeclarat
   const names = new Map(
     [...schemas].map(([folder, files]) => {
       const named = [...files].map(
-        ([file, schema]) => [file, declare(file === 'default' ? folder : `${folder} ${file}`, schema)] as const,
+        ([file, schema]) =>
+          [file, declare(file === 'default' ? folder : `${folder} ${file}`, schema)] as const,
       );
       return [folder, new Map(named)];
     }),
   );
-  const lines = generate({ $defs }, OPTIONS).split('\n').slice(2 * RESERVED.length);
+  const lines = generate({ $defs }, OPTIONS)
+    .split('\n')
+    .slice(2 * RESERVED.length);
   const withComment = (line: string): string =>
-    line.replace(/^( *\/\*\* )(\d+) \*\/$/, (_, start: string, at: string) => `${start}${comments[Number(at)] ?? ''} */`);
+    line.replace(
+      /^( *\/\*\* )(\d+) \*\/$/,
+      (_, start: string, at: string) => `${start}${comments[Number(at)] ?? ''} */`,
+    );
   return { text: lines.map(withComment).join('\n'), names };
 }
 
 function freeName(words: string, isTaken: (name: string) => boolean): string {
-  const joined = (words.match(/[A-Za-z0-9]+/g) ?? []).map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('');
+  const joined = (words.match(/[A-Za-z0-9]+/g) ?? [])
+    .map((word) => word.charAt(0).toUpperCase() + word.slice(1))
+    .join('');
   const base = /^[A-Z]/.test(joined) ? joined : `Schema${joined}`;
   let name = base;
   for (let count = 2; isTaken(name); count += 1) name = `${base}${String(count)}`;
@@ -77,7 +85,9 @@ function withoutProse(schema: unknown, comments: string[]): unknown {
     // OpenAPI's keyword, which the validator obeys.
     if (keyword === 'type' && schema['nullable'] === true) return [[keyword, [value, 'null'].flat()]];
     if (!MAPS.has(keyword) || !isRow(value)) return [[keyword, withoutProse(value, comments)]];
-    const members = Object.entries(value).map(([name, member]) => [name, withoutProse(member, comments)] as const);
+    const members = Object.entries(value).map(
+      ([name, member]) => [name, withoutProse(member, comments)] as const,
+    );
     return [[keyword, Object.fromEntries(members)]];
   });
   const prose = schema['description'] ?? schema['title'];

@@ -38,7 +38,10 @@ export async function writeTypes(model: PackageModel, path: string): Promise<boo
   if (before === text) return false;
   if (before !== '' && !before.includes(TYPES_HEADER.trimEnd())) {
     const code: CliCode = 'SUTRA.CLI.FILE_EXISTS';
-    throw new EngineError(code, `${quoteText(path)} was not written by sutra types; name another file, or delete it`);
+    throw new EngineError(
+      code,
+      `${quoteText(path)} was not written by sutra types; name another file, or delete it`,
+    );
   }
   try {
     await mkdir(dirname(path), { recursive: true });

@@ -39,7 +39,8 @@ const FIXED_ENV = {
  * @throws TypeError for a wrong option; EngineError when a package is refused, with its files and lines
  */
 export function createTestEngine<Bodies extends object = Readonly<Record<string, unknown>>>(
-  options: TestEngineOptions<WorkerOptions<Bodies>['channels']> & (Bodies extends PackageTypes ? never : unknown),
+  options: TestEngineOptions<WorkerOptions<Bodies>['channels']> &
+    (Bodies extends PackageTypes ? never : unknown),
 ): Promise<TestEngine<Client>>;
 /** The same, checked against the types that `sutra types` writes. */
 export function createTestEngine<Types extends PackageTypes>(

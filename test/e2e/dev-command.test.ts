@@ -16,7 +16,16 @@ it('sutra dev follows each save, shows errors at their lines, and leaves nothing
   await createPackage(join(root, 'orders'), { tenant: 'main', notation: 'flow' });
   const [flowFile, typesFile] = ['orders/flows/orders.yaml', 'types.ts'].map((path) => join(root, path));
   const flow = await readFile(flowFile, 'utf8');
-  const args = ['dev', root, '--port', '0', '--types', typesFile, '--exec', 'echo "worker $$ at $ENGINE_URL"; exec sleep 600'];
+  const args = [
+    'dev',
+    root,
+    '--port',
+    '0',
+    '--types',
+    typesFile,
+    '--exec',
+    'echo "worker $$ at $ENGINE_URL"; exec sleep 600',
+  ];
   // The settings of a real engine, which may be in a developer's shell. Nothing opens this socket.
   const ofProduction = { SUTRA_DATASOURCE_URL: `postgres:///real?host=${root}`, SUTRA_AUTH_MODE: 'required' };
   const child = spawn(process.execPath, [...sutraCommand, ...args], {
@@ -32,7 +41,10 @@ it('sutra dev follows each save, shows errors at their lines, and leaves nothing
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));
   const printed = async (pattern) => {
-    await eventually(() => pattern.test(output), () => output);
+    await eventually(
+      () => pattern.test(output),
+      () => output,
+    );
     return pattern.exec(output);
   };
   const save = (text) => {
@@ -46,7 +58,8 @@ it('sutra dev follows each save, shows errors at their lines, and leaves nothing
   assert.match(output, /does not use sutra\.datasource\.url, sutra\.auth\.mode/);
   assert.equal((await fetch(`${url}/console`)).status, 200);
   const client = new Client({ baseUrl: url });
-  const send = async (id) => client.getInstance((await client.send('/channels/orders/requests', { id, amount: 1 })).instanceId);
+  const send = async (id) =>
+    client.getInstance((await client.send('/channels/orders/requests', { id, amount: 1 })).instanceId);
 
   await save(flow.replace('call: checks', 'call: cheks'));
   await printed(/orders\/flows\/orders\.yaml:9:\d+ error .*cheks[^]*is not deployed/);
@@ -55,12 +68,19 @@ it('sutra dev follows each save, shows errors at their lines, and leaves nothing
   await save(flow.replace('call: checks', 'call: registered:check').replace('timeout: PT1H', ''));
   await printed(/orders\.yaml:9:\d+ error SUTRA\.DEPLOYMENT\.REGISTERED_UNKNOWN.*\n {4}\w/);
 
-  await save(flow.replace('  - call: checks', '  - set: { added: 1 }\n  - wait: { timer: { after: =request.id } }\n  - call: checks'));
+  await save(
+    flow.replace(
+      '  - call: checks',
+      '  - set: { added: 1 }\n  - wait: { timer: { after: =request.id } }\n  - call: checks',
+    ),
+  );
   await printed(/^wrote /m);
   assert.match(await readFile(typesFile, 'utf8'), /"added"\?: unknown/);
   const { id, status } = await send('b');
   assert.equal(status, 'failed');
-  await printed(new RegExp(`orders\\.yaml:10:\\d+ error SUTRA\\.CORE\\..*\\n {4}\\w.*\\n.*instance show ${id}`));
+  await printed(
+    new RegExp(`orders\\.yaml:10:\\d+ error SUTRA\\.CORE\\..*\\n {4}\\w.*\\n.*instance show ${id}`),
+  );
 
   await save(flow);
   await printed(new RegExp(`as ${firstId}$`, 'm'));
@@ -72,7 +92,10 @@ it('sutra dev follows each save, shows errors at their lines, and leaves nothing
 });
 
 it('sutra dev refuses a folder without a package, and one file of types for several', async () => {
-  const [none, several] = await Promise.all([sutra(['dev', 'docs']), sutra(['dev', 'examples', '--types', 'x.ts'])]);
+  const [none, several] = await Promise.all([
+    sutra(['dev', 'docs']),
+    sutra(['dev', 'examples', '--types', 'x.ts']),
+  ]);
   assert.deepEqual([none.code, several.code], [2, 2]);
   assert.match(none.stderr, /"docs" is no package.*PACKAGE_NOT_FOUND/);
   assert.match(several.stderr, /needs one package; name one of .*examples\/saga/);

@@ -14,9 +14,9 @@ const hasCurl = spawnSync('curl', ['--version']).status === 0;
 const hasPsql = spawnSync('psql', ['--version']).status === 0;
 
 async function newestHistory(session: PageSession): Promise<string> {
-    const listed = await fetch(`${session.url}/sutra/instances`);
-    const { instances } = (await listed.json()) as { instances: { id: string }[] };
-    return await (await fetch(`${session.url}/sutra/instances/${instances[0]?.id}/history`)).text();
+  const listed = await fetch(`${session.url}/sutra/instances`);
+  const { instances } = (await listed.json()) as { instances: { id: string }[] };
+  return await (await fetch(`${session.url}/sutra/instances/${instances[0]?.id}/history`)).text();
 }
 
 /** Follows the steps, and gives the history of the newest instance as text. */

@@ -19,14 +19,22 @@ export async function install(folder: string, packed?: string): Promise<void> {
     await promisify(execFile)('tar', ['-xzf', packed, '-C', engine, '--strip-components=1']);
   }
   await chmod(join(engine, 'dist/bin/sutra.js'), 0o755);
-  const commands = { sutra: 'sutra-engine/dist/bin/sutra.js', tsc: 'typescript/bin/tsc', tsx: 'tsx/dist/cli.mjs' };
-  for (const [name, path] of Object.entries(commands)) await symlink(join('..', path), join(modules, '.bin', name));
+  const commands = {
+    sutra: 'sutra-engine/dist/bin/sutra.js',
+    tsc: 'typescript/bin/tsc',
+    tsx: 'tsx/dist/cli.mjs',
+  };
+  for (const [name, path] of Object.entries(commands))
+    await symlink(join('..', path), join(modules, '.bin', name));
 }
 
 /** What a shell command prints in the folder. */
 export function runIn(folder: string, command: string): Promise<{ isPassed: boolean; output: string }> {
   return new Promise((resolve) => {
-    const env = { PATH: `${join(folder, 'node_modules/.bin')}:${process.env['PATH']}`, npm_config_update_notifier: 'false' };
+    const env = {
+      PATH: `${join(folder, 'node_modules/.bin')}:${process.env['PATH']}`,
+      npm_config_update_notifier: 'false',
+    };
     execFile('sh', ['-c', command], { cwd: folder, env }, (error, stdout, stderr) =>
       resolve({ isPassed: error === null, output: stdout + stderr }),
     );

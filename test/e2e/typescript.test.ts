@@ -25,11 +25,16 @@ it('examples/subscription passes its own npm test, and its types are up to date'
   await cp(example, folder, { recursive: true, filter: (path) => path !== join(example, 'node_modules') });
   const { isPassed, output } = await runIn(folder, 'npm test');
   assert.ok(isPassed, output);
-  assert.match(output, /^src\/types\.ts is up to date$/m);
+  assert.match(output, /^src\/generated\/types\.ts is up to date$/m);
   assert.match(output, /pass 5$/m);
 });
 
-const objectOf = (properties, more = {}) => ({ type: 'object', required: Object.keys(properties), properties, ...more });
+const objectOf = (properties, more = {}) => ({
+  type: 'object',
+  required: Object.keys(properties),
+  properties,
+  ...more,
+});
 const ODD = 'a"b */ ${c}';
 
 const FILES = {
@@ -51,14 +56,20 @@ const FILES = {
       [ODD]: { const: '\u2028/** 0 */\u2028' },
       lines: {
         type: 'array',
-        items: { oneOf: [objectOf({ n: { type: 'number', description: "it's > 0" } }), { $ref: '#/$defs/part' }] },
+        items: {
+          oneOf: [objectOf({ n: { type: 'number', description: "it's > 0" } }), { $ref: '#/$defs/part' }],
+        },
       },
     },
     { $id: 'https://example.com/same', $defs: { part: { type: 'string' } } },
   ),
   'p/schemas/types/default.json': objectOf(
     { value: { $ref: '#/definitions/part' }, note: { type: 'string', nullable: true } },
-    { $schema: 'http://json-schema.org/draft-07/schema#', $id: 'https://example.com/same', definitions: { part: { type: 'number' } } },
+    {
+      $schema: 'http://json-schema.org/draft-07/schema#',
+      $id: 'https://example.com/same',
+      definitions: { part: { type: 'number' } },
+    },
   ),
   'p/schemas/2-kinds/yes.json': { const: true },
   'p/schemas/2-kinds/tree.json': objectOf({ children: { type: 'array', items: { $ref: '#' } } }),
@@ -111,8 +122,12 @@ it('the types of a package make exactly the wrong channels, inputs and results c
   const tsconfig = await readFile(join(example, 'tsconfig.json'), 'utf8');
   const folder = await projectOf(t, { ...FILES, 'tsconfig.json': tsconfig, 'src/program.ts': PROGRAM });
   const { output } = await runIn(folder, 'sutra types p --out src/types.ts && tsc');
-  const refused = [...output.matchAll(/^(\S+)\((\d+),\d+\): error/gm)].map(([, file, line]) => `${file}:${line}`);
-  const wrong = PROGRAM.split('\n').flatMap((line, at) => (line.endsWith('// wrong') ? [`src/program.ts:${at + 1}`] : []));
+  const refused = [...output.matchAll(/^(\S+)\((\d+),\d+\): error/gm)].map(
+    ([, file, line]) => `${file}:${line}`,
+  );
+  const wrong = PROGRAM.split('\n').flatMap((line, at) =>
+    line.endsWith('// wrong') ? [`src/program.ts:${at + 1}`] : [],
+  );
   assert.deepEqual([...new Set(refused)], wrong, output);
 
   const overwriting = await sutra(['types', join(folder, 'p'), '--out', join(folder, 'src/program.ts')]);

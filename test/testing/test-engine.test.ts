@@ -27,6 +27,7 @@ const shop = packageOf('shop', {
   - { name: crm, transport: http, bind: 'https://crm.invalid/leads' }
   - { name: price, transport: pull, codec: 'urn:price', task: { retry: { attempts: 3, delay: PT1H, jitter: 0 } } }
   - { name: slow, transport: pull }
+  - { name: paced, transport: pull, task: { concurrency-key: payload.key, per-minute-per-key: 1 } }
   - { name: nobody, transport: pull }
   - { name: pinned, transport: pull, task: { release: 'sha256:${'a'.repeat(64)}', credentials: { api: bank } } }`,
   'schemas/price/default.json': '{"type":"object","required":["eur"],"properties":{"eur":{"type":"number"}}}',
@@ -88,6 +89,7 @@ describe('the test engine', () => {
             return `sent to ${body.to}`;
           },
         },
+        paced: ({ body }) => void seen.push([body.key, engine.now.getTime()]),
         outer: async () => engine.client.waitForResult(await engine.client.enqueue('mail', { to: 'inner' })),
       },
     });
@@ -156,6 +158,31 @@ describe('the test engine', () => {
     assert.deepEqual(seen, []);
     await engine.advance('P1W');
     assert.deepEqual(seen, [runAt.getTime() - 3 * 86_400_000, runAt.getTime()]);
+  });
+
+  it('runs a schedule at each of its times, until it is deleted', async () => {
+    seen.length = 0;
+    await engine.client.setSchedule('monthly', { cron: '0 6 1 * *', channel: 'mail', input: { to: 'all' } });
+    await engine.advance('P3M');
+    await engine.client.deleteSchedule('monthly');
+    await engine.advance('P2M');
+    assert.deepEqual(
+      seen.map((ms) => new Date(ms).toISOString()),
+      ['05', '06', '07'].map((month) => `2031-${month}-01T06:00:00.000Z`),
+    );
+  });
+
+  it("keeps a key's rate by the virtual clock", async () => {
+    const startMs = engine.now.getTime();
+    seen.length = 0;
+    for (const key of ['a', 'a', 'b'])
+      await engine.client.enqueue('paced', { key }, { tenant: 'acme', module: 'shop' });
+    assert.deepEqual(seen, [
+      ['a', startMs],
+      ['b', startMs],
+    ]);
+    await engine.advance('PT5M');
+    assert.deepEqual(seen.slice(2), [['a', startMs + 60_000]]);
   });
 
   it('lets a handler wait for a job of its own, and calls overlap', async () => {

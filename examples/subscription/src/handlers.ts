@@ -1,5 +1,5 @@
 import { BpmnError, type Handlers } from 'sutra-engine/worker';
-import type { Charge, Mail, Types } from './types.ts';
+import type { Charge, Mail, Types } from './generated/types.ts';
 
 /** What the handlers need from outside. A test gives its own. */
 export interface Services {

@@ -1,6 +1,6 @@
 import { stopOnSignals, Worker } from 'sutra-engine/worker';
+import type { Types } from './generated/types.ts';
 import { createHandlers } from './handlers.ts';
-import type { Types } from './types.ts';
 
 const worker = new Worker<Types>({
   baseUrl: process.env.ENGINE_URL ?? 'http://127.0.0.1:8080',

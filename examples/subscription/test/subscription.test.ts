@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { createTestEngine } from 'sutra-engine/testing';
+import type { Types } from '../src/generated/types.ts';
 import { createHandlers } from '../src/handlers.ts';
-import type { Types } from '../src/types.ts';
 
 /** What the bank and the mail service have seen of one subscription, and how the bank answers. */
 interface Customer {
