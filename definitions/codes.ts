@@ -184,7 +184,8 @@ export const definitionsCodes = {
   'SUTRA.PACKAGE.MODEL_MISSING': {
     ...refused,
     meaning: 'The package has no model.',
-    remedy: 'Put a .bpmn file into bpmn/, a flow into flows/, or a .dmn file into rules/.',
+    remedy:
+      'Put a .bpmn file into bpmn/, a flow into flows/, or a .dmn file into rules/. A package for jobs needs none if each of its channels has a task.',
   },
   'SUTRA.PACKAGE.PROCESS_DUPLICATE': {
     ...refused,

@@ -172,6 +172,11 @@ export const behaviours = {
     now: '`retry` on a channel, on a service, or without `max-attempts` on a call says how a worker’s failures are retried.',
     before: 'It is refused.',
   },
+  'packages-for-jobs': {
+    since: 3,
+    now: 'A package needs no model if all its channels are pull channels with a `task`.',
+    before: 'It is refused.',
+  },
   'limits-per-key': {
     since: 3,
     now: '`concurrency-key`, `max-concurrent-per-key` and `per-minute-per-key` of a channel limit the tasks of each key.',

@@ -8,6 +8,8 @@ import { channelUsesOf } from './channel-uses.ts';
 import { warning, type LintCheck } from './lint-check.ts';
 
 export const checkUnusedChannels: LintCheck = (model) => {
+  // The channels of a package without a model are for jobs.
+  if (model.processes.size + model.decisions.models.length === 0) return [];
   const { told, asked, taken, isOpen } = channelUsesOf(model);
   return [...model.channels.values()]
     .filter(({ name, direction }) => {

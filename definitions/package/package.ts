@@ -15,7 +15,7 @@ import { type BpmnOptions, bpmnSteps } from '../compile-bpmn.ts';
 import type { ChannelRequest } from '../dialects/dialect-context.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { decisionSteps } from '../dmn/decisions.ts';
-import { CURRENT_EDITION, type Edition } from '../edition.ts';
+import { CURRENT_EDITION, hasBehaviour, type Edition } from '../edition.ts';
 import { checkUses } from '../expression-check/check-uses.ts';
 import type { ModelExpression } from '../expression-check/expression-use.ts';
 import { compileFlow } from '../flows/compile-flow.ts';
@@ -93,7 +93,8 @@ export function* packageSteps(
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError));
   const found: FoundInModels = { findings, channelRequests: [], expressions: [] };
   const bpmn = { decisions, edition, maxExpressionLength, ...labels.allowed };
-  if (layout.models.length + decisions.models.length === 0 && !isGenerated) findings.push(noModel);
+  if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared, edition))
+    findings.push(noModel);
   const processes = yield* compileModels(layout.models, bpmn, found);
   const { channels, findings: notes } = addImplicitChannels(declared, found.channelRequests, assumed);
   findings.push(...notes);
@@ -136,6 +137,12 @@ export function* packageSteps(
 export function packageIdOf(files: readonly PackageFile[], folderName?: string): string | null {
   const { identity } = readIdentity(files, folderName);
   return identity === null ? null : deploymentIdOf(withLabels(files, identity));
+}
+
+/** Jobs need no model. Any other package without one has probably lost its files, and must not replace the module's last. */
+function isForJobs(channels: PackageModel['channels'], edition: Edition): boolean {
+  const isOfJobs = [...channels.values()].every(({ task }) => task !== null);
+  return channels.size > 0 && isOfJobs && hasBehaviour({ edition }, 'packages-for-jobs');
 }
 
 /** CSV and XML are read by their schema, so their channels carry it. */
