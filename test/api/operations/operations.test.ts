@@ -6,17 +6,19 @@ import { contentsOf } from '../../intake/stored-rows.ts';
 import { checkedCall } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
-import { ADMIN_KEY, anonymous, principalWith, startSecured } from '../../support/principals.ts';
+import { startProvider } from '../../support/oidc-provider.ts';
+import { ADMIN_KEY, anonymous, principalWith, SignedIn, startSecured } from '../../support/principals.ts';
 import { begin, countsOf, NO_FLOW, operate, OPERATIONS, reached, reasonsOf, shop } from './stock.ts';
 
 for (const target of testDatabases()) {
   describe(`operations on sets, on ${target.name}`, () => {
-    let admin, database;
+    let admin, database, provider;
     before(async () => {
       database = await target.open();
-      admin = await startSecured({ database, env: keysEnv('one') });
+      provider = await startProvider({ revoked2: {} });
+      admin = await startSecured({ database, env: { ...keysEnv('one'), ...provider.env } });
     });
-    after(() => admin.stop());
+    after(() => admin.stop().finally(() => provider.stop()));
 
     const run = async (request, caller = admin) => reached(admin, await operate(caller, request));
     const count = async (filter) =>
@@ -85,6 +87,15 @@ for (const target of testDatabases()) {
 
       const stored = JSON.stringify(await contentsOf(database));
       for (const text of [variables.note, items[0].refusal.message]) assert.ok(!stored.includes(text), text);
+    });
+
+    it('finds its instances by a value, as the list does', async () => {
+      await admin.deploy(shop('valued'));
+      await begin(admin, 'valued', 3, { order: { batch: 4711 } });
+      await begin(admin, 'valued', 2, { order: { batch: 4712 } });
+      const done = await run({ action: 'cancel', filter: { variable: 'order.batch', value: 4711 } });
+      assert.deepEqual(countsOf(done), ['done', 3, 3, 0]);
+      assert.equal(await count({ processId: 'valued', status: 'failed' }), 2);
     });
 
     it('pauses itself when nearly all fail again, and goes on when it is resumed', async () => {
@@ -156,20 +167,28 @@ for (const target of testDatabases()) {
       'its key is revoked': ({ id, keyId }) => admin.call('DELETE', `/admin/principals/${id}/keys/${keyId}`),
       'its principal loses the tenant': ({ id }) =>
         admin.call('PATCH', `/admin/principals/${id}`, { grants: [{ role: 'operator', tenant: 'other' }] }),
+      "its token's principal is disabled": ({ id }) =>
+        admin.call('PATCH', `/admin/principals/${id}`, { isDisabled: true }),
     };
     for (const [index, [what, revoke]] of Object.entries(revocations).entries()) {
       it(`pauses itself when ${what}, and goes on for whoever resumes it`, async () => {
         const processId = `revoked${index}`;
         await admin.deploy(shop(processId, { tenant: 'acme' }));
-        await begin(admin, processId, 60);
-        const caller = await principalWith(admin, [{ role: 'operator', tenant: 'acme' }]);
-        const id = await operate(caller, { action: 'cancel', filter: { processId }, concurrency: 1 });
+        await begin(admin, processId, 100);
+        const caller = await principalWith(admin, [{ role: 'operator', tenant: 'acme' }], {
+          subject: processId,
+        });
+        const signedIn = what.includes('token')
+          ? new SignedIn(admin, await provider.token(processId))
+          : caller;
+        const id = await operate(signedIn, { action: 'cancel', filter: { processId }, concurrency: 1 });
+        await reached(admin, id, ({ succeeded }) => succeeded > 0);
         assert.ok((await revoke(caller)).status < 300);
         const { state, pausedBy, succeeded } = await reached(admin, id);
         assert.deepEqual([state, pausedBy.code], ['paused', 'SUTRA.OPERATION.ACCESS_REVOKED']);
-        assert.equal(await count({ processId, status: 'failed' }), 60 - succeeded);
+        assert.equal(await count({ processId, status: 'failed' }), 100 - succeeded);
         assert.equal((await steer(id, 'resume')).body.actor, 'admin-key');
-        assert.deepEqual(countsOf(await reached(admin, id)), ['done', 60, 60, 0]);
+        assert.deepEqual(countsOf(await reached(admin, id)), ['done', 100, 100, 0]);
       });
     }
 

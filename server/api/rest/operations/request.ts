@@ -5,6 +5,7 @@ import { isFeelNumber } from '../../../../definitions/values/number.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
 import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
+import type { Exchange } from '../../http/exchange.ts';
 import type { Grant } from '../../http/grants.ts';
 import { requireJson } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
@@ -99,8 +100,12 @@ export type OperationRequest = z.output<typeof schema> & { readonly json: string
 
 const body = jsonBody('OperationRequest', schema);
 
+/** Each step and each row of the list reads it again. Room for a map of 1,000 elements. */
+const MAX_REQUEST_BYTES = 256 * 1024;
+
 export const operationBody = {
   ...body,
+  read: (exchange: Exchange, maxBytes: number) => body.read(exchange, Math.min(maxBytes, MAX_REQUEST_BYTES)),
   parse: (decoded: unknown): OperationRequest => ({ ...body.parse(decoded), json: toPlainJson(decoded) }),
 };
 
@@ -121,17 +126,13 @@ export function isApplicable({ action, deploymentId }: OperationRequest, instanc
 /** The filters that hold users' data. */
 const DATA_FILTERS: ReadonlySet<string> = new Set(['key', 'aliasValue', 'value']);
 
-/** The filters that were given. */
-export function shownFilter({ filter }: OperationRequest, showsData: boolean): Record<string, unknown> {
-  const given = Object.entries(filter).filter(([, value]) => value !== null);
-  return Object.fromEntries(
-    given.map(([key, value]) => [
-      key,
-      DATA_FILTERS.has(key) && !showsData
-        ? '[withheld]'
-        : value instanceof Date
-          ? value.toISOString()
-          : value,
-    ]),
+/** What others may read of a request. It needs no schema, so a replica also shows the requests of a newer release. */
+export function shownRequest(json: string, showsData: boolean): Readonly<Record<string, unknown>> {
+  const given = requireJson(parseExactJsonText(json)) as Record<string, object | undefined>;
+  const { filter = {}, reason = null, deploymentId = null, moves = null } = given;
+  const shown = Object.entries(filter).map(
+    ([key, value]: [string, unknown]) =>
+      [key, DATA_FILTERS.has(key) && !showsData ? '[withheld]' : value] as const,
   );
+  return { filter: Object.fromEntries(shown), reason, deploymentId, moves };
 }

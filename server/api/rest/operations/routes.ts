@@ -29,14 +29,7 @@ import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
-import {
-  grantOf,
-  operationBody,
-  shownFilter,
-  stopWhenFailing,
-  storedRequest,
-  type OperationRequest,
-} from './request.ts';
+import { grantOf, operationBody, shownRequest, stopWhenFailing, type OperationRequest } from './request.ts';
 import { FROM_START, selectInstances } from './selection.ts';
 
 /** A dry run counts for so long. Well within the time after which proxies and clients give up. */
@@ -70,7 +63,14 @@ export const operationRoutes: readonly RestRoute[] = [
     codes: ADMIN_CODES,
     auditDetail: ({ body }) => {
       const { action, dryRun: isDryRun, limit, deploymentId, moves } = body;
-      return { action, filter: shownFilter(body, false), isDryRun, limit, deploymentId, moves };
+      return {
+        action,
+        filter: shownRequest(body.json, false)['filter'],
+        isDryRun,
+        limit,
+        deploymentId,
+        moves,
+      };
     },
     handle: start,
   }),
@@ -224,14 +224,12 @@ const meaningOf = (code: string): string =>
 
 function summaryOf(services: Services, operation: OperationRow): object {
   const { id, action, state, matched, succeeded, failed, stopCode, createdAt, updatedAt } = operation;
-  const request = storedRequest(operation.request);
-  const { reason, deploymentId = null, moves = null } = request;
   return {
     ...{ id, action, state, matched, succeeded, failed },
     isSelecting: operation.nextCursor !== null,
     pausedBy: stopCode === null ? null : { code: stopCode, meaning: meaningOf(stopCode) },
-    filter: shownFilter(request, !hasSensitivePackage(services)),
-    ...{ deploymentId, moves, reason, actor: operation.actorName, createdAt, updatedAt },
+    ...shownRequest(operation.request, !hasSensitivePackage(services)),
+    ...{ actor: operation.actorName, createdAt, updatedAt },
   };
 }
 
