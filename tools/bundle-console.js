@@ -44,6 +44,12 @@ function asset(pattern) {
     .find((name) => pattern.test(name))}`;
 }
 
+// The browser would find these few small chunks only after it has loaded the scripts that import them.
+const shared = Object.keys(metafile.outputs)
+  .map((path) => basename(path))
+  .filter((name) => /^chunk-.*\.js$/.test(name))
+  .map((name) => `<link rel="modulepreload" href="/console/assets/${name}">`);
+
 writeFileSync(
   `${outdir}/index.html`,
   `<!doctype html>
@@ -54,6 +60,7 @@ writeFileSync(
 <link rel="icon" href="${asset(/^icon-.*\.svg$/)}">
 <link rel="stylesheet" href="${asset(/^app-.*\.css$/)}">
 <script type="module" src="${asset(/^app-.*\.js$/)}"></script>
+${shared.join('\n')}
 <body><noscript>The console needs JavaScript.</noscript></body>
 </html>
 `,

@@ -15,7 +15,7 @@ import { linkWith, navigate, query } from '../shell/location.ts';
 import { DrainAction } from './deployments.tsx';
 import { InstanceTable, STATUSES } from './instances.tsx';
 import { ChangeAll } from './start-operation.tsx';
-import { ProcessTimings } from './timings.tsx';
+import { ProcessTimings, useTimings } from './timings.tsx';
 import { useVersions, versionOption } from './versions.ts';
 
 const VIEWS = [
@@ -28,9 +28,11 @@ export function ProcessPage({ id: deploymentId, part: processId }: { id: string;
   const deployment = useApi<Deployment>(path`/sutra/deployments/${deploymentId}`).data;
   const canStart = useCan('messages:send') && deployment?.state === 'active';
   const { view } = query();
+  // These three do not wait for the diagram.
   const statistics = useApi<ElementStatistics>(
     view === 'timings' ? null : path`/sutra/deployments/${deploymentId}/processes/${processId}/statistics`,
   );
+  const timings = useTimings(deploymentId, processId, deployment);
   usePreloadedViewer();
   return (
     <Page
@@ -64,7 +66,7 @@ export function ProcessPage({ id: deploymentId, part: processId }: { id: string;
       <Loaded of={diagram}>
         {(data) =>
           view === 'timings' ? (
-            deployment && <ProcessTimings deployment={deployment} processId={processId} diagram={data} />
+            <ProcessTimings timings={timings} diagram={data} />
           ) : (
             <>
               <LiveDiagram diagram={data} statistics={statistics} />

@@ -2,7 +2,7 @@
 import { withQuery } from '../api/client.ts';
 import { namesOf } from '../api/models.ts';
 import type { Deployment, ElementTiming, ProcessDiagram, Timing, Timings } from '../api/responses.ts';
-import { useApi } from '../api/use-api.ts';
+import { useApi, type Resource } from '../api/use-api.ts';
 import { TimeChart } from '../components/charts.tsx';
 import { Select } from '../components/fields.tsx';
 import { formatCount, formatMeasured, plural, unitOf } from '../components/format.ts';
@@ -27,18 +27,17 @@ type Measure = keyof typeof MEASURES;
 
 const HEATS = [1, 2, 3, 4] as const;
 
-export function ProcessTimings(props: {
-  deployment: Deployment;
-  processId: string;
-  diagram: ProcessDiagram;
-}) {
-  const { deployment, processId, diagram } = props;
-  const { minutes, versions, elementId, measure: asked } = query();
+/** Loads nothing unless the address asks for the timings. They take thousands of histories, so they do not update themselves. */
+export function useTimings(deploymentId: string, processId: string, deployment: Deployment | undefined): Resource<Timings> {
+  const { view, minutes, versions } = query();
+  const filter = versions === 'all' ? deployment && { tenant: deployment.tenant, module: deployment.module } : { deploymentId };
+  const isWanted = view === 'timings' && filter !== undefined;
+  return useApi(isWanted ? withQuery('/sutra/timings', { processId, ...filter, minutes }) : null, 'never');
+}
+
+export function ProcessTimings({ timings, diagram }: { timings: Resource<Timings>; diagram: ProcessDiagram }) {
+  const { elementId, measure: asked } = query();
   const measure = asked === 'waiting' || asked === 'working' ? asked : 'duration';
-  const { id: deploymentId, tenant, module } = deployment;
-  const filter = versions === 'all' ? { tenant, module } : { deploymentId };
-  // It reads thousands of histories, so it is not asked again by itself.
-  const timings = useApi<Timings>(withQuery('/sutra/timings', { processId, ...filter, minutes }), 'never');
   const chosen = (data: Timings) =>
     elementId === undefined
       ? data.duration

@@ -57,19 +57,38 @@ export interface ProcessCount {
   readonly failed: number;
 }
 
-/** COUNT_LIVE_INSTANCES. Uses `instance_live`. */
-export function countLiveInstances(
+/**
+ * COUNT_LIVE_INSTANCES and COUNT_LIVE_OF_DEPLOYMENTS use `instance_live`, COUNT_FAILED_INSTANCES `instance_failed`. The index
+ * does not say an instance's process. For a deployment with one process it need not, and the count reads no rows but the failed ones.
+ * @param processIds by deployment
+ */
+export async function countLiveInstances(
   database: Database,
-  deploymentIds: readonly string[],
+  processIds: ReadonlyMap<string, readonly string[]>,
 ): Promise<Counted<ProcessCount>> {
-  const live = database
-    .knex('instance')
-    .select('status', { deploymentId: 'deployment_id', processId: 'process_id' })
-    .whereRaw('ended_at IS NULL AND deployment_id = ANY(?::text[])', [[...deploymentIds]]);
-  return countBy(database, 'count_live_instances', live, {
-    keys: '"deploymentId", "processId"',
-    columns: `count(*) FILTER (WHERE status = 'running') AS running, count(*) FILTER (WHERE status = 'failed') AS failed`,
+  const count = (name: string, condition: string, ids: readonly string[], processId = 'process_id') => {
+    const rows = database
+      .knex('instance')
+      .select({ deploymentId: 'deployment_id' }, database.knex.raw(`${processId} AS "processId"`))
+      .whereRaw(`${condition} AND deployment_id = ANY(?::text[])`, [[...ids]]);
+    const groups = { keys: '"deploymentId", "processId"', columns: 'count(*) AS count' };
+    return countBy<{ deploymentId: string; processId: string | null; count: number }>(database, name, rows, groups);
+  };
+  const all = [...processIds.keys()];
+  const hasOne = (id: string): boolean => processIds.get(id)?.length === 1;
+  const [failed, ...live] = await Promise.all([
+    count('count_failed_instances', `status = 'failed'`, all),
+    count('count_live_of_deployments', 'ended_at IS NULL', all.filter(hasOne), 'NULL::text'),
+    count('count_live_instances', 'ended_at IS NULL', all.filter((id) => !hasOne(id))),
+  ]);
+  const failedOf = new Map(failed.rows.map((row) => [`${row.deploymentId} ${row.processId}`, row.count]));
+  const rows = live.flatMap((counted) => counted.rows).map(({ deploymentId, count: liveCount, ...row }) => {
+    const processId = row.processId ?? processIds.get(deploymentId)?.[0] ?? '';
+    const failedCount = failedOf.get(`${deploymentId} ${processId}`) ?? 0;
+    // The statements see different moments.
+    return { deploymentId, processId, running: Math.max(0, liveCount - failedCount), failed: failedCount };
   });
+  return { rows, isCut: [failed, ...live].some(({ isCut }) => isCut) };
 }
 
 export interface ElementCounts {

@@ -156,6 +156,34 @@ for (const target of testDatabases()) {
       assert.deepEqual(await find(engine, byId('4711')), { ids: [old, fresh], scanned: 1 });
     });
 
+    it('needs no scan once a retired deployment can have no instance left', async (test) => {
+      const engine = await engineOf(test);
+      const plain = await engine.deploy(orders());
+      const old = await start(engine, { order: { orderId: 4711 } });
+      await engine.deploy(orders({ version: '2', searchable: [ORDER_ID] }));
+      const fresh = await start(engine, { order: { orderId: 4711 } });
+      const isScanned = async () => (await find(engine, byId('4711'), 'user-tasks')).scanned > 0;
+      await change(engine, `/sutra/instances/${old}/cancel`);
+      await sql(engine, `UPDATE instance SET ended_at = now() - interval '2 days' WHERE id = '${old}'`);
+      await sql(engine, `UPDATE deployment SET state = 'retired', retired_at = now() - interval '1 day' WHERE id = '${plain}'`);
+      assert.deepEqual([(await find(engine, byId('4711'))).ids, await isScanned()], [[fresh, old], true]);
+      await sql(engine, `DELETE FROM instance WHERE id = '${old}'`);
+      assert.deepEqual([(await find(engine, byId('4711'))).ids, await isScanned()], [[fresh], false]);
+    });
+
+    it('selects the instances of an operation, indexed or not', async (test) => {
+      const engine = await engineOf(test);
+      const ids = [];
+      for (const options of [{}, { version: '2', searchable: [ORDER_ID] }]) {
+        await engine.deploy(orders(options));
+        for (const orderId of [4711, 1]) ids.push(await start(engine, { order: { orderId } }));
+      }
+      const { id } = (await engine.post('/sutra/operations', { action: 'cancel', filter: byId(4711) })).body;
+      await eventually(async () => (await engine.get(`/sutra/operations/${id}`)).body.state === 'done', () => 'it runs');
+      const statuses = await Promise.all(ids.map(async (each) => (await engine.instance(each)).status));
+      assert.deepEqual(statuses, ['terminated', 'running', 'terminated', 'running']);
+    });
+
     for (const retention of ['PT0S', 'PT0.1S']) {
       it(`goes with its instance after a retention of ${retention}`, async (test) => {
         const env = {

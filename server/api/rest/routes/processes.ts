@@ -38,10 +38,9 @@ export const processRoutes: readonly RestRoute[] = [
       const live = (await listLiveDeployments(database)).filter(
         (row) => isInScope(scope, row) && isInScope([{ ...query, channels: null }], row),
       );
-      const counts = await countLiveInstances(
-        database,
-        live.map(({ id }) => id),
-      );
+      const processIds = new Map<string, readonly string[]>();
+      for (const { id } of live) processIds.set(id, [...((await deployments.model(id))?.processes.keys() ?? [])]);
+      const counts = await countLiveInstances(database, processIds);
       const countOf = new Map(counts.rows.map((row) => [`${row.deploymentId} ${row.processId}`, row]));
       const processes = [];
       for (const { id: deploymentId, tenant, module, version, state } of live) {
