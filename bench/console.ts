@@ -82,7 +82,7 @@ interface Answer {
   readonly elements: readonly unknown[];
 }
 
-async function measureRoutes(url: string, hasHistory: boolean): Promise<void> {
+async function measureRoutes(url: string, isSearchOnly: boolean): Promise<void> {
   const timed = (name: string, belowMs: number, path: string, isRight: (answer: Answer) => boolean) =>
     measure(name, belowMs, async () => {
       const startedAt = performance.now();
@@ -98,12 +98,6 @@ async function measureRoutes(url: string, hasHistory: boolean): Promise<void> {
     `${byId}none`,
     ({ search }) => search.scannedCount === 0,
   );
-  await timed(
-    'API: a value without its path',
-    1_000,
-    'instances?value=ended-1.1',
-    ({ instances }) => instances.length === 1,
-  );
   let scannedCount = 0;
   await timed(
     'API: one request of a scan',
@@ -112,8 +106,14 @@ async function measureRoutes(url: string, hasHistory: boolean): Promise<void> {
     ({ search }) => (scannedCount = search.scannedCount) > 0,
   );
   report.figure('instances that it read', scannedCount, { digits: 0 });
-  if (hasHistory)
-    await timed('API: timings', 1_000, 'timings?processId=fulfilment', ({ elements }) => elements.length > 0);
+  if (isSearchOnly) return;
+  await timed(
+    'API: a value without its path',
+    1_000,
+    'instances?value=ended-1.1',
+    ({ instances }) => instances.length === 1,
+  );
+  await timed('API: timings', 1_000, 'timings?processId=fulfilment', ({ elements }) => elements.length > 0);
 }
 
 async function measurePages(url: string, browser: Browser): Promise<void> {
@@ -163,9 +163,9 @@ await withCleanup(async (cleanup) => {
     const client = new HttpClient(engine.url, SENDERS);
     await fill(client, REAL_ORDERS);
     client.close();
-    await copyOrders(sql, copyCount, isSearchOnly ? ['instance', 'instance_term', 'alias'] : ORDER_TABLES);
+    await copyOrders(sql, copyCount, isSearchOnly ? ['instance', 'instance_term'] : ORDER_TABLES);
   });
-  await measureRoutes(engine.url, !isSearchOnly);
+  await measureRoutes(engine.url, isSearchOnly);
   if (!isSearchOnly) {
     const browser = await launchBrowser();
     cleanup.add(() => browser.close());

@@ -63,8 +63,9 @@ export async function* readPages(
   } while (cursor !== undefined);
 }
 
-/** A search for a limited number of rows asks for no further page after this time. */
+/** A search for a limited number of rows asks for no further page after this time, and sooner once it has something to show. */
 const MAX_SEARCH_MS = 10_000;
+const MAX_SEARCH_AFTER_HIT_MS = 1_000;
 
 /** So many rows from the cursor on; a limit of null: all of them. */
 export async function readRows(
@@ -83,7 +84,8 @@ export async function readRows(
     rows.push(...page.rows);
     const { search } = page;
     scannedCount += numberOf(search ?? {}, 'scannedCount') ?? 0;
-    const isLate = search !== undefined && performance.now() - startedAt > MAX_SEARCH_MS;
+    const maxMs = rows.length === 0 ? MAX_SEARCH_MS : MAX_SEARCH_AFTER_HIT_MS;
+    const isLate = search !== undefined && performance.now() - startedAt > maxMs;
     if (page.nextCursor === null || (limit !== null && (rows.length >= limit || isLate))) {
       return { rows, nextCursor: page.nextCursor, ...(search && { search: { ...search, scannedCount } }) };
     }

@@ -8,7 +8,7 @@ import type { YamlEntry } from '../yaml/reader.ts';
 import { declaredSensitiveNames } from './sensitive-names.ts';
 
 /** Every turn looks at each path. A guess at more than a person searches by. */
-const MAX_SEARCHABLE_PATHS = 20;
+export const MAX_SEARCHABLE_PATHS = 20;
 
 /** The paths, with where each is written. */
 export type SearchablePaths = ReadonlyMap<string, Place>;

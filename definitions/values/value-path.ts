@@ -3,7 +3,7 @@ import { numberLiteral } from './number-literal.ts';
 import { isFeelNumber, type FeelNumber } from './number.ts';
 import { isContext, ownProperty, Temporal, type Value } from './value.ts';
 
-const MAX_PATH_LENGTH = 200;
+export const MAX_PATH_LENGTH = 200;
 export const PATH_RULE = `names with dots between them, such as order.orderId, in at most ${MAX_PATH_LENGTH} characters; a list needs no index`;
 
 export type Leaf = string | boolean | FeelNumber | Temporal;

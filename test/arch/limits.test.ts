@@ -53,6 +53,9 @@ import { MAX_RUN_CHANNELS } from '../../engine/runs/run-channels.ts';
 import { MAX_SCHEDULES } from '../../engine/runs/schedules.ts';
 import { MAX_STEPS, MAX_WAITING_BYTES } from '../../engine/runs/step-writer.ts';
 import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
+import { MAX_SEARCHABLE_PATHS } from '../../definitions/package/searchable.ts';
+import { MAX_PATH_LENGTH } from '../../definitions/values/value-path.ts';
+import { SAMPLE_SIZE } from '../../server/api/views/timings.ts';
 import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
 import { MAX_FAIR_TASKS } from '../../engine/store/tasks/fair-claim.ts';
 import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engine/tasks/failure-text.ts';
@@ -111,6 +114,8 @@ const values: Record<string, string> = {
   'Parts of a multipart': `${count(multipart.MAX_PARTS)}, ${size(multipart.MAX_HEADER_BYTES)}`,
   'Memory for a history page': size(heap.spareBytes),
   'Rows read for one count': count(MAX_COUNTED_ROWS),
+  '[Searchable paths]': `${count(MAX_SEARCHABLE_PATHS)}; ${count(MAX_PATH_LENGTH)}`,
+  'Instances whose history': count(SAMPLE_SIZE),
   'Processes in `GET': count(MAX_LISTED_PROCESSES),
   'Flow nodes of a process that is laid': count(MAX_LAID_OUT_NODES),
   'Depth of JSON': count(defaultJsonLimits.maxDepth),

@@ -70,7 +70,8 @@ export const READ_HISTORIES: Statement = {
   text: `
 SELECT place, turn, at, entries
 FROM (
-  SELECT page.*, sum(octet_length(entries)) OVER (ORDER BY place, turn) - octet_length(entries) AS bytes_before
+  SELECT place, turn, at, entries,
+    sum(octet_length(entries)) OVER (ORDER BY place, turn) - octet_length(entries) AS bytes_before
   FROM (
     SELECT k.place::integer - 1 AS place, h.turn, h.at, h.entries
     FROM unnest($1::uuid[]) WITH ORDINALITY AS k (id, place)
