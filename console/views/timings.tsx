@@ -28,14 +28,27 @@ type Measure = keyof typeof MEASURES;
 const HEATS = [1, 2, 3, 4] as const;
 
 /** Loads nothing unless the address asks for the timings. They take thousands of histories, so they do not update themselves. */
-export function useTimings(deploymentId: string, processId: string, deployment: Deployment | undefined): Resource<Timings> {
+export function useTimings(
+  deploymentId: string,
+  processId: string,
+  deployment: Deployment | undefined,
+): Resource<Timings> {
   const { view, minutes, versions } = query();
-  const filter = versions === 'all' ? deployment && { tenant: deployment.tenant, module: deployment.module } : { deploymentId };
+  const filter =
+    versions === 'all'
+      ? deployment && { tenant: deployment.tenant, module: deployment.module }
+      : { deploymentId };
   const isWanted = view === 'timings' && filter !== undefined;
   return useApi(isWanted ? withQuery('/sutra/timings', { processId, ...filter, minutes }) : null, 'never');
 }
 
-export function ProcessTimings({ timings, diagram }: { timings: Resource<Timings>; diagram: ProcessDiagram }) {
+export function ProcessTimings({
+  timings,
+  diagram,
+}: {
+  timings: Resource<Timings>;
+  diagram: ProcessDiagram;
+}) {
   const { elementId, measure: asked } = query();
   const measure = asked === 'waiting' || asked === 'working' ? asked : 'duration';
   const chosen = (data: Timings) =>

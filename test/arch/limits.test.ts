@@ -34,9 +34,11 @@ import { MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../../definitions/model/ba
 import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../definitions/model/service-policy.ts';
 import * as userTask from '../../definitions/model/user-task.ts';
 import { packageLimits } from '../../definitions/package/layout.ts';
+import { MAX_SEARCHABLE_PATHS } from '../../definitions/package/searchable.ts';
 import { defaultJsonLimits, JSON_SIZES } from '../../definitions/values/exact-json.ts';
 import { MEMORY_SIZES } from '../../definitions/values/memory-size.ts';
 import { Decimal128 } from '../../definitions/values/number.ts';
+import { MAX_PATH_LENGTH } from '../../definitions/values/value-path.ts';
 import { xmlBounds } from '../../definitions/xml/bounds.ts';
 import * as yamlFile from '../../definitions/yaml/reader.ts';
 import { maxKeyLength } from '../../engine/codec/dedup.ts';
@@ -53,9 +55,6 @@ import { MAX_RUN_CHANNELS } from '../../engine/runs/run-channels.ts';
 import { MAX_SCHEDULES } from '../../engine/runs/schedules.ts';
 import { MAX_STEPS, MAX_WAITING_BYTES } from '../../engine/runs/step-writer.ts';
 import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
-import { MAX_SEARCHABLE_PATHS } from '../../definitions/package/searchable.ts';
-import { MAX_PATH_LENGTH } from '../../definitions/values/value-path.ts';
-import { SAMPLE_SIZE } from '../../server/api/views/timings.ts';
 import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
 import { MAX_FAIR_TASKS } from '../../engine/store/tasks/fair-claim.ts';
 import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engine/tasks/failure-text.ts';
@@ -76,6 +75,7 @@ import { CALLS_PER_SLOT, REGISTER_WITHIN_MS } from '../../server/api/rest/stream
 import * as fetchRoute from '../../server/api/rest/tasks/fetch-route.ts';
 import { MAX_PROGRESS_BYTES } from '../../server/api/rest/tasks/lock-routes.ts';
 import { MAX_SEARCHED } from '../../server/api/views/sensitive-values.ts';
+import { SAMPLE_SIZE } from '../../server/api/views/timings.ts';
 
 const page = readFileSync(new URL('../../docs/reference/limits.md', import.meta.url), 'utf8');
 

@@ -13,18 +13,18 @@ const read = (path: string): string => readFileSync(join(projectDir, path), 'utf
 const hasCurl = spawnSync('curl', ['--version']).status === 0;
 const hasPsql = spawnSync('psql', ['--version']).status === 0;
 
-async function newestHistory(session: PageSession): Promise<string> {
-  const listed = await fetch(`${session.url}/sutra/instances`);
+async function newestHistory(session: PageSession, query = ''): Promise<string> {
+  const listed = await fetch(`${session.url}/sutra/instances${query}`);
   const { instances } = (await listed.json()) as { instances: { id: string }[] };
   return await (await fetch(`${session.url}/sutra/instances/${instances[0]?.id}/history`)).text();
 }
 
 /** Follows the steps, and gives the history of the newest instance as text. */
-async function follow(steps: readonly PageStep[]): Promise<string> {
+async function follow(steps: readonly PageStep[], query = ''): Promise<string> {
   const session = await PageSession.open();
   try {
     for (const step of steps) await session.follow(step);
-    return await newestHistory(session);
+    return await newestHistory(session, query);
   } finally {
     await session.close();
   }
@@ -112,7 +112,7 @@ describe('the manual', () => {
     });
 
     it('repairs three instances, and takes a model out and back, as the page on operating says', async () => {
-      assert.match(await follow(stepsOf(read('docs/operating.md'))), /"retried"/);
+      assert.match(await follow(stepsOf(read('docs/operating.md')), '?value=R-3'), /"retried"/);
     });
 
     it('makes a typed project, breaks and repairs an order, and tests it, as the tutorial and the page on testing say', async (t) => {

@@ -72,22 +72,35 @@ export async function countLiveInstances(
       .select({ deploymentId: 'deployment_id' }, database.knex.raw(`${processId} AS "processId"`))
       .whereRaw(`${condition} AND deployment_id = ANY(?::text[])`, [[...ids]]);
     const groups = { keys: '"deploymentId", "processId"', columns: 'count(*) AS count' };
-    return countBy<{ deploymentId: string; processId: string | null; count: number }>(database, name, rows, groups);
+    return countBy<{ deploymentId: string; processId: string | null; count: number }>(
+      database,
+      name,
+      rows,
+      groups,
+    );
   };
   const all = [...processIds.keys()];
   const hasOne = (id: string): boolean => processIds.get(id)?.length === 1;
   const [failed, ...live] = await Promise.all([
     count('count_failed_instances', `status = 'failed'`, all),
     count('count_live_of_deployments', 'ended_at IS NULL', all.filter(hasOne), 'NULL::text'),
-    count('count_live_instances', 'ended_at IS NULL', all.filter((id) => !hasOne(id))),
+    count(
+      'count_live_instances',
+      'ended_at IS NULL',
+      all.filter((id) => !hasOne(id)),
+    ),
   ]);
-  const failedOf = new Map(failed.rows.map((row) => [`${row.deploymentId} ${row.processId}`, row.count]));
-  const rows = live.flatMap((counted) => counted.rows).map(({ deploymentId, count: liveCount, ...row }) => {
-    const processId = row.processId ?? processIds.get(deploymentId)?.[0] ?? '';
-    const failedCount = failedOf.get(`${deploymentId} ${processId}`) ?? 0;
-    // The statements see different moments.
-    return { deploymentId, processId, running: Math.max(0, liveCount - failedCount), failed: failedCount };
-  });
+  const failedOf = new Map(
+    failed.rows.map((row) => [`${row.deploymentId} ${row.processId ?? ''}`, row.count]),
+  );
+  const rows = live
+    .flatMap((counted) => counted.rows)
+    .map(({ deploymentId, count: liveCount, ...row }) => {
+      const processId = row.processId ?? processIds.get(deploymentId)?.[0] ?? '';
+      const failedCount = failedOf.get(`${deploymentId} ${processId}`) ?? 0;
+      // The statements see different moments.
+      return { deploymentId, processId, running: Math.max(0, liveCount - failedCount), failed: failedCount };
+    });
   return { rows, isCut: [failed, ...live].some(({ isCut }) => isCut) };
 }
 

@@ -178,7 +178,10 @@ for (const target of testDatabases()) {
         await post(`/sutra/processes/parent/start?module=${module}`, { businessKey: 'K-1' });
       assert.deepEqual(
         (await get('/sutra/processes?module=open')).processes.map((each) => [each.id, each.running]).sort(),
-        [['child', 0], ['parent', 1]],
+        [
+          ['child', 0],
+          ['parent', 1],
+        ],
       );
       const { instances } = await get('/sutra/instances?key=K-1');
       assert.deepEqual(

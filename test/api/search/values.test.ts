@@ -165,7 +165,10 @@ for (const target of testDatabases()) {
       const isScanned = async () => (await find(engine, byId('4711'), 'user-tasks')).scanned > 0;
       await change(engine, `/sutra/instances/${old}/cancel`);
       await sql(engine, `UPDATE instance SET ended_at = now() - interval '2 days' WHERE id = '${old}'`);
-      await sql(engine, `UPDATE deployment SET state = 'retired', retired_at = now() - interval '1 day' WHERE id = '${plain}'`);
+      await sql(
+        engine,
+        `UPDATE deployment SET state = 'retired', retired_at = now() - interval '1 day' WHERE id = '${plain}'`,
+      );
       assert.deepEqual([(await find(engine, byId('4711'))).ids, await isScanned()], [[fresh, old], true]);
       await sql(engine, `DELETE FROM instance WHERE id = '${old}'`);
       assert.deepEqual([(await find(engine, byId('4711'))).ids, await isScanned()], [[fresh], false]);
@@ -179,7 +182,10 @@ for (const target of testDatabases()) {
         for (const orderId of [4711, 1]) ids.push(await start(engine, { order: { orderId } }));
       }
       const { id } = (await engine.post('/sutra/operations', { action: 'cancel', filter: byId(4711) })).body;
-      await eventually(async () => (await engine.get(`/sutra/operations/${id}`)).body.state === 'done', () => 'it runs');
+      await eventually(
+        async () => (await engine.get(`/sutra/operations/${id}`)).body.state === 'done',
+        () => 'it runs',
+      );
       const statuses = await Promise.all(ids.map(async (each) => (await engine.instance(each)).status));
       assert.deepEqual(statuses, ['terminated', 'running', 'terminated', 'running']);
     });

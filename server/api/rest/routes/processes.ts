@@ -39,7 +39,8 @@ export const processRoutes: readonly RestRoute[] = [
         (row) => isInScope(scope, row) && isInScope([{ ...query, channels: null }], row),
       );
       const processIds = new Map<string, readonly string[]>();
-      for (const { id } of live) processIds.set(id, [...((await deployments.model(id))?.processes.keys() ?? [])]);
+      for (const { id } of live)
+        processIds.set(id, [...((await deployments.model(id))?.processes.keys() ?? [])]);
       const counts = await countLiveInstances(database, processIds);
       const countOf = new Map(counts.rows.map((row) => [`${row.deploymentId} ${row.processId}`, row]));
       const processes = [];
