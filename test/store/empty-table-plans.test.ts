@@ -24,7 +24,7 @@ const MAY_READ_THE_OUTBOX = ['retire_deployments', 'reopen_deployments', 'read_d
 const READ_ONE_SENT = ['read_send_use', 'peek_sent'];
 
 /** What only inserts reads none of these; run six times, most of it would violate a key. */
-const ONLY_INSERTS = /^(?:insert_|append_|raise_|guard_|open_audit_|write_principal$)/;
+const ONLY_INSERTS = /^(?:insert_|append_|raise_|guard_|open_audit_|write_principal$|put_schedule$)/;
 
 const COLUMNS = `id, deployment_id, tenant, module, version, channel, process_id, instance_id, element_id,
   idempotency_key, headers, content_type, body, expects_answer, retries, policy, priority, visible_at`;
