@@ -63,7 +63,7 @@ describe('sutra completion bash', () => {
       inst: 'instance',
       'instance m': 'move migrate',
       'db re': 'rekey',
-      'worker ': 'list revoke',
+      'worker ': 'list revoke ceilings',
       'task retry --inc': '--include-once',
       'task list --channel retry --st': '--state',
       'lint --format ': 'text json sarif',

@@ -81,7 +81,9 @@ for (const target of testDatabases()) {
         assert.match(JSON.stringify(incident), new RegExp(message));
         assert.equal(calls.filter((id) => id === instanceId).length, 1);
       }
-      lossyOutcomes.push(() => ({ cause: new (class Declined extends Error {})() }));
+      // A class is warned of once in a process, and this test runs on each database.
+      const Declined = Object.defineProperty(class extends Error {}, 'name', { value: `Declined-${target.name}` });
+      lossyOutcomes.push(() => ({ cause: new Declined() }));
       const { instanceId } = (await engine.post('/channels/lossy', {})).body;
       assert.equal((await engine.ended(instanceId)).status, 'completed');
       assert.match(log.lines.join('\n'), /registered-value-emptied.*Declined/);

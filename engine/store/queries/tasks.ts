@@ -101,7 +101,11 @@ WHERE id = $1::uuid`,
 
 export async function readExternalTask(database: Database, id: string): Promise<TaskRow | null> {
   const rows = openTasks(database.cipher, await database.run<TaskRow>(READ_EXTERNAL_TASK, [id]));
-  return (await withWholeBodies(database, rows))[0] ?? null;
+  const [task] = await withWholeBodies(database, rows);
+  if (task === undefined) return null;
+  // The row is shown as it is, and how its body is stored is no part of that.
+  const { valueBytes: _bytes, bodyValues: _values, ...row }: TaskRow & { valueBytes?: unknown; bodyValues?: unknown } = task;
+  return row;
 }
 
 /** Uses `external_task_instance`. */
