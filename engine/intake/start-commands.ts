@@ -13,7 +13,7 @@ import {
   tenantOf,
   type ProcessRequest,
 } from '../deployments/start-points.ts';
-import { isInScope, type Scope } from '../ports/scope.ts';
+import { isInScope, wholeTenants, type Scope } from '../ports/scope.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { ProcessStarts, Requester, StartedByConditions, StartedProcess } from './process-starts.ts';
 import { throwSignal, type ThrownFromOutside } from './throw-signal.ts';
@@ -56,11 +56,13 @@ export class StartCommands {
     scope: Scope,
     { trace }: Requester,
   ): Promise<StartedByConditions> {
-    const deployments = this.#live(scope);
-    const whose = tenantOf(deployments, tenant);
+    const whose = this.#tenantOf(tenant, scope);
     if (whose === null) return { started: [], failed: [], isDuplicate: false };
     requireTenant(scope, whose);
-    const conditional = conditionalStartsOf(deployments, whose);
+    const conditional = conditionalStartsOf(this.#live(scope), whose);
+    // The request can only be meant for modules that the caller's grants leave out.
+    if (conditional.length === 0 && conditionalStartsOf(this.#live(null), whose).length > 0)
+      requireWholeTenant(scope, whose);
     return this.#options.starts.startByConditions(whose, conditional, variables, idempotencyKey, trace);
   }
 
@@ -72,13 +74,18 @@ export class StartCommands {
     scope: Scope,
     { trace }: Requester,
   ): Promise<ThrownFromOutside> {
-    const whose = tenantOf(this.#live(scope), tenant);
+    const whose = this.#tenantOf(tenant, scope);
     if (whose === null) return { instances: 0, starts: 0, isDuplicate: false };
     requireWholeTenant(scope, whose);
     const signal = { tenant: whose, name, payload, idempotencyKey, ...(trace && { trace }) };
     const thrown = await throwSignal(this.#options.database, signal);
     if (!thrown.isDuplicate && thrown.instances + thrown.starts > 0) this.#options.wakeSignals();
     return thrown;
+  }
+
+  /** Null: the caller's tenants have no deployment. A grant that covers none, such as one for channels, still has its tenant. */
+  #tenantOf(named: string | null, scope: Scope): string | null {
+    return tenantOf(this.#live(scope), named) ?? tenantOf(this.#live(wholeTenants(scope)), null);
   }
 
   #live(scope: Scope): readonly LiveDeployment[] {

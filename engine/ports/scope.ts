@@ -48,6 +48,11 @@ export function covers(scope: Scope, inner: ScopeEntry): boolean {
   );
 }
 
+/** All of each tenant in which the scope covers anything. */
+export function wholeTenants(scope: Scope): Scope {
+  return scope?.map(({ tenant }) => ({ tenant, module: null, channels: null })) ?? null;
+}
+
 /** The one tenant or module that a scope is limited to. Null: it has several, or any. */
 export function theOnly(scope: Scope, field: 'tenant' | 'module'): string | null {
   const value = scope?.[0]?.[field] ?? null;

@@ -139,15 +139,15 @@ for (const target of testDatabases()) {
       }
       const acme = await principalWith(admin, [{ role: 'operator', tenant: 'acme' }]);
       const zeta = await principalWith(admin, [{ role: 'operator', tenant: 'zeta' }]);
-      const foreign = await run({ action: 'cancel', filter: { tenant: 'zeta' } }, acme);
+      const foreign = await acme.post(OPERATIONS, { action: 'cancel', filter: { tenant: 'zeta' } });
       const own = await run({ action: 'cancel', filter: { key: 'K-77' } }, acme);
       assert.deepEqual(
-        [foreign.matched, own.succeeded, await count({ tenant: 'zeta', status: 'failed' })],
-        [0, 3, 3],
+        [foreign.body.code, own.succeeded, await count({ tenant: 'zeta', status: 'failed' })],
+        ['SUTRA.TENANT.NOT_FOUND', 3, 3],
       );
       const forZeta = await run({ action: 'retry', filter: { tenant: 'zeta' } });
       const listed = async (caller) => (await caller.get(OPERATIONS)).body.operations.map(({ id }) => id);
-      assert.deepEqual([await listed(acme), await listed(zeta)], [[own.id, foreign.id], [forZeta.id]]);
+      assert.deepEqual([await listed(acme), await listed(zeta)], [[own.id], [forZeta.id]]);
       for (const answer of [
         zeta.get(`${OPERATIONS}/${own.id}`),
         zeta.get(`${OPERATIONS}/${own.id}/items`),

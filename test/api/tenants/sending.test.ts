@@ -71,9 +71,10 @@ for (const target of anyDatabase()) {
         body.map(({ processInstance }) => processInstance.tenantId),
         ['acme', 'acme'],
       );
-      assert.deepEqual(
-        (await ofTenant.post('/engine-rest/message', { ...message, tenantId: 'zeta' })).body,
-        [],
+      assertRefused(
+        await ofTenant.post('/engine-rest/message', { ...message, tenantId: 'zeta' }),
+        404,
+        NO_TENANT,
       );
       const producer = await principalWith(admin, [{ role: 'producer', tenant: 'acme' }]);
       assertRefused(

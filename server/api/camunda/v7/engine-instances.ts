@@ -2,6 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import {
   businessKeysOf,
@@ -229,7 +230,10 @@ async function remove(
   { caller, params: { id = '' }, query: fields, scope }: CamundaCall<unknown, CamundaFields>,
 ): Promise<void> {
   try {
-    const { summary } = await requireLive(services, id, 'Process instance', scope);
+    // An instance that the caller can see does exist, so it must not pass for one that has gone.
+    const known = fields.flag('failIfNotExists') === false ? caller.scope('read') : scope;
+    const { summary } = await requireLive(services, id, 'Process instance', known);
+    requirePlace(scope, summary);
     const reason = 'deleted by a client of Camunda 7';
     await services.instances.by(caller.principal).run(summary.id, { kind: 'cancel', reason }, reason);
   } catch (error) {

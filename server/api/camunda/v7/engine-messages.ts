@@ -7,6 +7,7 @@
  * M2 Without `all`, exactly one must match. Two waits in one instance count as two.
  * M3 The match is addressed by its id. If it has moved on since, the message is refused and goes nowhere else.
  * M4 The request needs the credentials of every receiver's channel that has `auth`, before anything is delivered.
+ * M5 A message is refused if the caller's grants leave out every model that has its channel, or variables that it asks for.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
@@ -15,8 +16,13 @@ import { traceOf } from '../../../../base/trace-context.ts';
 import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
-import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
-import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
+import {
+  requireChannel,
+  requirePlace,
+  requireTenant,
+  requireWholeTenant,
+} from '../../../../engine/deployments/scope-checks.ts';
+import { wholeTenants, type Scope } from '../../../../engine/ports/scope.ts';
 import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
@@ -76,11 +82,11 @@ async function correlate(
   }
   // The receivers' variables are not the sender's own.
   if (areVariablesWanted) caller.authorize('read');
-  const shownIn = areVariablesWanted ? { scope: caller.scope('read') } : null;
-  const results = await deliverAll(services, wanted, headers);
+  const results = await deliverAll(services, wanted, headers, caller.scope('read'));
   if (!isResultWanted) return noContent;
   const views = [];
-  for (const result of results) views.push(await afterCommit(resultView(services, result, shownIn)));
+  for (const result of results)
+    views.push(await afterCommit(resultView(services, result, areVariablesWanted)));
   return jsonAnswer(200, views);
 }
 
@@ -118,17 +124,22 @@ async function deliverAll(
   services: Services,
   wanted: Correlation,
   headers: CamundaCall['headers'],
+  readable: Scope,
 ): Promise<readonly Result[]> {
   const models = await modelsOf(services, wanted);
+  // Without `all`, it is refused as a mismatch.
+  if (models.length === 0 && wanted.isForAll) await refuseIfOutOfScope(services, wanted);
   const waits = await findWaits(services, models, wanted);
   const starts =
     wanted.processInstanceId !== null ? [] : models.filter((live) => startsOn(live, wanted.channel));
-  const receivers = [
-    ...waits,
-    ...(wanted.isForAll || waits.length === 0 ? starts.map(({ row }) => row) : []),
-  ];
-  for (const { tenant, module } of receivers)
+  const started = wanted.isForAll || waits.length === 0 ? starts.map(({ row }) => row) : [];
+  for (const { tenant, module } of [...waits, ...started])
     services.httpChannel.checkSender({ tenant, module, channel: wanted.channel }, headers);
+  if (wanted.areVariablesWanted) {
+    for (const { tenant, instanceModule } of waits)
+      requirePlace(readable, { tenant, module: instanceModule });
+    for (const { tenant, module } of started) requirePlace(readable, { tenant, module });
+  }
   if (wanted.isForAll) {
     if (wanted.areVariablesWanted) checkAnswerSize(waits, starts.length, wanted.variables);
     const results: Result[] = [];
@@ -150,6 +161,15 @@ async function deliverAll(
   } catch (error) {
     throw isNotThere(error) ? mismatch(wanted, 0, 'executions', error) : error;
   }
+}
+
+/** M5. Only the caller's own tenants are searched, so the refusal tells nothing of another. */
+async function refuseIfOutOfScope(services: Services, wanted: Correlation): Promise<void> {
+  const { scope, tenant, channel } = wanted;
+  if (scope === null) return;
+  if (tenant !== null) requireTenant(scope, tenant);
+  for (const { row } of await modelsOf(services, { ...wanted, scope: wholeTenants(scope) }))
+    requireWholeTenant(scope, row.tenant, channel);
 }
 
 /** Before anything is delivered: the answer holds the variables of all receivers at once. */
@@ -243,11 +263,10 @@ function mismatch({ messageName }: Correlation, found: number, what: string, cau
 async function resultView(
   services: Services,
   { kind, instanceId, tenant }: Result,
-  shownIn: { readonly scope: Scope } | null,
+  areVariablesWanted: boolean,
 ): Promise<Record<string, unknown>> {
   const reading = await readInstanceState(services, instanceId);
   const isEnded = reading === undefined || reading.summary.endedAt !== null;
-  const isShown = reading !== undefined && shownIn !== null && isInScope(shownIn.scope, reading.summary);
   const [instance = null] =
     kind === 'Execution' || reading === undefined ? [] : await instanceViews(services, [reading.summary]);
   return {
@@ -257,6 +276,6 @@ async function resultView(
         ? null
         : { id: instanceId, processInstanceId: instanceId, ended: isEnded, tenantId: tenantIdOf(tenant) },
     processInstance: instance === null ? null : { ...instance, ended: isEnded },
-    ...(shownIn === null ? {} : { variables: writeVariables((isShown ? reading.variables : null) ?? {}) }),
+    ...(areVariablesWanted ? { variables: writeVariables(reading?.variables ?? {}) } : {}),
   };
 }

@@ -1,6 +1,7 @@
 /** The routes of operations on sets of instances. A caller sees an operation only if its scope covers all of it. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { newId } from '../../../../base/new-id.ts';
+import { requireTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { Scope, ScopeEntry } from '../../../../engine/ports/scope.ts';
 import {
   countItemFailures,
@@ -60,7 +61,7 @@ export const operationRoutes: readonly RestRoute[] = [
       200: jsonDoc('A dry run: how many instances match.', 'OperationDryRun'),
       202: jsonDoc('It has begun, and goes on in the engine.', 'Operation'),
     },
-    codes: ADMIN_CODES,
+    codes: ['SUTRA.TENANT.NOT_FOUND', ...ADMIN_CODES],
     auditDetail: ({ body }) => {
       const { action, dryRun: isDryRun, limit, deploymentId, moves } = body;
       return {
@@ -187,8 +188,12 @@ function reachOf(scope: Scope, { filter: { tenant, module } }: OperationRequest)
   const narrowed = entries
     .filter((entry) => entry.channels === null && fits(entry.tenant, tenant) && fits(entry.module, module))
     .map((entry) => ({ tenant: entry.tenant ?? tenant, module: entry.module ?? module, channels: null }));
-  // Everybody would cover an empty scope.
-  return narrowed.length > 0 ? narrowed : entries;
+  if (narrowed.length > 0) return narrowed;
+  if (tenant !== null) requireTenant(scope, tenant);
+  throw new EngineError(
+    'SUTRA.AUTH.FORBIDDEN',
+    "the caller's grants cover no instance that the filter can match",
+  );
 }
 
 function ownerOf({ principal, authority }: Caller): OperationOwner {
