@@ -41,6 +41,7 @@ import type { Database } from '../engine/store/driver/database.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
+import { ChannelPaths } from './api/channel-paths.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import { Identity } from './api/identity/identity.ts';
 import { OperationLoop } from './api/rest/operations/operation-loop.ts';
@@ -121,7 +122,8 @@ export function assembleParts(deps: EngineDeps): Parts {
   const { meter } = metrics;
   meter.gauge('sutra_database_statements', () => database.statementCount());
 
-  const registry = createRegistry(deps, () => transports);
+  const paths = new ChannelPaths(() => services);
+  const registry = createRegistry(deps, paths, () => transports);
   const committed = (written: Written): void => wakeAfter(written, loops, pull.dispatcher);
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
   const timerDue = (): void => loops.timerLoop.noticeDue(0);
@@ -133,7 +135,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const sinks = directSinks(transports);
   const loops = createLoops(deps, { intake, registry, transports, tasks: pull.tasks }, meter);
   const { relay, startTimerLoop, signals } = loops;
-  const deployer = createDeployer(deps, access, registry, transports, () => startTimerLoop.wake());
+  const deployer = createDeployer(deps, access, registry, transports, paths, () => startTimerLoop.wake());
   const scheduleLoop = createScheduleLoop({ fire: (id) => services.schedules.fire(id), ...intakeParts });
   const addJob: AddJob = (job) => new SentJobs(services).add(job);
   const services: Services = {
@@ -329,6 +331,7 @@ function directSinks(transports: readonly Transport[]): DirectSinks {
 
 function createRegistry(
   { settings, functions, database, log, host }: EngineDeps,
+  paths: ChannelPaths,
   transports: () => readonly Transport[],
 ): DeploymentRegistry {
   const registeredNames = Object.keys(functions);
@@ -339,7 +342,10 @@ function createRegistry(
     pollIntervalMs: settings.deployments.pollIntervalMs,
     log,
     prepare: (deployments) => ceilings.check(deployments),
-    changed: (deployments, services) => bindTransports(transports(), deployments, registeredNames, services),
+    changed: (deployments, services) => {
+      bindTransports(transports(), deployments, registeredNames, services);
+      paths.log(deployments);
+    },
   });
 }
 
@@ -348,6 +354,7 @@ function createDeployer(
   access: PackageAccess,
   registry: DeploymentRegistry,
   transports: readonly Transport[],
+  paths: ChannelPaths,
   activated: () => void,
 ): Deployer {
   return new Deployer({
@@ -357,6 +364,7 @@ function createDeployer(
     access,
     transports,
     registeredNames: new Set(Object.keys(functions)),
+    pathWarnings: (model) => paths.warnings(model),
     activated,
     log,
   });

@@ -41,6 +41,13 @@ export const deploymentCodes = {
     meaning: 'Another module already listens on the same address; nothing was deployed.',
     remedy: 'Change the bind of the channel, or drain the other module first.',
   },
+  'SUTRA.DEPLOYMENT.PATH_UNREACHABLE': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning:
+      "A warning: a route of an optional API has an HTTP channel's path, or clients would rewrite that path.",
+    remedy: 'The package is deployed. Give the channel another path, and deploy it again.',
+  },
   'SUTRA.DEPLOYMENT.SECRET_FORBIDDEN': {
     httpStatus: 422,
     retry: 'after-change',

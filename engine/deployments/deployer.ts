@@ -55,6 +55,8 @@ export interface DeployerOptions {
   readonly transports: readonly Pick<Transport, 'name' | 'missingClient'>[];
   /** Names of the embedding program's `registered:` functions. */
   readonly registeredNames: ReadonlySet<string>;
+  /** Warns of HTTP channels that senders cannot reach. Only the server knows its routes. */
+  readonly pathWarnings: (model: PackageModel) => readonly Finding[];
   /** Called after a commit that made a deployment active: timers may start instances of it from now on. */
   readonly activated: () => void;
   readonly log: Log;
@@ -103,7 +105,7 @@ export class Deployer {
       edition: Math.trunc(edition),
       searchable: model.searchable,
     };
-    const warnings = [...findings];
+    const warnings = [...findings, ...this.#options.pathWarnings(model)];
     const alongside: Alongside = async (connection) => {
       // An older replica would read the package by its own rules, or not at all.
       await requireFormat(connection, formatOf(edition), 'a new package');

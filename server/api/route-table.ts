@@ -43,14 +43,19 @@ import { guardScope } from './scope-guard.ts';
 import type { Services } from './services.ts';
 import { weaveRoutes } from './weave/index.ts';
 
+/** Each with its setting below `sutra.compat`. */
+export const OPTIONAL_APIS = [
+  ['camunda7', camunda7Routes],
+  ['camunda8', camunda8Routes],
+  ['weave', weaveRoutes],
+] as const;
+
 export function routeTable(services: Services): readonly Route[] {
-  const { camunda7, camunda8, weave = false } = services.settings.compat;
+  const { compat } = services.settings;
   return [
     ...restRoutes(services),
     ...consoleRoutes(services),
-    ...(camunda7 ? camunda7Routes(services) : []),
-    ...(camunda8 ? camunda8Routes(services) : []),
-    ...(weave ? weaveRoutes(services) : []),
+    ...OPTIONAL_APIS.flatMap(([name, routesOf]) => (compat[name] === true ? routesOf(services) : [])),
   ].map((route) => guardScope(hideSensitive(services, route), services.database));
 }
 

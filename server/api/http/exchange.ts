@@ -61,7 +61,7 @@ function contentTypeOf(body: AnswerBody): string | null {
 export interface ExchangeOptions {
   readonly log: Log;
   readonly isClosing: () => boolean;
-  readonly protocolOf: (path: string) => Protocol;
+  readonly protocolOf: (path: string, method: string | undefined) => Protocol;
   /** The `Keep-Alive` header of an answer whose connection stays open. Null: the server writes its own. */
   readonly keepAlive: string | null;
   /** The path below which the engine is mounted. */
@@ -99,7 +99,7 @@ export class Exchange {
     this.response = response;
     this.path = target.path;
     this.query = target.query;
-    this.protocol = options.protocolOf(target.path);
+    this.protocol = options.protocolOf(target.path, request.method);
     this.route = this.protocol.prefix || 'unknown';
     this.commonHeaders = options.commonHeaders;
     this.#connection = connection;

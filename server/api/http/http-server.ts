@@ -93,7 +93,7 @@ export class HttpServer {
     this.#exchangeOptions = {
       log: options.log,
       isClosing: () => this.#isClosing,
-      protocolOf: (path) => options.router.protocolOf(path),
+      protocolOf: (path, method) => options.router.protocolOf(path, method),
       keepAlive: `timeout=${Math.floor(timeouts.keepAliveMs / 1000)}`,
       commonHeaders: securityHeaders(options.tls !== null),
     };

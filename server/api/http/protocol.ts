@@ -4,7 +4,7 @@ import { encodeProblem, PROBLEM_CONTENT_TYPE, type Problem } from '../errors/pro
 import { bytesAnswer, type Answer } from './answer.ts';
 
 export interface Protocol {
-  /** Every path below it is this protocol's, whether it has a route or not. No `/` at the end. */
+  /** Every path below it is this protocol's, whether it has a route or not, but for a POST to a channel. No `/` at the end. */
   readonly prefix: string;
   /** The server adds `Retry-After` and the like. @param path of the request, as it came */
   readonly refuse: (problem: Problem, path: string) => Answer;

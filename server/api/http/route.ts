@@ -60,3 +60,12 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
 
 /** Matches `{name}` in a route's path. */
 export const PATH_PARAMETER = /\{([A-Za-z]+)\}/g;
+
+/** The route that takes a POST to this path, as the router would match it. */
+export function postRouteAt(routes: readonly Route[], path: string): Route | undefined {
+  const segments = path.split('/');
+  const fits = (parts: readonly string[]): boolean =>
+    parts.length === segments.length &&
+    parts.every((part, index) => part.startsWith('{') || part === segments[index]);
+  return routes.find((route) => route.method === 'POST' && fits(route.path.split('/')));
+}

@@ -4,16 +4,18 @@
  *
  * R1 Where several routes fit a path, the one with the most literal segments wins.
  * R2 A request without a route is refused in the protocol of its path, with the methods that the path has.
+ * R3 A channel never takes a request from a route. It gets a POST to its path that no route takes, also below an API's prefix.
  */
 import type * as Express from 'express';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { commonJs } from '../../../base/load-package.ts';
+import type { PathBinding } from '../../../channels/http/bindings.ts';
 import type { HttpIntake } from '../../../channels/http/intake.ts';
 import { channelRoute, hasOwnAuth } from './channel-route.ts';
 import type { Exchange } from './exchange.ts';
 import { nativeProtocol, type Protocol } from './protocol.ts';
-import { PATH_PARAMETER, type Route } from './route.ts';
+import { PATH_PARAMETER, postRouteAt, type Route } from './route.ts';
 import { runRoute, urlInvalid, type Pipeline } from './run-route.ts';
 
 /** No channel is served below these, whatever it is bound to. */
@@ -75,7 +77,22 @@ export class Router {
   }
 
   /** The protocol in which a request of that path is refused. */
-  protocolOf(path: string): Protocol {
+  protocolOf(path: string, method: string | undefined): Protocol {
+    const protocol = this.#apiOf(path);
+    if (protocol === nativeProtocol || method !== 'POST') return protocol;
+    return this.#channelAt(path) === null ? protocol : nativeProtocol;
+  }
+
+  /** R3. Our own API takes a POST only at reserved paths. */
+  #channelAt(path: string): PathBinding | null {
+    const channel = this.#options.channels.match(path);
+    if (channel === null || isReservedPath(path)) return null;
+    const isTaken =
+      this.#apiOf(path) !== nativeProtocol && postRouteAt(this.#options.routes, path) !== undefined;
+    return isTaken ? null : channel;
+  }
+
+  #apiOf(path: string): Protocol {
     for (const protocol of this.#protocols) {
       if (path.startsWith(protocol.prefix) && (path[protocol.prefix.length] ?? '/') === '/') return protocol;
     }
@@ -85,20 +102,17 @@ export class Router {
   /** Answers the exchange, by its route or with a refusal. */
   serve(exchange: Exchange): void {
     if (this.#serveHot(exchange)) return;
-    const { path, request, response, protocol } = exchange;
-    const channel =
-      protocol === nativeProtocol && !isReservedPath(path) ? this.#options.channels.match(path) : null;
-    if (channel !== null) {
+    const { path, request, response } = exchange;
+    const channel = this.#channelAt(path);
+    if (channel !== null && request.method === 'POST') {
       const route = hasOwnAuth(channel) ? this.#guardedChannelRoute : this.#channelRoute;
-      exchange.route = route.path;
-      if (request.method === route.method) void runRoute(this.#options, route, { path }, exchange);
-      else void exchange.fail(protocol.noRoute(request.method ?? '', path, [route.method]));
+      void runRoute(this.#options, route, { path }, exchange);
       return;
     }
     const others: Route[] = [];
     this.#routings.set(request, { exchange, others });
     this.#express(request as Express.Request, response as Express.Response, (error?: unknown) => {
-      if (error === undefined || error === null) refuse(exchange, others);
+      if (error === undefined || error === null) refuse(exchange, others, channel && this.#channelRoute);
       else void exchange.fail(error instanceof URIError ? urlInvalid() : error);
     });
   }
@@ -148,9 +162,9 @@ function literalCount({ path }: Route): number {
   return path.split('/').filter((segment) => !segment.startsWith('{')).length;
 }
 
-function refuse(exchange: Exchange, others: readonly Route[]): void {
+function refuse(exchange: Exchange, others: readonly Route[], ofChannel: Route | null = null): void {
   const { protocol, request, path } = exchange;
-  exchange.route = protocol.noRouteLabel(others[0]?.path ?? null);
-  const allow = [...new Set(others.map(({ method }) => method))];
+  exchange.route = ofChannel?.path ?? protocol.noRouteLabel(others[0]?.path ?? null);
+  const allow = [...new Set([...others, ...(ofChannel ? [ofChannel] : [])].map(({ method }) => method))];
   void exchange.fail(protocol.noRoute(request.method ?? '', path, allow));
 }
