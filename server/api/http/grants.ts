@@ -8,7 +8,7 @@ interface GrantRow {
   readonly needsAdminKey?: true;
   /** It shows all tenants at once, so a role with a scope does not hold it. */
   readonly isGlobal?: true;
-  /** Its changes go into the audit log, unless the caller has this role of programs. Absent: never. */
+  /** Its changes go into the audit log, unless the caller holds it by this role of programs alone. Absent: never. */
   readonly audit?: 'always' | { readonly except: Role };
 }
 

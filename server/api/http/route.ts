@@ -55,6 +55,8 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
   readonly body: BodyReader<Body> | null;
   /** What the audit log keeps of the request beside its path. Never a payload or a secret. */
   auditDetail?(call: Call<Params, Query, Body>): Readonly<Record<string, unknown>>;
+  /** Whether this call of a worker's route does an operator's work. It is then recorded for a worker too. */
+  isRepair?(call: Call<Params, Query, Body>): boolean;
   handle(call: Call<Params, Query, Body>): Promise<Answer>;
 }
 

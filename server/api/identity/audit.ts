@@ -4,6 +4,7 @@
  *
  * U1 The entry is committed before the handler runs. A change cannot happen without its entry, even in a crash.
  * U2 An entry holds no payload: only the path, ids from the answer, and what a route's `audit` function selects.
+ * U3 No further grant takes a caller's request out of the log.
  */
 import { newId } from '../../../base/new-id.ts';
 import { theOnly } from '../../../engine/ports/scope.ts';
@@ -47,9 +48,7 @@ export class AuditLog {
 
   /** Runs the route's handler. */
   handle(route: Route, call: Call, exchange: Target): Promise<Answer> {
-    return isRecorded(route, call.caller.principal)
-      ? this.#record(route, call, exchange)
-      : route.handle(call);
+    return isRecorded(route, call) ? this.#record(route, call, exchange) : route.handle(call);
   }
 
   async #record(route: Route, call: Call, { path, query }: Target): Promise<Answer> {
@@ -86,13 +85,19 @@ export class AuditLog {
   }
 }
 
-function isRecorded({ method, grant, isAudited }: Route, principal: Principal | null): boolean {
-  const { audit } = grantRows[grant];
+export function isRecorded(route: Route, call: Call): boolean {
+  const { method, grant, isAudited } = route;
+  const { principal } = call.caller;
+  const { audit, roles } = grantRows[grant];
+  if (route.isRepair?.(call) === true) return principal !== null || hasAdminKey(call.caller);
   if (isAudited !== undefined) return isAudited;
   if (audit === undefined || method === 'GET') return false;
   // Without authentication, only the admin key tells a person from a program.
   if (principal === null) return needsAdminKey(grant);
-  return audit === 'always' || !principal.grants.some(({ role }) => role === audit.except);
+  if (audit === 'always' || roles === 'all') return true;
+  return principal.grants.some(
+    ({ role }) => role !== audit.except && (role === 'admin' || roles.includes(role)),
+  );
 }
 
 function hasAdminKey(caller: Caller): boolean {

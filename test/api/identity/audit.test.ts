@@ -1,7 +1,13 @@
 /** The audit log, and the actor in an instance's history. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { ROLES } from '../../../config/roles.ts';
 import { keyOf } from '../../../server/api/camunda/v8/keys.ts';
+import { RequestBody } from '../../../server/api/camunda/v8/request-body.ts';
+import { isRecorded } from '../../../server/api/identity/audit.ts';
+import { PrincipalSession } from '../../../server/api/identity/principal-session.ts';
+import { routeTable } from '../../../server/api/route-table.ts';
+import { testDeps, testSettings } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
 import { eventually } from '../../support/eventually.ts';
 import { call, flows, packageFiles, simpleOrder, start } from '../../support/packages.ts';
@@ -15,6 +21,42 @@ const plain = packageFiles({
     intake: start('in'),
     plain: `<startEvent id="start"/>${call('wait', 'idle')}<endEvent id="end"/>${flows('start -> wait', 'wait -> end')}`,
   },
+});
+
+describe('over the route table', () => {
+  const compat = { camunda7: true, camunda8: true, weave: true };
+  const routes = routeTable(testDeps({ settings: { ...testSettings, compat } }));
+  const sessionOf = (roles) =>
+    new PrincipalSession({
+      ...{ id: 'id', name: 'name', groups: [] },
+      grants: roles.map((role) => ({ role, tenant: role, module: null, channels: null })),
+    });
+  const holds = (route, role) => sessionOf([role]).scope(route.grant)?.length !== 0;
+  const records = (route, roles) =>
+    isRecorded(route, { caller: sessionOf(roles), body: new RequestBody({}, []) });
+
+  it('U3: a request is recorded with any set of roles exactly if it is with one of them that allows it', () => {
+    for (let bits = 1; bits < 2 ** ROLES.length; bits += 1) {
+      const roles = ROLES.filter((_, index) => (bits >> index) & 1);
+      for (const route of routes) {
+        const allowing = roles.filter((role) => holds(route, role));
+        if (allowing.length === 0) continue;
+        const expected = allowing.some((role) => records(route, [role]));
+        assert.equal(records(route, roles), expected, `${route.method} ${route.path} as ${roles.join()}`);
+      }
+    }
+  });
+
+  it("every change is recorded but a producer's, a worker's, a fetch and a heartbeat", () => {
+    for (const route of routes.filter(({ method, grant }) => method !== 'GET' && !grant.endsWith('read'))) {
+      const isPoll =
+        /\/(fetch-and-lock|fetchAndLock|activation|claim|heartbeat)$/.test(route.path) &&
+        route.grant === 'tasks:work';
+      const program = { 'tasks:work': 'worker', 'messages:send': 'producer' }[route.grant];
+      for (const role of ROLES.filter((each) => holds(route, each)))
+        assert.equal(records(route, [role]), !isPoll && role !== program, `${route.path} as ${role}`);
+    }
+  });
 });
 
 for (const target of testDatabases()) {
@@ -103,6 +145,24 @@ for (const target of testDatabases()) {
       assert.deepEqual(
         (await entriesOf(`actor=${person.id}`)).map(({ action }) => action),
         ['POST /sutra/external-tasks/{id}/complete'],
+      );
+    });
+
+    it("has an operator's message and a repair, though the caller also has the roles of programs", async () => {
+      const both = await principalWith(admin, [
+        { role: 'operator' },
+        { role: 'producer' },
+        { role: 'worker' },
+      ]);
+      await both.post('/channels/orders', {});
+      const { id } = await both.fetchTask('work');
+      const update = async (changeset) =>
+        assert.equal((await both.call('PATCH', `/v2/jobs/${keyOf(id)}`, { changeset })).status, 204);
+      await update({ timeout: 30_000 });
+      await update({ retries: 2 });
+      assert.deepEqual(
+        (await entriesOf(`actor=${both.id}`)).map(({ action }) => action),
+        ['PATCH /v2/jobs/{jobKey}', 'POST http-channel'],
       );
     });
 

@@ -19,6 +19,7 @@ export interface RowOptions<Body, Query> extends Pick<
   /** Default: query parameters are passed over. */
   readonly query?: z.ZodType<Query>;
   readonly body?: BodyReader<Body>;
+  readonly isRepair?: (call: CamundaCall<Body, Query>) => boolean;
 }
 
 export type CamundaRoute = (services: Services) => Route;

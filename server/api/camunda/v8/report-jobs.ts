@@ -18,6 +18,7 @@ import { readTaskHolder, type TaskHolder } from '../../../../engine/store/querie
 import { isRegistrationId } from '../../../../engine/store/workers/registration-id.ts';
 import { taskRefusal } from '../../../../engine/tasks/refusals.ts';
 import { authorizeRepair, callerOf, requireTask, tasksFor } from '../../caller-tasks.ts';
+import { isJsonObject } from '../../http/parse-request.ts';
 import { jsonResult } from '../../json-result.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
@@ -44,7 +45,7 @@ export const reportJobsRoutes = [
   command('POST', `${PATH}/completion`, { ...access, body: completion }, completeJob),
   command('POST', `${PATH}/failure`, { ...access, body: failure }, failJob),
   command('POST', `${PATH}/error`, { ...access, body: error }, throwError),
-  command('PATCH', PATH, { ...access, body: update }, updateJob),
+  command('PATCH', PATH, { ...access, body: update, isRepair: changesTerms }, updateJob),
 ];
 
 async function completeJob(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
@@ -80,6 +81,12 @@ async function throwError(services: Services, call: CamundaCall<RequestBody>): P
     variables: body.has('variables') ? jsonResult(body.variables()).body : null,
     ...(await lockOf(services, taskId, body)),
   });
+}
+
+/** In the other APIs only an operator sets a task's retries or priority. A timeout alone extends a lock. */
+function changesTerms({ body }: CamundaCall<RequestBody>): boolean {
+  const changeset = body.raw('changeset');
+  return isJsonObject(changeset) && (changeset['retries'] ?? changeset['priority'] ?? null) !== null;
 }
 
 async function updateJob(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
