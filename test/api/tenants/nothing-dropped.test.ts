@@ -75,17 +75,15 @@ for (const target of anyDatabase()) {
       assert.deepEqual((await caller.post('/engine-rest/message', message)).body, []);
     });
 
-    test('a message is not delivered if its answer would lack the variables that it asks for', async () => {
-      const asking = { ...message, variablesInResultEnabled: true };
-      const reading = (tenant) =>
-        principalWith(admin, [
-          { role: 'producer', tenant: 'test' },
-          { role: 'viewer', tenant },
-        ]);
+    test('a message is delivered also if the caller may not read the variables that it asks for', async () => {
+      const caller = await principalWith(admin, [
+        { role: 'producer', tenant: 'test' },
+        { role: 'viewer', tenant: 'acme' },
+      ]);
       const count = await instanceCount();
-      assertRefused(await (await reading('acme')).post('/engine-rest/message', asking), 403, FORBIDDEN);
-      assert.equal(await instanceCount(), count);
-      assert.equal((await (await reading('test')).post('/engine-rest/message', asking)).status, 200);
+      const { status, body } = await caller.post('/engine-rest/message', { ...message, resultEnabled: true, variablesInResultEnabled: true });
+      assert.deepEqual([status, body[0].variables], [200, {}]);
+      assert.ok((await instanceCount()) > count);
     });
 
     test('failIfNotExists=false does not pass over an instance that the caller sees and may not cancel', async () => {

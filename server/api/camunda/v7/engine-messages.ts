@@ -7,7 +7,7 @@
  * M2 Without `all`, exactly one must match. Two waits in one instance count as two.
  * M3 The match is addressed by its id. If it has moved on since, the message is refused and goes nowhere else.
  * M4 The request needs the credentials of every receiver's channel that has `auth`, before anything is delivered.
- * M5 A message is refused if the caller's grants leave out every model that has its channel, or variables that it asks for.
+ * M5 A message is refused if the caller's grants leave out every model that has its channel.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
@@ -16,13 +16,8 @@ import { traceOf } from '../../../../base/trace-context.ts';
 import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
-import {
-  requireChannel,
-  requirePlace,
-  requireTenant,
-  requireWholeTenant,
-} from '../../../../engine/deployments/scope-checks.ts';
-import { wholeTenants, type Scope } from '../../../../engine/ports/scope.ts';
+import { requireChannel, requireTenant, requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
+import { isInScope, wholeTenants, type Scope } from '../../../../engine/ports/scope.ts';
 import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
@@ -82,11 +77,11 @@ async function correlate(
   }
   // The receivers' variables are not the sender's own.
   if (areVariablesWanted) caller.authorize('read');
-  const results = await deliverAll(services, wanted, headers, caller.scope('read'));
+  const shownIn = areVariablesWanted ? { scope: caller.scope('read') } : null;
+  const results = await deliverAll(services, wanted, headers);
   if (!isResultWanted) return noContent;
   const views = [];
-  for (const result of results)
-    views.push(await afterCommit(resultView(services, result, areVariablesWanted)));
+  for (const result of results) views.push(await afterCommit(resultView(services, result, shownIn)));
   return jsonAnswer(200, views);
 }
 
@@ -124,7 +119,6 @@ async function deliverAll(
   services: Services,
   wanted: Correlation,
   headers: CamundaCall['headers'],
-  readable: Scope,
 ): Promise<readonly Result[]> {
   const models = await modelsOf(services, wanted);
   // Without `all`, it is refused as a mismatch.
@@ -132,14 +126,12 @@ async function deliverAll(
   const waits = await findWaits(services, models, wanted);
   const starts =
     wanted.processInstanceId !== null ? [] : models.filter((live) => startsOn(live, wanted.channel));
-  const started = wanted.isForAll || waits.length === 0 ? starts.map(({ row }) => row) : [];
-  for (const { tenant, module } of [...waits, ...started])
+  const receivers = [
+    ...waits,
+    ...(wanted.isForAll || waits.length === 0 ? starts.map(({ row }) => row) : []),
+  ];
+  for (const { tenant, module } of receivers)
     services.httpChannel.checkSender({ tenant, module, channel: wanted.channel }, headers);
-  if (wanted.areVariablesWanted) {
-    for (const { tenant, instanceModule } of waits)
-      requirePlace(readable, { tenant, module: instanceModule });
-    for (const { tenant, module } of started) requirePlace(readable, { tenant, module });
-  }
   if (wanted.isForAll) {
     if (wanted.areVariablesWanted) checkAnswerSize(waits, starts.length, wanted.variables);
     const results: Result[] = [];
@@ -263,10 +255,11 @@ function mismatch({ messageName }: Correlation, found: number, what: string, cau
 async function resultView(
   services: Services,
   { kind, instanceId, tenant }: Result,
-  areVariablesWanted: boolean,
+  shownIn: { readonly scope: Scope } | null,
 ): Promise<Record<string, unknown>> {
   const reading = await readInstanceState(services, instanceId);
   const isEnded = reading === undefined || reading.summary.endedAt !== null;
+  const isShown = reading !== undefined && shownIn !== null && isInScope(shownIn.scope, reading.summary);
   const [instance = null] =
     kind === 'Execution' || reading === undefined ? [] : await instanceViews(services, [reading.summary]);
   return {
@@ -276,6 +269,6 @@ async function resultView(
         ? null
         : { id: instanceId, processInstanceId: instanceId, ended: isEnded, tenantId: tenantIdOf(tenant) },
     processInstance: instance === null ? null : { ...instance, ended: isEnded },
-    ...(areVariablesWanted ? { variables: writeVariables(reading?.variables ?? {}) } : {}),
+    ...(shownIn === null ? {} : { variables: writeVariables((isShown ? reading.variables : null) ?? {}) }),
   };
 }

@@ -43,8 +43,6 @@ export interface FoundWait {
   readonly tenant: string;
   /** Of the process that waits, which may be a called one. */
   readonly module: string;
-  /** Of the instance, which has the variables. */
-  readonly instanceModule: string;
   /** The length of the instance's variables as JSON if the answer is to show them, else 0. */
   readonly shownBytes: number;
 }
@@ -108,8 +106,7 @@ export async function findWaits(
       const module = moduleOf.get(wait.deploymentId);
       if (wait.channel !== channel || module === undefined) continue;
       const shownBytes = isForAll && areVariablesWanted ? toPlainJson(variables ?? {}).length : 0;
-      const { id: instanceId, tenant, module: instanceModule } = summary;
-      found.push({ instanceId, tenant, module, instanceModule, shownBytes });
+      found.push({ instanceId: summary.id, tenant: summary.tenant, module, shownBytes });
     }
   }
   return found;
