@@ -47,6 +47,7 @@ import { MAX_FORM_ROWS } from '../../engine/codec/form-rows.ts';
 import * as yamlBody from '../../engine/codec/yaml-body.ts';
 import { MAX_ALIAS_LENGTH } from '../../engine/core/data/aliases.ts';
 import { MAX_URL_LENGTH } from '../../engine/core/data/connector-request.ts';
+import { MAX_SEARCHED } from '../../engine/core/data/sensitive-values.ts';
 import { MAX_VALUE_SIZE } from '../../engine/core/data/value-size.ts';
 import { STEP_LIMIT, WIDEST_STEP_LIMIT } from '../../engine/core/execute.ts';
 import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
@@ -74,7 +75,6 @@ import * as frames from '../../server/api/rest/streams/frames.ts';
 import { CALLS_PER_SLOT, REGISTER_WITHIN_MS } from '../../server/api/rest/streams/stream-socket.ts';
 import * as fetchRoute from '../../server/api/rest/tasks/fetch-route.ts';
 import { MAX_PROGRESS_BYTES } from '../../server/api/rest/tasks/lock-routes.ts';
-import { MAX_SEARCHED } from '../../server/api/views/sensitive-values.ts';
 import { SAMPLE_SIZE } from '../../server/api/views/timings.ts';
 
 const page = readFileSync(new URL('../../docs/reference/limits.md', import.meta.url), 'utf8');

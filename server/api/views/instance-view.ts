@@ -9,9 +9,9 @@
  */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { isContext, type Context, type Value } from '../../../definitions/values/value.ts';
+import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
 import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
-import { SensitiveValues } from './sensitive-values.ts';
 
 export function summaryView(row: InstanceSummary): Record<string, unknown> {
   const { failureCode, failureMessage, failureElement, activeElements, ...rest } = row;

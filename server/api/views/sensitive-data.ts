@@ -2,6 +2,7 @@
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
+import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
 import { covers, type Scope } from '../../../engine/ports/scope.ts';
@@ -10,7 +11,6 @@ import { listInstanceParts, readInstance } from '../../../engine/store/queries/i
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../engine/turns/instance-parts.ts';
 import { deploymentsIn, sensitiveValuesOf, type ProcessOf } from './instance-view.ts';
-import { SensitiveValues } from './sensitive-values.ts';
 
 export interface SensitiveDeps {
   readonly database: Database;

@@ -1,6 +1,6 @@
 /**
  * Finds the values of an instance's sensitive variables in other data, and takes them out. It applies the rule of the
- * history (engine/core/data/audit.ts) to what is stored in full, such as a task's body or a worker's error message.
+ * history (audit.ts) to what is stored in full, such as a task's body or a worker's error message.
  */
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import { isContext, Temporal, type Value } from '../../../definitions/values/value.ts';
