@@ -11,6 +11,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
+import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { CompensationBook } from './compensation-book.ts';
 import type { AdvanceResult, Effect, HistoryEffect } from './effect.ts';
@@ -475,7 +476,9 @@ export class Step {
       if (token === undefined) return (isSomethingAbsent ??= this.hasAbsentParts());
       return token.state === 'failed' || token.waits.some(isSuspended);
     };
-    return this.failures.find(isOpen) ?? null;
+    const failure = this.failures.find(isOpen) ?? null;
+    if (failure === null || failure === this.before.failure) return failure;
+    return withoutSensitiveValues(failure, [...this.scopes.values()]);
   }
 
   #netEffects(status: InstanceStatus, failure: Failure | null): readonly Effect[] {

@@ -1,0 +1,17 @@
+/** Takes sensitive values out of a failure before it is stored, because its message also goes to senders and into previews. */
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import type { LiveScope } from '../state/live-state.ts';
+import type { Failure } from '../state/snapshot.ts';
+import { SensitiveValues } from './sensitive-values.ts';
+
+/** As in the views, only declared names count: those that derive from them would hide most of the message. */
+export function withoutSensitiveValues(failure: Failure, scopes: readonly LiveScope[]): Failure {
+  const processes = [...new Set(scopes.map(({ graph }) => graph.process))];
+  const names = new Set(
+    declaredSensitiveNames(processes.filter((each) => each.sensitiveNames !== undefined)),
+  );
+  if (names.size === 0) return failure;
+  const values = new SensitiveValues();
+  for (const { variables } of scopes) values.collect(variables, names);
+  return { ...failure, message: values.redact(failure.message) };
+}
