@@ -5,7 +5,7 @@
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import type { Context } from '../../definitions/values/value.ts';
-import { auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
+import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
 import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
 import { findCall, findWait, isSpentKey, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
@@ -111,11 +111,12 @@ function notWaitingRefusal({ instanceId }: Snapshot, channel: string): AdvanceRe
 function takeMessage(
   step: Step,
   wait: MessageWait,
-  { channel, key, message }: Pick<StimulusOf<'message'>, 'channel' | 'key' | 'message'>,
+  { channel: name, key, message }: Pick<StimulusOf<'message'>, 'channel' | 'key' | 'message'>,
 ): void {
   const scope = step.scopeOf(wait);
   const node = scope.graph.node(wait.elementId);
   const { messageType } = message;
+  const channel = auditChannel(step, scope, node, name, wait.trigger);
   const detail = { channel, messageType, key, ...messageFacts(scope, node, message, wait.trigger) };
   const payload = auditMessage(step, scope, node, message, wait.trigger);
   step.history('messageReceived', wait.elementId, detail, payload);

@@ -101,6 +101,18 @@ export function auditText(
   return typeof value === 'string' ? value : null;
 }
 
+/** The channel of a message that has come to the node. A name that the model computes may hold a sensitive value. */
+export function auditChannel(
+  step: Step,
+  scope: LiveScope,
+  node: FlowNode,
+  channel: string,
+  trigger: number | undefined,
+): string {
+  if (sourceOf(node, trigger)?.computedName === undefined) return channel;
+  return auditText(step, scope, channel, null) ?? '[withheld]';
+}
+
 /** Tells what is sensitive among the values of a decision. The variables in sight are searched once, at no cost to the turn. */
 export class DecisionAudit {
   readonly names: ReadonlySet<string>;
