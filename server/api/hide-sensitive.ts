@@ -1,12 +1,13 @@
 /**
- * Takes sensitive values out of the free text in every answer of a reading route: error messages, notes of progress,
- * aliases and business keys. It wraps the route, so that a new view cannot forget it.
+ * Takes sensitive values out of the free text in every answer to an operator, dry runs included: error messages, notes of
+ * progress, aliases, business keys and computed names of signals and messages. It wraps the route, so that a new view cannot forget it.
  *
  * A field belongs to the instance that the outermost object around it names. Variables and bodies are masked by their own
  * views, which know more about them.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Value } from '../../definitions/values/value.ts';
+import type { Grant } from './http/grants.ts';
 import type { Route } from './http/route.ts';
 import {
   hasSensitivePackage,
@@ -17,8 +18,9 @@ import {
 
 const FREE_TEXT: ReadonlySet<string> = new Set([
   ...['message', 'errorMessage', 'lastError', 'lastErrorDetails', 'reason', 'progress'],
-  ...['aliases', 'businessKey', 'dedupKey'],
+  ...['aliases', 'businessKey', 'dedupKey', 'signal'],
 ]);
+const OPERATORS_GRANTS: ReadonlySet<Grant> = new Set(['read', 'instances:write', 'operate'] as const);
 /** Users' data, in which a property of those names means something else. */
 const USERS_DATA: ReadonlySet<string> = new Set(['variables', 'body', 'headers', 'payload', 'value']);
 
@@ -36,7 +38,7 @@ interface Field extends Subject {
 }
 
 export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
-  if (route.grant !== 'read') return route;
+  if (!OPERATORS_GRANTS.has(route.grant)) return route;
   const isOfInstances = /\/(?:instances|process-instance)(?:\/\{id\})?$/.test(route.path);
   return {
     ...route,
@@ -70,9 +72,19 @@ function findFields(value: unknown, outer: Subject | null, isInstance: boolean, 
   const subject = outer ?? subjectOf(row, isInstance);
   for (const [key, inner] of Object.entries(row)) {
     if (inner === null || USERS_DATA.has(key) || (Array.isArray(inner) && inner.length === 0)) continue;
+    if (subject !== null) for (const name of computedNames(row, key)) fields.push({ ...name, ...subject });
     if (subject !== null && FREE_TEXT.has(key)) fields.push({ row, key, ...subject });
     else findFields(inner, subject, isInstance, fields);
   }
+}
+
+/** The names of signals and messages below `row[key]`. A model may compute them, but other names and channels are its own. */
+function computedNames(row: Row, key: string): readonly Pick<Field, 'row' | 'key'>[] {
+  const inner = row[key];
+  if ((key !== 'waits' && key !== 'signals') || !Array.isArray(inner)) return [];
+  return (inner as readonly Row[])
+    .map((item) => ({ row: item, key: item['kind'] === 'message' ? 'channel' : 'name' }))
+    .filter((name) => name.key in name.row);
 }
 
 function subjectOf(row: Row, isInstance: boolean): Subject | null {
