@@ -182,8 +182,9 @@ async function compared(
   }
   const ids = candidates.map(({ id }) => id);
   const fitting = new Set<string>();
-  for await (const { summary, variables } of instanceStates(services, ids)) {
-    if (conditions.every((holds) => holds(variables ?? {}))) fitting.add(summary.id);
+  for await (const { summary, variables, withoutCopies } of instanceStates(services, ids)) {
+    const shown = withoutCopies(variables ?? {});
+    if (conditions.every((holds) => holds(shown))) fitting.add(summary.id);
   }
   return candidates.filter(({ id }) => fitting.has(id));
 }
