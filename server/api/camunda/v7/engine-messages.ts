@@ -269,6 +269,8 @@ async function resultView(
         ? null
         : { id: instanceId, processInstanceId: instanceId, ended: isEnded, tenantId: tenantIdOf(tenant) },
     processInstance: instance === null ? null : { ...instance, ended: isEnded },
-    ...(shownIn === null ? {} : { variables: writeVariables((isShown ? reading.variables : null) ?? {}) }),
+    ...(shownIn === null
+      ? {}
+      : { variables: writeVariables(isShown ? reading.withoutCopies(reading.variables ?? {}) : {}) }),
   };
 }
