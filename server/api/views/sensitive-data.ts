@@ -99,17 +99,25 @@ export async function readSensitiveData(
  * @param module null: all modules of the tenant share the data
  */
 export function sensitiveDataOfModule(
-  { deployments }: SensitiveDeps,
+  deps: SensitiveDeps,
   administered: Scope,
   tenant: string,
   module: string | null,
 ): SensitiveData {
-  if (covers(administered, { tenant, module, channels: null })) return new SensitiveData([]);
+  return new SensitiveData(modelsHiddenFrom(deps, administered, tenant, module));
+}
+
+/** The live packages whose declarations hold for such data. None for its administrators. */
+export function modelsHiddenFrom(
+  { deployments }: SensitiveDeps,
+  administered: Scope,
+  tenant: string,
+  module: string | null,
+): readonly PackageModel[] {
+  if (covers(administered, { tenant, module, channels: null })) return [];
   const models = deployments.live().map(({ model }) => model);
-  return new SensitiveData(
-    models.filter(
-      ({ identity }) => identity.tenant === tenant && (module ?? identity.module) === identity.module,
-    ),
+  return models.filter(
+    ({ identity }) => identity.tenant === tenant && (module ?? identity.module) === identity.module,
   );
 }
 
@@ -120,7 +128,7 @@ export function hasSensitivePackage({ deployments }: SensitiveDeps): boolean {
 const NO_NAMES: ReadonlySet<string> = new Set();
 
 /** All processes of a package have the same names. */
-function namesOf({ processes }: PackageModel): ReadonlySet<string> {
+export function namesOf({ processes }: PackageModel): ReadonlySet<string> {
   const [first] = processes.values();
   return first?.sensitiveNames ?? NO_NAMES;
 }

@@ -1,6 +1,7 @@
 /** Lists and discards buffered messages. See docs/reference/messages.md. */
 import { listBufferedMessages } from '../../../../engine/store/queries/buffered-messages.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import { messageKeyView } from '../../views/message-keys.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
@@ -23,13 +24,19 @@ export const bufferedMessageRoutes: readonly RestRoute[] = [
     },
     answers: { 200: jsonDoc('A page of buffered messages.', 'BufferedMessagePage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
+    handle: async ({ query: { limit, cursor, ...filter }, scope, caller }, services) => {
       const { rows, nextCursor } = await listBufferedMessages(
-        database,
+        services.database,
         { scope, ...filter },
         { limit, cursor },
       );
-      return jsonAnswer(200, { messages: rows, nextCursor });
+      const shown = messageKeyView(services, caller.scope('admin'));
+      const messages = rows.map((row) => ({
+        ...row,
+        correlationKeys: row.correlationKeys.map((key) => shown(row, key)),
+        dedupKey: shown(row, row.dedupKey),
+      }));
+      return jsonAnswer(200, { messages, nextCursor });
     },
   }),
   defineRoute({

@@ -14,6 +14,7 @@ import {
 } from '../../../../engine/store/queries/dead-letters.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
+import { messageKeyView } from '../../views/message-keys.ts';
 import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -86,9 +87,11 @@ export const deadLetterRoutes: readonly RestRoute[] = [
     },
     answers: { 200: jsonDoc('A page of dead letters.', 'DeadLetterPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
-      const page = await listDeadLetters(database, { scope, ...filter }, { limit, cursor });
-      return jsonAnswer(200, { deadLetters: page.rows, nextCursor: page.nextCursor });
+    handle: async ({ query: { limit, cursor, ...filter }, scope, caller }, services) => {
+      const page = await listDeadLetters(services.database, { scope, ...filter }, { limit, cursor });
+      const shown = messageKeyView(services, caller.scope('admin'));
+      const deadLetters = page.rows.map((row) => ({ ...row, messageKey: shown(row, row.messageKey) }));
+      return jsonAnswer(200, { deadLetters, nextCursor: page.nextCursor });
     },
   }),
   defineRoute({
@@ -110,7 +113,12 @@ export const deadLetterRoutes: readonly RestRoute[] = [
           letter.tenant,
           letter.module,
         );
-        return jsonAnswer(200, sensitive.isEmpty ? letterView(letter) : withheldLetterView(letter));
+        if (sensitive.isEmpty) return jsonAnswer(200, letterView(letter));
+        const shown = messageKeyView({ database, deployments }, caller.scope('admin'));
+        return jsonAnswer(200, {
+          ...withheldLetterView(letter),
+          messageKey: shown(letter, letter.messageKey),
+        });
       }
       throw new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', `there is no dead letter ${deadLetterId}`, {
         attributes: { deadLetterId },
