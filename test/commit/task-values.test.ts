@@ -178,6 +178,7 @@ for (const target of testDatabases()) {
       const view = await cold(async () => engine.get(`/sutra/external-tasks/${await taskOf(id)}`));
       assert.equal(view.status, 200);
       assert.ok(!JSON.stringify(view.body).includes(CANARY));
+      assert.doesNotMatch(JSON.stringify(view.body), /bodyValues|valueBytes/);
       await finish('work', { card: order, order });
     });
 

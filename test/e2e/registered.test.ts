@@ -82,7 +82,9 @@ for (const target of testDatabases()) {
         assert.equal(calls.filter((id) => id === instanceId).length, 1);
       }
       // A class is warned of once in a process, and this test runs on each database.
-      const Declined = Object.defineProperty(class extends Error {}, 'name', { value: `Declined-${target.name}` });
+      const Declined = Object.defineProperty(class extends Error {}, 'name', {
+        value: `Declined-${target.name}`,
+      });
       lossyOutcomes.push(() => ({ cause: new Declined() }));
       const { instanceId } = (await engine.post('/channels/lossy', {})).body;
       assert.equal((await engine.ended(instanceId)).status, 'completed');

@@ -4,7 +4,7 @@ import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { withWholeBodies } from '../tasks/bodies.ts';
+import { withWholeBodies, type StoredTask } from '../tasks/bodies.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { readPageById, whereEqual, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -101,10 +101,10 @@ WHERE id = $1::uuid`,
 
 export async function readExternalTask(database: Database, id: string): Promise<TaskRow | null> {
   const rows = openTasks(database.cipher, await database.run<TaskRow>(READ_EXTERNAL_TASK, [id]));
-  const [task] = await withWholeBodies(database, rows);
+  const [task] = await withWholeBodies<TaskRow & StoredTask & { bodyValues?: unknown }>(database, rows);
   if (task === undefined) return null;
-  // The row is shown as it is, and how its body is stored is no part of that.
-  const { valueBytes: _bytes, bodyValues: _values, ...row }: TaskRow & { valueBytes?: unknown; bodyValues?: unknown } = task;
+  // How the body is stored is not for operators: it names each large value by its hash, also a sensitive one.
+  const { valueBytes: _bytes, bodyValues: _values, ...row } = task;
   return row;
 }
 

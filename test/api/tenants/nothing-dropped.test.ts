@@ -81,7 +81,11 @@ for (const target of anyDatabase()) {
         { role: 'viewer', tenant: 'acme' },
       ]);
       const count = await instanceCount();
-      const { status, body } = await caller.post('/engine-rest/message', { ...message, resultEnabled: true, variablesInResultEnabled: true });
+      const { status, body } = await caller.post('/engine-rest/message', {
+        ...message,
+        resultEnabled: true,
+        variablesInResultEnabled: true,
+      });
       assert.deepEqual([status, body[0].variables], [200, {}]);
       assert.ok((await instanceCount()) > count);
     });

@@ -16,7 +16,11 @@ import { traceOf } from '../../../../base/trace-context.ts';
 import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
-import { requireChannel, requireTenant, requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
+import {
+  requireChannel,
+  requireTenant,
+  requireWholeTenant,
+} from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, wholeTenants, type Scope } from '../../../../engine/ports/scope.ts';
 import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
