@@ -2,13 +2,14 @@ import { Command, InvalidArgumentError } from 'commander';
 import { parseDuration } from '../base/iso8601.ts';
 import { loadSettings } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
-import type { DatabaseReport, RekeyProgress, RekeyReport } from '../server/database-admin.ts';
+import type { DatabaseReport, Migration, RekeyProgress, RekeyReport } from '../server/database-admin.ts';
 
 interface DbOptions {
   readonly config?: string;
   readonly json?: boolean;
   readonly maxWait?: number;
   readonly decrypt?: boolean;
+  readonly raiseFormat?: boolean;
 }
 
 export function dbCommand(): Command {
@@ -22,7 +23,10 @@ export function dbCommand(): Command {
       'give up if others hold locks for this long, as PT5M (default: wait)',
       duration,
     )
-    .action((options: DbOptions) => run(options, { lockWaitMs: options.maxWait ?? Infinity }));
+    .option('--raise-format', 'also switch to the newest format; refused while an older replica runs')
+    .action((options: DbOptions) =>
+      run(options, { lockWaitMs: options.maxWait ?? Infinity, raisesFormat: options.raiseFormat === true }),
+    );
   const rekey = subcommand('rekey')
     .description(
       'Encrypt all stored payloads with the first key of sutra.encryption.keys. Replicas may keep running.',
@@ -45,7 +49,7 @@ function subcommand(name: string): Command {
     .option('--json', 'for programs');
 }
 
-async function run(options: DbOptions, migration: { readonly lockWaitMs: number } | null): Promise<void> {
+async function run(options: DbOptions, migration: Migration | null): Promise<void> {
   const settings = settingsOf(options);
   // Only here: the help need not wait for the database drivers to load.
   const { administerDatabase } = await import('../server/database-admin.ts');

@@ -3,10 +3,11 @@ import { keyIdOf } from '../base/encryption-keys.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { Settings } from '../config/settings.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
+import { NEWEST_FORMAT } from '../engine/store/driver/session-settings.ts';
 import { readKeyState } from '../engine/store/encryption/key-state.ts';
 import { rekey, type RekeyOptions, type RekeyReport } from '../engine/store/encryption/rekey.ts';
 import { listBackfills, type PendingBackfill } from '../engine/store/format/backfills.ts';
-import { readFormat } from '../engine/store/format/format.ts';
+import { readFormat, requireFormat } from '../engine/store/format/format.ts';
 import { listOldReplicas } from '../engine/store/format/old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
 import { migrate, readMigrationStatus } from '../engine/store/migrate.ts';
@@ -38,18 +39,29 @@ export interface DatabaseReport {
   readonly backfills: readonly PendingBackfill[];
 }
 
+export interface Migration {
+  readonly lockWaitMs: number;
+  /** Some savings are made only under the newest format, and do not raise the number themselves. */
+  readonly raisesFormat?: boolean;
+}
+
 /**
  * Reports on the database, after migrating it if `migration` is given.
  * @throws EngineError with the server's own reason
  */
 export async function administerDatabase(
   { datasource, dataDir, log: logging }: Settings,
-  migration: { readonly lockWaitMs: number } | null,
+  migration: Migration | null,
 ): Promise<DatabaseReport> {
   const log = withLevel(createLog(), logging?.level);
   const database = await openDatabase({ dataDir, log, ...datasource });
   try {
-    const applied = migration === null ? [] : await migrate(database, { log, ...migration });
+    const applied =
+      migration === null ? [] : await migrate(database, { log, lockWaitMs: migration.lockWaitMs });
+    if (migration?.raisesFormat === true)
+      await database.transaction((transaction) =>
+        requireFormat(transaction, NEWEST_FORMAT, '--raise-format'),
+      );
     const status = await readMigrationStatus(database);
     const isMigrated = status.pending.length === 0;
     const keys = isMigrated ? await readKeyState(database) : null;

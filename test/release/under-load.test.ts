@@ -20,9 +20,9 @@ if (hasReleases && hasServerPrograms && postgresqlOnly().length > 0)
       upgrade(t, release),
     );
 
-async function statusOf(env) {
+async function db(env, ...words) {
   const options = { env: { ...process.env, ...env } };
-  return (await promisify(execFile)(process.execPath, [...sutraCommand, 'db', 'status'], options)).stdout;
+  return (await promisify(execFile)(process.execPath, [...sutraCommand, 'db', ...words], options)).stdout;
 }
 
 async function upgrade(t, release) {
@@ -46,7 +46,7 @@ async function upgrade(t, release) {
 
   const upgraded = await replicas.startProcess(env);
   serving.push(upgraded.url);
-  const status = await statusOf(env);
+  const status = await db(env, 'status');
   assert.match(status, new RegExp(`^format +${release.format}$`, 'm'));
   const listed = [...status.matchAll(/^replica +(\S+) on .*, reads formats up to (\d)$/gm)].map((row) =>
     row.slice(1),
@@ -54,6 +54,7 @@ async function upgrade(t, release) {
   const oldRow = [release.version, String(release.format)];
   assert.deepEqual(listed, [oldRow, oldRow, [packageVersion(), '3']]);
   assert.ok(status.includes(`(pid ${upgraded.process.pid})`), status);
+  await assert.rejects(db(env, 'migrate', '--raise-format'), /OLD_REPLICA_RUNNING/);
   for (const replica of old) {
     await goOn();
     serving.shift();
@@ -62,6 +63,8 @@ async function upgrade(t, release) {
   }
   await goOn();
   await assert.rejects(old[0].process.start(), /MIGRATION_UNKNOWN/);
+  assert.match(await db(env, 'migrate', '--raise-format'), /^format +3$/m);
+  await goOn();
 
   await upgraded.process.kill();
   const [{ count }] = await sql(server.url('live'), 'SELECT count(*) FROM instance WHERE ended_at IS NULL');
