@@ -43,6 +43,14 @@ describe('the manual', () => {
     );
   });
 
+  it('lists the fifteen pages of the guide once each, in order', () => {
+    const numbers = [...read('docs/README.md').matchAll(/^(\d+)\. \*\*/gm)].map((match) => Number(match[1]));
+    assert.deepEqual(
+      numbers,
+      Array.from({ length: 15 }, (_, index) => index + 1),
+    );
+  });
+
   for (const target of postgresqlOnly()) {
     it('starts two replicas that require a key, as the page on production says', async (test) => {
       const database = await target.create();
