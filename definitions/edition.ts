@@ -167,6 +167,16 @@ export const behaviours = {
     now: '`searchable` in `package.yaml` names the paths into variables whose values are indexed.',
     before: 'It is refused.',
   },
+  environment: {
+    since: 3,
+    now: '`${NAME}` in addresses and names of `channels.yaml` reads a variable that `package.yaml` lists under `environment`.',
+    before: 'The list is refused, and the text is used as it stands.',
+  },
+  'original-format': {
+    since: 3,
+    now: '`engine: {minContract: 1}` in `package.yaml` selects the meanings of the original package format, and its spellings are read.',
+    before: 'They are refused.',
+  },
   'worker-retry': {
     since: 3,
     now: '`retry` on a channel, on a service, or without `max-attempts` on a call says how a worker’s failures are retried.',

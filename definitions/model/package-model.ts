@@ -111,6 +111,8 @@ export interface PackageModel {
   /** `dep-` and the first 24 hex digits of the SHA-256 over the sorted (path, SHA-256) list. */
   readonly deploymentId: string;
   readonly edition: Edition;
+  /** `package.yaml` has `engine: {minContract: 1}`. */
+  readonly isOriginalFormat?: boolean;
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
   /** Absent: none. */
   readonly services?: readonly ServiceSeed[];

@@ -10,7 +10,8 @@ import { quoteText } from '../../base/quote-text.ts';
 import type { TranslateOptions } from '../dialects/translate.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
-import { YamlFile, type YamlCodes } from '../yaml/reader.ts';
+import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
+import { readEnvironmentNames } from './environment.ts';
 import { readSearchable, type SearchablePaths } from './searchable.ts';
 
 export const PACKAGE_FILE = 'package.yaml';
@@ -23,6 +24,12 @@ const labelNames = ['tenant', 'module', 'version'] as const;
 export const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
 export const LABEL_RULE =
   '1 to 63 letters, digits, ".", "_" or "-", with a letter or digit first and last, without "--"';
+
+const newerKeys = [
+  ['searchable', 'searchable'],
+  ['environment', 'environment'],
+  ['engine', 'original-format'],
+] as const;
 
 const yamlCodes: YamlCodes = {
   yamlInvalid: 'SUTRA.PACKAGE.YAML_INVALID',
@@ -38,6 +45,10 @@ export interface IdentityReading {
   /** `deployed-with`: for files that were carried over, the ids of the deployments that they came with, by path. */
   readonly deployedWith: ReadonlyMap<string, string>;
   readonly searchable?: SearchablePaths;
+  /** The variables that `channels.yaml` may use. */
+  readonly environment?: ReadonlySet<string>;
+  /** `engine: {minContract: 1}`: where the same words mean two things, they mean what they do in the original format. */
+  readonly isOriginalFormat: boolean;
   readonly findings: readonly Finding[];
 }
 
@@ -64,17 +75,16 @@ export function readIdentity(
   const file = files.find(({ path }) => path === PACKAGE_FILE);
   if (file !== undefined) return readLabels(file, folderName, edition);
   const identity = folderName === undefined ? null : identityOfFolderName(folderName);
-  if (identity !== null) return { identity, allowed: {}, deployedWith: new Map(), findings: [] };
+  const plain = { identity, allowed: {}, deployedWith: new Map<string, string>(), isOriginalFormat: false };
+  if (identity !== null) return { findings: [], ...plain };
   const named =
     folderName === undefined
       ? ''
       : ` and the folder's name ${quoteText(folderName)} is not tenant--module--version`;
   const message = `There is no package.yaml with labels${named}.`;
   return {
-    identity,
-    allowed: {},
-    deployedWith: new Map(),
     findings: [{ code: 'SUTRA.PACKAGE.LABEL_MISSING', severity: 'error', message, place: {} }],
+    ...plain,
   };
 }
 
@@ -85,9 +95,10 @@ function readLabels(
 ): IdentityReading {
   const yaml = new YamlFile(file, yamlCodes);
   const root = yaml.root('package.yaml');
-  const newer = hasBehaviour({ edition }, 'searchable') ? ['searchable'] : [];
+  const newer = newerKeys.flatMap(([key, behaviour]) => (hasBehaviour({ edition }, behaviour) ? key : []));
   root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners', 'deployed-with', ...newer]);
   const searchable = readSearchable(root);
+  const channels = { environment: readEnvironmentNames(root), isOriginalFormat: readFormat(root) };
   const allowed: TranslateOptions = {
     unboundTasks: root?.choice('unbound-tasks', ['refuse', 'external-task'] as const) ?? 'refuse',
     listeners: root?.choice('listeners', ['refuse', 'ignore'] as const) ?? 'refuse',
@@ -110,7 +121,7 @@ function readLabels(
     return undefined;
   });
   if (tenant === undefined || module === undefined || version === undefined || yaml.findings.length > 0) {
-    return { identity: null, allowed, deployedWith, findings: yaml.findings };
+    return { identity: null, allowed, deployedWith, findings: yaml.findings, ...channels };
   }
   const named = folderName === undefined ? null : identityOfFolderName(folderName);
   const identity = { tenant, module, version };
@@ -118,7 +129,15 @@ function readLabels(
     const message = `the folder's name ${quoteText(folderName ?? '')} says otherwise than the labels, which hold`;
     yaml.note('warning', 'SUTRA.PACKAGE.LABEL_MISMATCH', message, labels?.offset ?? 0);
   }
-  return { identity, allowed, deployedWith, searchable, findings: yaml.findings };
+  return { identity, allowed, deployedWith, searchable, findings: yaml.findings, ...channels };
+}
+
+/** Whether the package says that it is written in the original format, of which 1 is the only level. */
+function readFormat(root: YamlEntry | null): boolean {
+  const engine = root?.entry('engine', 'engine');
+  engine?.refuseUnknownKeys(['minContract']);
+  if (engine?.has('minContract') === false) engine.missing('minContract');
+  return engine?.integer('minContract', 1, 1) === 1;
 }
 
 /** What of `files` is deployed, with a `package.yaml` that says `identity` (I1), sorted by path. */

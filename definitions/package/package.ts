@@ -25,7 +25,7 @@ import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import { withOrigins } from './calls.ts';
 import { crossCheck } from './cross-check.ts';
-import { deploymentIdOf, readIdentity, withLabels } from './identity.ts';
+import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
 import { isFlow, layOut } from './layout.ts';
 import { readSchemas } from './schemas.ts';
 import { checkSearchable } from './searchable.ts';
@@ -123,7 +123,7 @@ export function* packageSteps(
     edition,
     channels: withSchemas(channels, schemas.schemas),
     ...(reading.services?.length ? { services: reading.services } : {}),
-    ...(searchable?.size ? { searchable: [...searchable.keys()] } : {}),
+    ...declarationsOf(labels),
     processes: withSensitiveNames(withOrigins(processes, labels.deployedWith)),
     decisions,
     forms,
@@ -131,6 +131,14 @@ export function* packageSteps(
     files: allFiles,
   };
   return { model: Object.freeze(model), findings };
+}
+
+/** What the model keeps of `package.yaml` besides the labels. */
+function declarationsOf({ searchable, isOriginalFormat }: IdentityReading): Partial<PackageModel> {
+  return {
+    ...(searchable?.size ? { searchable: [...searchable.keys()] } : {}),
+    ...(isOriginalFormat && { isOriginalFormat }),
+  };
 }
 
 /** The id that a deployment of these files has, without compiling them. Null: the labels are wrong. */
