@@ -22,12 +22,16 @@ export interface Connection {
   /** Aborts after the closing steps have run, or have taken too long: sockets are to be destroyed. */
   readonly closed: AbortSignal;
   readonly lost: (cause: unknown) => void;
+  /** Reports that the broker is not as the channel declares it. The connection stays open. */
+  readonly differs: (how: string) => void;
   /** Adds a closing step. The last one added runs first. */
   readonly onClose: (step: () => Promise<unknown>) => void;
 }
 
 export interface OutgoingMessage {
   readonly id: string;
+  /** Where it goes, if the channel computes that from the data. */
+  readonly target?: string;
   readonly contentType: string;
   /** Names in lower case. `correlation-id` and `reply-to` go where the protocol has a place for them. */
   readonly headers: Readonly<Record<string, string>>;
@@ -44,6 +48,8 @@ export interface IncomingMessage {
   readonly id: string | undefined;
   /** The broker's id for it, which is the same when it is delivered again. */
   readonly storedId?: string;
+  /** Messages with the same key are taken one after another, as those with the same alias value are. */
+  readonly orderKey?: string;
   readonly contentType: string | undefined;
   /** A later entry replaces an earlier one. Undefined values are left out. */
   readonly headers: readonly (readonly [name: string, value: unknown])[];
@@ -54,8 +60,18 @@ export interface IncomingMessage {
   reply?(to: string, message: OutgoingMessage): Promise<void>;
 }
 
-/** Resolves when the message is settled or left to the broker. Never rejects. */
+/**
+ * To be called in the broker's order, without waiting for the call before. Messages may be settled in another order.
+ * Resolves when the message is settled or left to the broker. Never rejects.
+ */
 export type Receive = (message: IncomingMessage) => Promise<void>;
+
+/** Of a broker that drops a message after some deliveries. The engine pauses it, and leaves no message unsettled for long. */
+export interface Subscription {
+  /** No further message is asked for. Those on their way are still received, and can be settled. */
+  pause(): Promise<void>;
+  resume(): Promise<void>;
+}
 
 /** Resolves when the broker has stored the message. @throws UnsendableError; after any other error it is sent again. */
 export type Publish = (message: OutgoingMessage) => Promise<void>;
@@ -66,9 +82,23 @@ export interface BrokerAdapter {
   readonly client: { readonly install: string; load(): Promise<unknown> } | null;
   /** The id of the session in which it consumes, if the broker allows one client for each session. */
   sessionOf?(address: BrokerAddress): string;
-  /** Resolves when messages flow. At most `address.prefetch` of them are unsettled at a time. */
-  consume(connection: Connection, source: string, receive: Receive): Promise<void>;
+  /**
+   * Resolves when messages flow. At most `address.prefetch` of them are unsettled at a time.
+   * @param isOrdered messages have keys, so those that a dead replica held must come before newer ones
+   */
+  consume(
+    connection: Connection,
+    source: string,
+    receive: Receive,
+    isOrdered: boolean,
+  ): Promise<Subscription | void>;
   produce(connection: Connection, target: string): Promise<Publish>;
+  /**
+   * Removes what `consume` made for an address that is no longer declared, and reports what stays with `differs`. It removes
+   * no message, and nothing that somebody else made. Every replica calls it.
+   * @param kept the addresses on this broker that are still in use
+   */
+  remove?(connection: Connection, source: string, kept: readonly BrokerAddress[]): Promise<void>;
 }
 
 /** The broker will never take this message. */

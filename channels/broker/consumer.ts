@@ -21,7 +21,7 @@ import type {
   InboundOutcome,
   InboundPort,
 } from '../../engine/ports/transport.ts';
-import { errorLabel, refusalKind } from '../../engine/scheduler/refusal.ts';
+import { errorLabel, refusalKind, ROOM_CODES } from '../../engine/scheduler/refusal.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { BrokerAdapter, IncomingMessage, Settlement } from './adapter.ts';
 import { ExclusiveSession } from './exclusive-session.ts';
@@ -32,7 +32,6 @@ const RETRY_BACKOFF = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as c
 export const MAX_MESSAGE_ATTEMPTS = 5;
 /** The largest body that is kept as a dead letter although it is over the engine's limit. A guess. */
 export const MAX_KEPT_BYTES = 32 * 2 ** 20;
-const FULL_CODES: ReadonlySet<string> = new Set(['SUTRA.INBOUND.CHANNEL_FULL', 'SUTRA.INBOUND.BUFFER_FULL']);
 
 export interface ConsumerOptions {
   readonly inbound: InboundPort & {
@@ -79,8 +78,9 @@ export class Consumer {
       open: async (connection) => {
         const halt = AbortSignal.any([connection.ended, this.#draining.signal]);
         setMaxListeners(0, halt);
-        const subscribe = (): Promise<void> =>
-          adapter.consume(connection, source, (message) => this.#receive(message, halt));
+        const subscribe = async (): Promise<void> => {
+          await adapter.consume(connection, source, (message) => this.#receive(message, halt), false);
+        };
         await (this.#session?.open(connection, subscribe) ?? subscribe());
         this.#hasSubscribed = true;
       },
@@ -214,5 +214,5 @@ export class Consumer {
 /** The refusal says nothing about the message itself. */
 function isOverload(error: unknown): boolean {
   const kind = refusalKind(error);
-  return kind === 'outage' || kind === 'pressed' || FULL_CODES.has(errorLabel(error));
+  return kind === 'outage' || kind === 'pressed' || ROOM_CODES.has(errorLabel(error));
 }

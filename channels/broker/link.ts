@@ -106,10 +106,15 @@ export class Link<Session> {
     const onClose: Connection['onClose'] = (step) =>
       void (closed.signal.aborted ? runSteps([step]) : steps.push(step));
     try {
-      const life = { ended: ended.signal, closed: closed.signal, lost, onClose };
+      let difference: string | null = null;
+      const differs = (how: string): void => {
+        difference = how;
+        this.#options.log.warn('broker.differs', { ...this.#fields(), reason: how });
+      };
+      const life = { ended: ended.signal, closed: closed.signal, lost, differs, onClose };
       const session = await unlessAborted(this.#open(life), ended.signal);
       this.#current = { session, ended: ended.signal };
-      this.#enter('up', null);
+      this.#enter('up', difference);
       await whenAborted(ended.signal);
     } catch (error) {
       lost(error);
@@ -124,7 +129,7 @@ export class Link<Session> {
     void runSteps(steps);
   }
 
-  async #open(life: Pick<Connection, 'ended' | 'closed' | 'lost' | 'onClose'>): Promise<Session> {
+  async #open(life: Pick<Connection, 'ended' | 'closed' | 'lost' | 'differs' | 'onClose'>): Promise<Session> {
     const { adapter, endpoint, access, open } = this.#options;
     const { auth, broker: address } = endpoint;
     const url = new URL(endpoint.bind);
@@ -148,10 +153,14 @@ export class Link<Session> {
     this.#state = { state, detail, since: before.state === state ? before.since : new Date() };
     this.#attempted.abort();
     if (before.state === state && before.detail === detail) return;
-    const { transport, tenant, module, channel, direction } = this.status();
-    const fields = { transport, tenant, module, channel, direction };
+    const fields = this.#fields();
     if (state === 'down') this.#options.log.error('broker.down', { ...fields, reason: detail });
     else this.#options.log.info(state === 'up' ? 'broker.up' : 'broker.standby', fields);
+  }
+
+  #fields(): Readonly<Record<string, string>> {
+    const { transport, tenant, module, channel, direction } = this.status();
+    return { transport, tenant, module, channel, direction };
   }
 }
 

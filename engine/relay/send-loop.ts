@@ -12,7 +12,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Service } from '../ports/service.ts';
 import { Cooldown } from '../scheduler/cooldown.ts';
-import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
+import { errorLabel, refusalKind, ROOM_CODES } from '../scheduler/refusal.ts';
 import { WakeLoop } from '../scheduler/wake-loop.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
@@ -40,8 +40,7 @@ const MAX_COOLING = 100_000;
 
 /** These say nothing against the row itself, and pass by themselves or with an upgrade. */
 const HOLDING_CODES: ReadonlySet<string> = new Set([
-  'SUTRA.INBOUND.CHANNEL_FULL',
-  'SUTRA.INBOUND.BUFFER_FULL',
+  ...ROOM_CODES,
   'SUTRA.STORE.OLD_REPLICA_RUNNING',
   'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',
 ]);

@@ -23,6 +23,12 @@ const pressedCodes: ReadonlySet<string> = new Set<keyof typeof intakeCodes>([
   'SUTRA.INTAKE.INSTANCE_BUSY',
 ]);
 
+/** A limit has no room for the message. It passes when other work ends, so a message that has no sender to ask waits. */
+export const ROOM_CODES: ReadonlySet<string> = new Set([
+  'SUTRA.INBOUND.CHANNEL_FULL',
+  'SUTRA.INBOUND.BUFFER_FULL',
+]);
+
 /** Documented as safe to repeat, whoever throws them. */
 const safeCodes: ReadonlySet<string> = new Set(
   [...Object.entries(intakeCodes), ...Object.entries(storeCodes)]
