@@ -192,6 +192,12 @@ export const behaviours = {
     now: '`concurrency-key`, `max-concurrent-per-key` and `per-minute-per-key` of a channel limit the tasks of each key.',
     before: 'They are refused.',
   },
+  'called-instances': {
+    since: 3,
+    now: 'In the Camunda APIs, a process that a call activity of a Camunda file runs is an instance with its own id, business key and variables.',
+    before:
+      'Its tasks and messages belong to the caller’s instance, and `variables="all"` copies its business key back.',
+  },
 } as const satisfies Record<string, BehaviourRow>;
 
 export type Behaviour = keyof typeof behaviours;

@@ -37,6 +37,8 @@ export interface VendorSemantics {
   readonly inlineForm: 'schema';
   /** On a user task, any number. Holds a service task. `event` is plain text. */
   readonly taskListener: 'event';
+  /** On a call activity. */
+  readonly calledInstance: never;
   /** On an ad hoc sub-process. */
   readonly activeElements: 'expression';
 }

@@ -90,7 +90,7 @@ function returnedBusinessKey(context: DialectContext, element: XmlElement): read
   const returnsAll = camundaElements(element, 'out').some(
     (mapping) => ownAttribute(context, mapping, 'variables')?.text === 'all',
   );
-  if (!returnsAll) return [];
+  if (!returnsAll || hasBehaviour(context, 'called-instances')) return [];
   return camundaElements(element, 'in')
     .flatMap((mapping) => filled(ownAttribute(context, mapping, 'businessKey')) ?? [])
     .filter(({ text }) => !/^\s*[$#]\{\s*execution\.(?:processB|b)usinessKey\s*\}\s*$/.test(text))

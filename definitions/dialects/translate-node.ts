@@ -16,7 +16,7 @@ import {
 import { mapDataObjects, setInitialValues } from './camunda7/data-object-values.ts';
 import { declareError } from './camunda7/root-references.ts';
 import { bindCamundaWork, bindScript, hasEventDefinition, isBound } from './camunda7/tasks.ts';
-import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { checkConditionFilter, mapSignal, mapTerminate, mapThrownCode } from './event-definitions.ts';
 import { readConstants } from './jbpm/constants.ts';
@@ -66,6 +66,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
     mapZeebeCall(context, draft);
     if (context.isCamunda7 || hasCallMapping(draft.base)) mapCall(context, draft);
     else mapCallBinding(context, draft);
+    callAsInstance(context, draft);
   },
   intermediateThrowEvent: throwMessage,
   endEvent: throwMessage,
@@ -107,6 +108,13 @@ function mapScope(context: DialectContext, draft: ElementDraft): void {
   mapDataObjects(context, draft);
   checkFlowPriorities(context, draft);
   addListenerTasks(context, draft);
+}
+
+function callAsInstance(context: DialectContext, draft: ElementDraft): void {
+  if (!context.isCamunda7 && !context.isCamunda8) return;
+  const at = made(context, draft.base, '');
+  if (isCorrected(context, 'called-instances', at, 'clients see the called process as part of its caller'))
+    draft.addExtension(context.make.semantics('calledInstance', at));
 }
 
 /** A task that calls: by a vendor's setting, or by BPMN's own `implementation`, or by its message. */

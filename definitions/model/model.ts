@@ -38,6 +38,8 @@ export interface ProcessDefinition {
   readonly children: readonly string[];
   /** Where tokens begin when the process is started by its id or called. See `ScopeStart`. */
   readonly start: ScopeStart;
+  /** The start event with a trigger at which it begins then, if `start` is empty. Absent: it cannot be started so. */
+  readonly fallbackStartId?: string;
   /** Event sub-processes directly inside the process, in document order. */
   readonly eventSubProcessIds: readonly string[];
   /** Declared variables (`q:variables`, data objects, properties), by name. */
@@ -449,6 +451,8 @@ export interface CallActivity extends ActivityBase {
   readonly params: readonly ParamDefinition[] | null;
   /** Evaluated over the variables of the called process; null: all of them become variables here. */
   readonly results: readonly CallResultDefinition[] | null;
+  /** The called process has an id of its own (engine/core/state/called-instance.ts). */
+  readonly isInstance?: true;
   readonly reply: ReplyDefinition | null;
 }
 
@@ -587,4 +591,9 @@ function startPointsAt(node: StartEvent | IntermediateCatchEvent | ReceiveTask):
   }
   const { source, aliases } = node;
   return [{ nodeId, trigger: 0, event: { kind: 'message', source, aliases }, place }];
+}
+
+/** Where tokens begin when the process is started by its id or called. Empty: it cannot be. */
+export function firstNodesOf({ start, fallbackStartId }: ProcessDefinition): ScopeStart {
+  return fallbackStartId === undefined ? start : [fallbackStartId];
 }

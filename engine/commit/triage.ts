@@ -225,7 +225,8 @@ export class Triage {
       if (dedup !== null && recordedFor !== undefined) inbox.push(inboxRowOf(dedup, recordedFor));
       const instances = instancesOf(result.instanceIds, applied);
       if (settles?.kind === 'item') items.push(...instances.map((after) => settledItem(settles, after)));
-      return { kind: 'applied', instances, task: facts };
+      const { callId } = result;
+      return { kind: 'applied', instances, task: facts, ...(callId !== undefined && { callId }) };
     });
     return {
       answers,

@@ -23,6 +23,7 @@ import {
   signalInstance,
 } from './apply-stimulus.ts';
 import { blockInstance, hasKeptOutcomes, meetBarrier, resumeCall, suspendCall } from './barrier.ts';
+import { cancelCall } from './cancel-call.ts';
 import { migrate } from './migration/migrate.ts';
 import { moveTokens } from './move.ts';
 import { mustBeTaken, sizeError } from './size-limit.ts';
@@ -86,7 +87,7 @@ function apply(
   };
   const result = applyOnce(false);
   // Only running a retry or a move shows whether it repairs the instance. If it does, the kept outcomes go with it.
-  const isRepair = stimulus.kind === 'retry' || stimulus.kind === 'move';
+  const isRepair = stimulus.kind === 'retry' || stimulus.kind === 'move' || stimulus.kind === 'cancelCall';
   if (!isRepair || result.kind !== 'advanced' || result.snapshot.status === 'failed') return result;
   return hasKeptOutcomes(snapshot) ? applyOnce(true) : result;
 }
@@ -127,6 +128,8 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return moveTokens(step, stimulus);
     case 'migrate':
       return migrate(step, stimulus);
+    case 'cancelCall':
+      return cancelCall(step, stimulus);
     case 'cancel':
       return cancel(step, stimulus);
     default:

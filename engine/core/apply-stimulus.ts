@@ -19,6 +19,7 @@ import { messageOccurs, timerOccurs } from './semantics/occurrences.ts';
 import { receiveSignal } from './semantics/signals.ts';
 import { takeListenerResult } from './semantics/task-changes.ts';
 import { endScope } from './semantics/token-flow.ts';
+import { calledInstanceId } from './state/called-instance.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { isSuspended, type LiveScope, type LiveToken } from './state/live-state.ts';
@@ -119,7 +120,7 @@ function takeMessage(
   const channel = auditChannel(step, scope, node, name, wait.trigger);
   const detail = { channel, messageType, key, ...messageFacts(scope, node, message, wait.trigger) };
   const payload = auditMessage(step, scope, node, message, wait.trigger);
-  step.history('messageReceived', wait.elementId, detail, payload);
+  step.historyIn(scope, 'messageReceived', wait.elementId, detail, payload);
   if (wait.kind !== 'call' || node.kind !== 'userTask') {
     messageOccurs(step, wait, message, key);
     return;
@@ -238,7 +239,7 @@ export function signalInstance(step: Step, { name, payload }: StimulusOf<'signal
 export function historyOfVariables(step: Step, scope: LiveScope, node: FlowNode, variables: Context): void {
   const payload = auditVariables(step, scope, node, variables);
   if (payload !== undefined)
-    step.history('variablesSet', node.id, { names: Object.keys(variables).join(', ') }, payload);
+    step.historyIn(scope, 'variablesSet', node.id, { names: Object.keys(variables).join(', ') }, payload);
 }
 
 /** @throws NeedsParts when the token may be in a part that the turn was not given */
@@ -293,7 +294,10 @@ function adHocGone({ instanceId }: Snapshot, tokenId: number): AdvanceResult {
 }
 
 /** Writes variables, also of a failed instance: that is how one is repaired. */
-export function setVariables(step: Step, { tokenId, variables }: StimulusOf<'setVariables'>): AdvanceResult {
+export function setVariables(
+  step: Step,
+  { tokenId, callId = 0, variables }: StimulusOf<'setVariables'>,
+): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
   const token = tokenId === null ? null : step.tokens.get(tokenId);
@@ -301,10 +305,11 @@ export function setVariables(step: Step, { tokenId, variables }: StimulusOf<'set
     step.requireParts();
     return refusal('SUTRA.CORE.WAIT_GONE', `instance ${before.instanceId} has no token ${tokenId ?? 0}`);
   }
-  const scope = token?.scope ?? step.root;
+  const scope = token?.scope ?? step.scopes.get(callId);
+  if (scope === undefined) return calledInstanceGone(step, callId);
   const audited = token === null ? scope.graph.process : scope.graph.node(token.elementId);
   const payload = auditVariables(step, scope, audited, variables);
-  step.history('variablesSet', null, { names: Object.keys(variables).join(', ') }, payload);
+  step.historyIn(scope, 'variablesSet', null, { names: Object.keys(variables).join(', ') }, payload);
   assignAll(scope, variables);
   // A failed instance takes nothing up by itself: what its conditions say now is asked when it is retried.
   return before.status === 'failed' ? step.finish() : run(step);
@@ -352,6 +357,13 @@ export function isEnded({ status }: Snapshot): boolean {
 
 export function endedRefusal({ instanceId, status }: Snapshot): AdvanceResult {
   return refusal('SUTRA.CORE.INSTANCE_ENDED', `instance ${instanceId} is ${status}`);
+}
+
+/** @throws NeedsParts */
+export function calledInstanceGone(step: Step, callId: number): AdvanceResult {
+  step.requireParts();
+  const id = calledInstanceId(step.before.instanceId, callId);
+  return refusal('SUTRA.CORE.INSTANCE_ENDED', `the called instance ${id} has ended`);
 }
 
 export function failedRefusal({ instanceId, failure }: Snapshot): AdvanceResult {

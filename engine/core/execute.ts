@@ -79,7 +79,7 @@ export function attempt(step: Step, token: LiveToken, work: () => void): void {
   } catch (error) {
     if (!(error instanceof ElementFailure)) throw error;
     step.rollBackRecords();
-    step.history('failed', token.elementId, { code: error.code });
+    step.historyIn(token.scope, 'failed', token.elementId, { code: error.code });
     failToken(step, token, error.code, error.message);
   }
 }
@@ -164,9 +164,9 @@ function leave(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviou
 /** Gateways leave the flows that were taken; the only run of an activity is the activity itself. */
 function recordHistory(step: Step, token: LiveToken, node: FlowNode, event: 'entered' | 'completed'): void {
   if (node.kind.endsWith('Gateway')) return;
-  if (!isRun(token)) step.history(event, node.id);
+  if (!isRun(token)) step.historyIn(token.scope, event, node.id);
   else if (isActivity(node) && node.loop !== null)
-    step.history(event, node.id, { loopCounter: (token.scope.index ?? 0) + 1 });
+    step.historyIn(token.scope, event, node.id, { loopCounter: (token.scope.index ?? 0) + 1 });
 }
 
 function failToken(step: Step, token: LiveToken, code: CoreCode, message: string): void {

@@ -60,7 +60,11 @@ export function moveTokens(
 }
 
 function moveOne(step: Step, { token, target }: Planned): void {
-  step.history('moved', token.elementId, { from: token.elementId, to: target.id, tokenId: token.id });
+  step.historyIn(token.scope, 'moved', token.elementId, {
+    from: token.elementId,
+    to: target.id,
+    tokenId: token.id,
+  });
   keepUnfinished(step, token);
   removeInside(step, token);
   step.withdrawWaits(token);

@@ -1,15 +1,16 @@
 /** The first turn of an instance: its root scope, its variables, and where its tokens begin. */
 import { InvariantError } from '../../base/invariant-error.ts';
-import type {
-  CatchDefinition,
-  FlowNode,
-  ProcessDefinition,
-  StartEvent,
+import {
+  firstNodesOf,
+  type CatchDefinition,
+  type FlowNode,
+  type ProcessDefinition,
+  type StartEvent,
 } from '../../definitions/model/model.ts';
 import { memorySize } from '../../definitions/values/memory-size.ts';
 import { isContext, mergeContext, setProperty, type Context } from '../../definitions/values/value.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
-import { evaluateAliases, registerAliases } from './data/aliases.ts';
+import { evaluateAliases, registerAliases, registerBusinessKey } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
 import { holdPayload, keepsPayload } from './data/camunda8-mappings.ts';
 import { sourceOf } from './data/correlation.ts';
@@ -53,12 +54,14 @@ function begin(
   stimulus: StimulusOf<'start'>,
 ): void {
   if (node === null) {
-    if (process.start.length === 0) throw new InvariantError(`${process.id} does not begin by itself`);
-    armNewScope(step, step.root, process.start);
-    for (const id of process.start) {
+    const firstIds = firstNodesOf(process);
+    if (firstIds.length === 0) throw new InvariantError(`${process.id} does not begin by itself`);
+    if (process.start.length === 0) registerBusinessKey(step);
+    armNewScope(step, step.root, firstIds);
+    for (const id of firstIds) {
       const token = step.newToken(step.root, id, 'entering', null);
       const start = process.nodes.get(id);
-      if (start?.kind === 'startEvent') register(step, token, start, 0);
+      if (start?.kind === 'startEvent' && start.triggers.length === 0) register(step, token, start, 0);
     }
     return;
   }

@@ -4,7 +4,12 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../../definitions/feel.ts';
-import { startPointsOf, type CatchDefinition, type StartPoint } from '../../definitions/model/model.ts';
+import {
+  firstNodesOf,
+  startPointsOf,
+  type CatchDefinition,
+  type StartPoint,
+} from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { Schedule } from '../../definitions/time/timer-times.ts';
 import type { StartTriggersAt } from '../store/deployments.ts';
@@ -158,7 +163,8 @@ export function processToStart(
       { attributes: { processId, modules } },
     );
   }
-  if (first.model.processes.get(processId)?.start.length === 0) {
+  const process = first.model.processes.get(processId);
+  if (process !== undefined && firstNodesOf(process).length === 0) {
     throw new EngineError(
       'SUTRA.PROCESS.NO_START',
       `The process ${processId} begins only with a message, a timer, a signal or a condition.`,

@@ -287,7 +287,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, 'on-persist');
   }
 
-  async deliverTo(instanceId: string, delivery: InboundDelivery): Promise<InboundOutcome> {
+  async deliverTo(instanceId: string, delivery: InboundDelivery, callId?: number): Promise<InboundOutcome> {
     const route = this.#routeOf(delivery);
     this.admit();
     const { tenant, module, channel } = route;
@@ -298,6 +298,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       key: null,
       aliases: [],
       isAddressed: true,
+      callId,
       message,
     } as const;
     const answer = await this.#queue.submit(
@@ -480,6 +481,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     if (first === undefined) throw busyError('');
     return {
       instanceId: first.instanceId,
+      callId: answer.kind === 'applied' ? answer.callId : undefined,
       isDuplicate: false,
       ackMode,
       settled: (holdMs, signal) => {

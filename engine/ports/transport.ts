@@ -188,6 +188,8 @@ export interface InboundDelivery {
 /** What became of a message. A refusal is an `EngineError` thrown by `deliver`. */
 export interface InboundOutcome {
   readonly instanceId: string;
+  /** The called instance in it that has received the message. */
+  readonly callId?: number | undefined;
   readonly isDuplicate: boolean;
   /** The start event's own `ack`, else the channel's. */
   readonly ackMode: 'on-persist' | 'on-complete';
@@ -228,9 +230,10 @@ export interface AddressedInboundPort extends InboundPort {
   /**
    * A message for one instance of the module, whatever keys it has: the oldest wait for a message on the channel takes
    * it. It starts nothing and has no dedup key.
+   * @param callId only the waits of this called instance count; 0: only those of the root
    * @throws EngineError as `deliver`; SUTRA.INBOUND.NOT_CORRELATED when the instance does not wait there.
    */
-  deliverTo(instanceId: string, delivery: InboundDelivery): Promise<InboundOutcome>;
+  deliverTo(instanceId: string, delivery: InboundDelivery, callId?: number): Promise<InboundOutcome>;
   /**
    * Correlates a message by Camunda 8's rules with the tenant's Camunda 8 models, and keeps it for `keepMs`.
    * @param checked the modules whose channel has admitted the sender; a channel with `auth` of any other never gets it

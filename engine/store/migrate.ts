@@ -56,6 +56,7 @@ import * as taskKeys from './migrations/0030-task-keys.ts';
 import * as operations from './migrations/0031-operations.ts';
 import * as ceilingUse from './migrations/0032-ceiling-use.ts';
 import * as schedules from './migrations/0033-schedules.ts';
+import * as calledInstances from './migrations/0034-called-instances.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -99,6 +100,7 @@ export const migrations: readonly Migration[] = [
   operations,
   ceilingUse,
   schedules,
+  calledInstances,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

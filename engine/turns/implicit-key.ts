@@ -1,11 +1,12 @@
 /**
  * Implicit correlation keys: the idempotency keys of calls and sends, which an answer echoes.
- * `<instance id>:[<part id>.]<sequence>` of a send, `<instance id>:[<part id>.]call-<sequence>[.<attempt>]` of a call
+ * `<instance id>:[<part id>.]<sequence>` of a send, `<instance id>:[<part id>.]call-<sequence>[.<attempt>]` of a call.
+ * In a called instance, `in<call id>-` follows the part.
  */
 import { MAX_PART_ID } from '../store/instances/parts.ts';
 
 const implicitKey =
-  /^([0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}):(?:(\d{1,10})\.)?(?:\d{1,16}|call-\d{1,16}(?:\.[1-9]\d{0,8})?)$/;
+  /^([0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}):(?:(\d{1,10})\.)?(?:in\d{1,10}-)?(?:\d{1,16}|call-\d{1,16}(?:\.[1-9]\d{0,8})?)$/;
 
 /** The instance that the key names, or null. */
 export function instanceOfKey(key: string): string | null {
@@ -18,4 +19,9 @@ export function partOfKey(key: string): number | null {
   const digits = implicitKey.exec(key)?.[2];
   const partId = digits === undefined ? null : Number(digits);
   return partId !== null && partId <= MAX_PART_ID ? partId : null;
+}
+
+/** The called instance in which the key's call or send was made; 0: the root. */
+export function callOfKey(key: string): number {
+  return Number(/^[-0-9a-f]{36}:[0-9.]*in([0-9]{1,10})-/.exec(key)?.[1] ?? 0);
 }

@@ -10,7 +10,13 @@
 import { traceOf, type TraceContext } from '../../base/trace-context.ts';
 import type { Value } from '../../definitions/values/value.ts';
 import { encodeBody } from '../codec/codec.ts';
-import type { AliasEffect, Effect, HistoryEffect, SendEffect } from '../core/state/effect.ts';
+import type {
+  AliasEffect,
+  CalledInstanceEffect,
+  Effect,
+  HistoryEffect,
+  SendEffect,
+} from '../core/state/effect.ts';
 import type { Snapshot, Wait } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { StoredReply } from '../store/instances/inbox.ts';
@@ -55,6 +61,8 @@ export class InstanceWork {
   readonly aliases: AliasEffect[] = [];
   /** Other deployments whose processes it has called. */
   calls: Set<string> | null = null;
+  /** By call id: those that have changed. */
+  calledInstances: Map<number, CalledInstanceEffect> | null = null;
   readonly parts: InstanceParts;
   /** What it has thrown, for everyone else. */
   readonly signals: Extract<Effect, { readonly kind: 'signalThrown' }>[] = [];
@@ -175,6 +183,9 @@ export class InstanceWork {
         if (effect.deploymentId !== this.origin.deploymentId)
           (this.calls ??= new Set()).add(effect.deploymentId);
         return;
+      case 'calledInstance':
+        this.#noteCalled(effect);
+        return;
       case 'callMigrated':
         this.#migrateCall(effect);
         return;
@@ -204,6 +215,11 @@ export class InstanceWork {
     if (sentHere >= 0) this.sends.splice(sentHere, 1);
     else this.withdrawnKeys.push(idempotencyKey);
     this.migratedCalls?.delete(idempotencyKey);
+  }
+
+  #noteCalled(effect: CalledInstanceEffect): void {
+    const { businessKey } = this.calledInstances?.get(effect.callId) ?? effect;
+    (this.calledInstances ??= new Map()).set(effect.callId, { ...effect, businessKey });
   }
 
   #migrateCall(effect: MigratedCallEffect): void {

@@ -201,6 +201,8 @@ export type TurnAnswer =
   | {
       readonly kind: 'applied';
       readonly instances: readonly InstanceAfterTurn[];
+      /** The called instance, in the first of them, that has received the message. */
+      readonly callId?: number;
       readonly task: TaskFacts | null;
     }
   | {

@@ -8,6 +8,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { isUuid } from '../../base/new-id.ts';
+import { isCalledInstanceId } from '../../engine/core/state/called-instance.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { isDeploymentId } from '../../engine/store/queries/deployments.ts';
@@ -25,10 +26,23 @@ type ReadId = (given: string) => string | null;
 const uuid: ReadId = (given) => (isUuid(given) ? given.toLowerCase() : null);
 const deploymentId: ReadId = (given) => (isDeploymentId(given) ? given : null);
 
-function row(table: ScopedTable, read: ReadId, code: string, what: string, attribute: string): Check {
+/** Clients of Camunda name called instances too. */
+const instanceTable = (id: string): ScopedTable => (isCalledInstanceId(id) ? 'called_instance' : 'instance');
+
+function row(
+  table: ScopedTable | typeof instanceTable,
+  read: ReadId,
+  code: string,
+  what: string,
+  attribute: string,
+): Check {
   return async (database, scope, given) => {
     const id = read(given);
-    if (id === null || (await isRowInScope(database, table, id, scope))) return;
+    if (
+      id === null ||
+      (await isRowInScope(database, typeof table === 'string' ? table : table(id), id, scope))
+    )
+      return;
     throw new EngineError(code, `there is no ${what} ${given}`, { attributes: { [attribute]: given } });
   };
 }
@@ -40,7 +54,7 @@ function task(read: ReadId): Check {
   };
 }
 
-const camundaInstance = row('instance', uuid, 'SUTRA.COMPAT.NOT_FOUND', 'process instance', 'instanceId');
+const camundaInstance = row(instanceTable, uuid, 'SUTRA.COMPAT.NOT_FOUND', 'process instance', 'instanceId');
 
 /** By what stands before the first parameter of a path. `/admin` counts as `/sutra`. */
 const CHECKS: Readonly<Record<string, Check>> = {
@@ -79,7 +93,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
     'deploymentId',
   ),
   '/v2/process-instances': row(
-    'instance',
+    instanceTable,
     idOf,
     'SUTRA.COMPAT.NOT_FOUND',
     'process instance',

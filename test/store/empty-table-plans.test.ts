@@ -14,7 +14,7 @@ import { findStatements } from './store-statements.ts';
 const HOT_TABLES = [
   ...['external_task', 'outbox', 'instance', 'inbox', 'timer', 'alias', 'history', 'receipt'],
   ...['signal_wait', 'signal_delivery', 'send_queue'],
-  ...['instance_part', 'instance_value', 'instance_term', 'instance_call', 'data_record'],
+  ...['instance_part', 'instance_value', 'instance_term', 'instance_call', 'called_instance', 'data_record'],
 ];
 
 /** They ask what is left of a deployment, once a poll at most; the outbox has no index for that. */
@@ -54,6 +54,8 @@ const fill = (count: number): readonly string[] => {
     `INSERT INTO instance_value (instance_id, id, data) SELECT gen_random_uuid(), i::text, '1' ${rows}`,
     `INSERT INTO instance_term (instance_id, id, tenant, data) SELECT gen_random_uuid(), i::text, 't', '1' ${rows}`,
     `INSERT INTO instance_call (deployment_id, instance_id) SELECT 'dep-' || i % 3, gen_random_uuid() ${rows}`,
+    `INSERT INTO called_instance (id, instance_id, call_id, parent_id, element_id, tenant, module, deployment_id, process_id, status)
+     SELECT gen_random_uuid(), gen_random_uuid(), i, gen_random_uuid(), 'c', 't', 'm', 'dep-' || i % 3, 'p', 'running' ${rows}`,
     `INSERT INTO data_record (tenant, store, key, value) SELECT 't', 's', i::text, '1' ${rows}`,
   ];
 };

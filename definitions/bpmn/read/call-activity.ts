@@ -8,6 +8,7 @@ import type { NodeDraft } from '../graph.ts';
 import { Q_NAMESPACE } from '../namespaces.ts';
 import type { ActivityBase } from '../node-base.ts';
 import { otherEngineHint } from '../other-engines.ts';
+import { semanticsOf } from '../vendor-semantics.ts';
 import { readBinding } from './binding.ts';
 import { label, placeOf, qChild, qChildren, type ReadContext, withoutPrefix } from './context.ts';
 import { readParams, readReply } from './q.ts';
@@ -33,6 +34,7 @@ export function readCallActivity(
         params: params.length === 0 && !isNone(call, 'input') ? null : params,
         results: results.length === 0 && !isNone(call, 'output') ? null : results,
         reply,
+        ...(semanticsOf(element, 'calledInstance') === null ? {} : { isInstance: true }),
       };
 }
 

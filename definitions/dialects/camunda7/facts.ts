@@ -19,10 +19,23 @@ export function withCamunda7Facts(
     const own = new Map([...properties].filter(([id]) => process.nodes.has(id)));
     return Object.freeze({
       ...process,
-      ...(isCamunda7 ? { isCamunda7 } : {}),
+      ...(isCamunda7 ? { isCamunda7, ...fallbackStartOf(process) } : {}),
       ...(own.size === 0 ? {} : { extensionProperties: own }),
     });
   });
+}
+
+/** Without a none start event Camunda 7 begins at the only start event, or else at the timer. Source: BpmnParse.selectInitial. */
+function fallbackStartOf(process: ProcessDefinition): Pick<ProcessDefinition, 'fallbackStartId'> {
+  if (process.start.length > 0) return {};
+  const starts = process.children
+    .map((id) => process.nodes.get(id))
+    .filter((node) => node?.kind === 'startEvent');
+  const [first, second] =
+    starts.length === 1
+      ? starts
+      : starts.filter(({ triggers }) => triggers.some(({ kind }) => kind === 'timer'));
+  return first === undefined || second !== undefined ? {} : { fallbackStartId: first.id };
 }
 
 function propertiesById(root: XmlElement): ReadonlyMap<string, Properties> {

@@ -360,7 +360,11 @@ class ApplyPass implements TurnSteps {
       if (stimulus.kind === 'cancel') work.cancel();
       this.works.set(work.origin.id, work);
     }
-    return { kind: 'applied', instanceIds: attempts.map((attempt) => attempt.work.origin.id) };
+    return {
+      kind: 'applied',
+      instanceIds: attempts.map((attempt) => attempt.work.origin.id),
+      callId: receiverOf(attempts[0]),
+    };
   }
 
   #startWork({ instanceId: id, tenant, module, deploymentId, processId }: StartTarget): InstanceWork {
@@ -397,6 +401,14 @@ class ApplyPass implements TurnSteps {
     this.works.set(instanceId, work);
     return work;
   }
+}
+
+/** The called instance that a message without a key has reached, by its entry in the history. */
+function receiverOf(attempt: AcceptedAttempt | undefined): number | undefined {
+  if (attempt?.stimulus.kind !== 'message' || attempt.stimulus.key !== null) return undefined;
+  const entry = attempt.result.effects.find((effect) => effect.kind === 'history');
+  const callId = entry?.detail['callId'];
+  return typeof callId === 'number' ? callId : undefined;
 }
 
 interface UniqueConflict {

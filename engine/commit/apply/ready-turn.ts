@@ -29,7 +29,11 @@ export interface ReadyTurn {
 }
 
 export type AppliedTurn =
-  | { readonly kind: 'applied'; readonly instanceIds: readonly string[] }
+  | {
+      readonly kind: 'applied';
+      readonly instanceIds: readonly string[];
+      readonly callId?: number | undefined;
+    }
   | { readonly kind: 'duplicate'; readonly instanceId: string }
   | BufferedAnswer
   | { readonly kind: 'previewed'; readonly turn: DryTurn }

@@ -1,7 +1,8 @@
-/** A batch's writes to side tables: the parts of instances, the deployments that they call, and data store records. */
+/** A batch's writes to side tables: the parts of instances, what they call, and data store records. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { calledInstanceId } from '../../core/state/called-instance.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { deleteCalls, insertCalls } from '../../store/instances/calls.ts';
+import { deleteCalls, insertCalls, upsertCalledInstances } from '../../store/instances/calls.ts';
 import { writeRecords, type RecordWrite } from '../../store/instances/data-records.ts';
 import { deleteAllParts, deleteParts, insertParts, updateParts } from '../../store/instances/parts.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
@@ -60,6 +61,25 @@ export function writeCalls(
     writes.push(deleteCalls(runner, doneIds));
   }
   return writes;
+}
+
+/** @param works those whose instance is kept */
+export function writeCalledInstances(
+  runner: StatementRunner,
+  works: readonly InstanceWork[],
+): Promise<unknown>[] {
+  if (works.every((work) => work.calledInstances === null)) return [];
+  const rows = works.flatMap(({ calledInstances, origin: { id: instanceId, tenant, module } }) =>
+    [...(calledInstances?.values() ?? [])].map((called) => ({
+      id: calledInstanceId(instanceId, called.callId),
+      parentId: calledInstanceId(instanceId, called.parentCallId),
+      instanceId,
+      tenant,
+      module,
+      ...called,
+    })),
+  );
+  return [upsertCalledInstances(runner, rows)];
 }
 
 /** Only making a record can wait for another commit; those that were there are locked already. */

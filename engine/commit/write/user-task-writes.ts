@@ -89,13 +89,15 @@ function rowOf(
   tokenId: number,
   { wait, part }: OpenTask,
 ): UserTaskWrite {
-  const { deploymentId, processId } = calledAround(snapshot, part, tokenId) ?? snapshot;
+  const calls = callsAround(snapshot, part, tokenId);
+  const { deploymentId, processId } = calls[0]?.called ?? snapshot;
   const facts = wait.task ?? {};
   return {
     id: wait.taskId ?? null,
     instanceId: snapshot.instanceId,
     tokenId,
     partId: part?.id ?? null,
+    callId: calls.find(({ called }) => called?.isInstance === true)?.id ?? 0,
     tenant,
     module,
     deploymentId,
@@ -118,19 +120,20 @@ const indexes = new WeakMap<
   { readonly scopes: ReadonlyMap<number, Scope>; readonly scopeIds: ReadonlyMap<number, number> }
 >();
 
-/** The called process in which the token is. Undefined: it is in the instance's own. */
-function calledAround(snapshot: Snapshot, part: Part | null, tokenId: number): Scope['called'] {
-  if (part === null) return calledWithin(snapshot, tokenId);
-  return calledWithin(part, tokenId) ?? calledWithin(snapshot, part.ownerTokenId);
+/** The scopes of the called processes around the token, the innermost first. */
+function callsAround(snapshot: Snapshot, part: Part | null, tokenId: number): readonly Scope[] {
+  if (part === null) return callsWithin(snapshot, tokenId);
+  return [...callsWithin(part, tokenId), ...callsWithin(snapshot, part.ownerTokenId)];
 }
 
-function calledWithin(contents: Snapshot | Part, tokenId: number): Scope['called'] {
+function callsWithin(contents: Snapshot | Part, tokenId: number): readonly Scope[] {
   const index = getOrAdd(indexes, contents, () => ({
     scopes: new Map(contents.scopes.map((scope) => [scope.id, scope])),
     scopeIds: new Map(contents.tokens.map(({ id, scopeId }) => [id, scopeId])),
   }));
   let scope = index.scopes.get(index.scopeIds.get(tokenId) ?? 0);
-  while (scope?.called === undefined && typeof scope?.parentId === 'number')
-    scope = index.scopes.get(scope.parentId);
-  return scope?.called;
+  const calls: Scope[] = [];
+  for (; scope !== undefined; scope = index.scopes.get(scope.parentId ?? -1))
+    if (scope.called !== undefined) calls.push(scope);
+  return calls;
 }

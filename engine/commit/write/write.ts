@@ -47,7 +47,7 @@ import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
-import { writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
+import { writeCalledInstances, writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
 import { StoredValues } from './stored-values.ts';
 import { writeEnds, writeRuns } from './task-writes.ts';
 import { writeTerms } from './term-writes.ts';
@@ -229,7 +229,7 @@ function writeMain(
   if (drops.length > 0) writes.push(deleteInstances(runner, drops, keepsHistory));
   if (newValues.length > 0) writes.push(insertValues(runner, newValues));
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
-  writes.push(...writeTerms(runner, kept, options.models));
+  writes.push(...writeTerms(runner, kept, options.models), ...writeCalledInstances(runner, kept));
   if (replies.size > 0) writes.push(recordReplies(runner, [...replies.values()]));
   if (gone.length > 0 && keepsHistory) {
     const goneIds = gone.map((work) => work.origin.id);

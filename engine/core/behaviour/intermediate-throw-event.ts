@@ -19,7 +19,7 @@ export const intermediateThrowEvent: Behaviour<IntermediateThrowEvent> = {
       defaultLeave(step, token);
       return;
     }
-    step.history('entered', link.targetId);
+    step.historyIn(token.scope, 'entered', link.targetId);
     step.moveToken(token, link.targetId, null, 'completing');
   },
 };

@@ -2,7 +2,8 @@
 import type { AliasDefinition } from '../../../definitions/model/model.ts';
 import { numberLiteral } from '../../../definitions/values/number-literal.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
-import type { Value } from '../../../definitions/values/value.ts';
+import { ownProperty, type Value } from '../../../definitions/values/value.ts';
+import { BUSINESS_KEY } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { AliasValue } from '../state/snapshot.ts';
@@ -112,4 +113,18 @@ export function registerAliases(
     step.aliases.push({ name, value });
     step.effects.push({ kind: 'aliasSet', deploymentId, name, value, isUnique, onConflict, elementId });
   }
+}
+
+/** For an instance that does not pass a start event which would register it. */
+export function registerBusinessKey(step: Step): void {
+  const key = aliasText(ownProperty(step.root.variables, BUSINESS_KEY) ?? null);
+  if (key.kind !== 'text') return;
+  const definition = { name: BUSINESS_KEY, isUnique: false, onConflict: 'reject' } as const;
+  registerAliases(
+    step,
+    step.root,
+    step.root.elementId,
+    [definition],
+    [{ name: BUSINESS_KEY, value: key.text }],
+  );
 }

@@ -4,10 +4,12 @@
  * Local variables belong to the task. Its output mappings and error conditions see them, and then they are gone.
  */
 import { hasBehaviour } from '../../../definitions/edition.ts';
+import type { CallActivity } from '../../../definitions/model/model.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
+import { BUSINESS_KEY, isCalledInstance } from '../state/called-instance.ts';
 import type { InboundMessage } from '../state/inbound-message.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import { define, forget } from './scope-variables.ts';
+import { define, forget, lookUp, ownContext } from './scope-variables.ts';
 
 export function isCamunda7({ graph }: LiveScope): boolean {
   return graph.process.isCamunda7 === true;
@@ -16,6 +18,19 @@ export function isCamunda7({ graph }: LiveScope): boolean {
 /** JUEL's `execution`. An instance is its only execution. Other properties get a warning at deployment. */
 export function executionOf(instanceId: string, elementId: string): Context {
   return { id: instanceId, processInstanceId: instanceId, currentActivityId: elementId };
+}
+
+/** What comes back with `variables="all"`. There a business key is no variable, so each instance keeps its own. */
+export function returnedVariables(caller: LiveScope, { params }: CallActivity, called: LiveScope): Context {
+  const all = ownContext(called);
+  if (!isCalledInstance(called) || !isCamunda7(caller)) return all;
+  // Without a key on either side, it is an ordinary variable.
+  if (
+    lookUp(caller, BUSINESS_KEY) === undefined &&
+    params?.some(({ name }) => name === BUSINESS_KEY) !== true
+  )
+    return all;
+  return Object.fromEntries(Object.entries(all).filter(([name]) => name !== BUSINESS_KEY));
 }
 
 /** A worker's result as the process takes it. One that has no local variables finds them in the payload. */

@@ -58,7 +58,7 @@ export function findCall(step: Step, key: string): WaitOf<'call'> | undefined {
  */
 export function findWait(
   step: Step,
-  { key, aliases, channel, message, isAddressed = false, processes }: MessageStimulus,
+  { key, aliases, channel, message, isAddressed = false, callId, processes }: MessageStimulus,
 ): MessageWait | undefined {
   const call = key === null ? undefined : findCall(step, key);
   if (call !== undefined && (channel === call.channel || channel === call.requestChannel)) return call;
@@ -71,7 +71,8 @@ export function findWait(
     if (wait === call || (oldest !== undefined && oldest.id < wait.id)) continue;
     const isMeant = (wait.kind === 'message' && isForAny) || shareAlias(wait.aliases, aliases);
     if (!isMeant) continue;
-    const { graph } = step.scopeOf(wait);
+    const { graph, callId: own } = step.scopeOf(wait);
+    if ((callId ?? own) !== own) continue;
     if (processes !== undefined && !isChosen(processes, graph.process.id)) continue;
     const source = sourceOf(graph.node(wait.elementId), wait.trigger);
     if (source === null || takesMessageType(source, message.messageType)) oldest = wait;
@@ -94,7 +95,8 @@ function shareAlias(left: readonly AliasValue[], right: readonly AliasValue[]): 
 export function isSpentKey(step: Step, { key, aliases }: MessageStimulus): boolean {
   if (key === null || aliases.length > 0) return false;
   const prefix = `${step.before.instanceId}:`;
-  const isOfCall = key.startsWith(prefix) && /^(?:\d{1,16}\.)?call-/.test(key.slice(prefix.length));
+  const isOfCall =
+    key.startsWith(prefix) && /^(?:\d{1,16}\.)?(?:in\d+-)?call-/.test(key.slice(prefix.length));
   return isOfCall && findCall(step, key) === undefined;
 }
 
@@ -102,6 +104,6 @@ export function isSpentKey(step: Step, { key, aliases }: MessageStimulus): boole
 function isKeyOfSend({ before }: Step, key: string): boolean {
   const prefix = `${before.instanceId}:`;
   if (!key.startsWith(prefix)) return false;
-  const [, digits] = /^(?:\d{1,16}\.)?([1-9]\d{0,15})$/.exec(key.slice(prefix.length)) ?? [];
+  const [, digits] = /^(?:\d{1,16}\.)?(?:in\d+-)?([1-9]\d{0,15})$/.exec(key.slice(prefix.length)) ?? [];
   return digits !== undefined && Number(digits) < before.nextSequence;
 }

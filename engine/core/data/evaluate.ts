@@ -5,6 +5,7 @@ import { toText } from '../../../definitions/feel/number-text.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import { ownProperty, Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
+import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -63,7 +64,8 @@ export function evaluate(step: Step, site: Site, expression: CompiledExpression,
   const find = (name: string): Value | undefined => {
     const value = (names === undefined ? undefined : ownProperty(names, name)) ?? resolve(site, name);
     const isExecution = value === undefined && name === 'execution' && isCamunda7(site.scope);
-    return isExecution ? executionOf(step.context.instanceId, site.elementId) : value;
+    if (!isExecution) return value;
+    return executionOf(calledInstanceId(step.context.instanceId, site.scope.callId), site.elementId);
   };
   return evaluateOver(step, expression, find);
 }

@@ -17,6 +17,7 @@ import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
 import { terminalWaitOf } from '../semantics/call.ts';
 import { waitForTrigger } from '../semantics/event-waits.ts';
 import { mergeUnfitParts } from '../semantics/parts.ts';
+import { calledInstanceEffect, isCalledInstance } from '../state/called-instance.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
@@ -106,6 +107,8 @@ function contextIn(context: AdvanceContext, deploymentId: string): AdvanceContex
 /** What everyone else must know: where the tokens, the calls and the timers are now. */
 function tell(step: Step, next: Step, pairs: ProcessPairs): void {
   next.history('migrated', null, { from: step.context.deploymentId, to: next.context.deploymentId });
+  for (const scope of next.scopes.values())
+    if (isCalledInstance(scope)) next.effects.push(calledInstanceEffect(scope, 'running'));
   let entryCount = 0;
   for (const { id, elementId } of step.tokens.values()) {
     const token = next.tokens.get(id);

@@ -3,12 +3,16 @@
  *
  * The called process sees only what it is given, and what it works out comes back only as the call says.
  */
-import type { CallActivity, ProcessDefinition } from '../../../definitions/model/model.ts';
-import type { Context } from '../../../definitions/values/value.ts';
+import { firstNodesOf, type CallActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
+import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
+import { ownProperty, type Context } from '../../../definitions/values/value.ts';
+import { aliasText } from '../data/aliases.ts';
 import { bindingAt, whichIsMissing } from '../data/call-binding.ts';
+import { returnedVariables } from '../data/camunda7-variables.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assign, assignAll, ownContext, visibleContext } from '../data/scope-variables.ts';
+import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { graphOf } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -38,16 +42,33 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
     { ...declared, ...given },
     {
       kind: 'called',
-      called: { deploymentId, graph },
+      called: { deploymentId, graph, isInstance: node.isInstance === true },
     },
   );
   mergeUnfitCall(step, scope);
+  if (node.isInstance === true)
+    step.effects.push(calledInstanceEffect(scope, 'running', givenBusinessKey(token, node, scope)));
   if (deploymentId !== step.context.deploymentId) {
     step.effects.push({ kind: 'deploymentCalled', deploymentId });
   }
-  armNewScope(step, scope, process.start);
-  for (const id of process.start) step.newToken(scope, id, 'entering', null);
+  const firstIds = firstNodesOf(process);
+  armNewScope(step, scope, firstIds);
+  for (const id of firstIds) step.newToken(scope, id, 'entering', null);
   return 'waits';
+}
+
+/** A call must name the key: one that only comes along with all variables is the caller's. A sensitive key is not listed. */
+function givenBusinessKey(
+  token: LiveToken,
+  { params, data }: CallActivity,
+  called: LiveScope,
+): string | null {
+  if (params === null && !data.locals.includes(BUSINESS_KEY)) return null;
+  const isSensitive = [token.scope, called].some(({ graph: { process } }) =>
+    [BUSINESS_KEY, ANYTHING].some((name) => process.sensitiveNames?.has(name) === true),
+  );
+  const key = aliasText(ownProperty(called.variables, BUSINESS_KEY) ?? null);
+  return key.kind === 'text' && key.text !== '' && !isSensitive ? key.text : null;
 }
 
 /** Takes the results over and lets the called process go. @throws ElementFailure */
@@ -56,7 +77,7 @@ export function takeResults(step: Step, token: LiveToken, node: CallActivity): v
   // A dispatch that matched nothing has called nothing.
   if (called === undefined) return;
   if (node.results === null) {
-    assignAll(token.scope, ownContext(called));
+    assignAll(token.scope, returnedVariables(token.scope, node, called));
   } else {
     const values = node.results.map(({ variable, expression }) => {
       const value =
@@ -65,7 +86,7 @@ export function takeResults(step: Step, token: LiveToken, node: CallActivity): v
     });
     for (const { variable, value } of values) assign(token.scope, variable, value);
   }
-  step.removeScope(called);
+  step.removeScope(called, 'completed');
 }
 
 /** Null: nothing is called. */
@@ -113,7 +134,7 @@ function resolve(
       `${id} calls the process ${processId}${whichIsMissing(binding)}`,
     );
   }
-  if (found.process.start.length > 0) return found;
+  if (firstNodesOf(found.process).length > 0) return found;
   throw new ElementFailure(
     'SUTRA.CORE.CALLED_PROCESS_NOT_STARTABLE',
     `${id} calls the process ${processId}, which has no none start event`,

@@ -15,11 +15,11 @@ import { sendCancelingJobs } from './task-listener-jobs.ts';
  */
 export function triggerBoundaryEvent(step: Step, token: LiveToken, boundary: BoundaryEvent): LiveToken {
   if (!boundary.isInterrupting) {
-    step.history('entered', boundary.id);
+    step.historyIn(token.scope, 'entered', boundary.id);
     return step.newToken(token.scope, boundary.id, 'completing', null);
   }
   interruptActivity(step, token);
-  step.history('entered', boundary.id);
+  step.historyIn(token.scope, 'entered', boundary.id);
   step.moveToken(token, boundary.id, null, 'completing');
   return token;
 }
@@ -39,7 +39,7 @@ export function triggerEventSubProcess(
     removeTokensOf(step, scope);
     step.withdrawWaits(scope);
   }
-  step.history('entered', subProcess.id);
+  step.historyIn(scope, 'entered', subProcess.id);
   const owner = step.newWaitingToken(scope, subProcess.id);
   const declared = scope.graph.scopeFacts(subProcess.id).declared;
   const inside = step.newScope(owner, Object.fromEntries(declared.map((name) => [name, null])));
@@ -48,7 +48,7 @@ export function triggerEventSubProcess(
 
 /** Ends all that the activity at which the token is still does: its waits, its calls, what is inside it. */
 export function interruptActivity(step: Step, token: LiveToken): void {
-  step.history('interrupted', token.elementId);
+  step.historyIn(token.scope, 'interrupted', token.elementId);
   keepUnfinished(step, token);
   sendCancelingJobs(step, token);
   removeInside(step, token);
@@ -72,7 +72,7 @@ export function removeInside(step: Step, token: LiveToken): void {
 /** Removes all tokens of a scope, and what is inside the activities at which they are. */
 export function removeTokensOf(step: Step, scope: LiveScope): void {
   for (const token of scope.tokens) {
-    if (!isRun(token)) step.history('interrupted', token.elementId);
+    if (!isRun(token)) step.historyIn(token.scope, 'interrupted', token.elementId);
     sendCancelingJobs(step, token);
     removeInside(step, token);
     step.removeToken(token);

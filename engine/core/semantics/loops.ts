@@ -195,6 +195,16 @@ function removeRun(step: Step, run: LiveToken): void {
   step.removeScope(run.scope);
 }
 
+/** Takes out a cancelled run of a parallel activity that has others left. It counts as done, and its output is null. */
+export function dropRun(step: Step, run: LiveToken): void {
+  const state = run.scope.owner?.loop ?? null;
+  if (state === null) throw new InvariantError(`the run ${run.id} belongs to no loop`);
+  removeRun(step, run);
+  state.active -= 1;
+  state.completed += 1;
+  if (state.isParted) keepOutput(step, run.scope.id, null);
+}
+
 function endStandardRun(
   step: Step,
   run: LiveToken,

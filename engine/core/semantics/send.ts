@@ -24,18 +24,19 @@ const SEND_UNITS = 200;
 const SIZE_PER_UNIT = 4;
 
 /**
- * The idempotency key of the next send or call: the instance's id, the part that it is made in, if any, and a
- * number that the instance never uses again: `<id>:[<part>.][call-]<n>`. The inbound path reads the instance
+ * The idempotency key of the next send or call: the instance's id, the part and the called instance that it is made in, if
+ * any, and a number that the instance never uses again: `<id>:[<part>.][in<callId>-][call-]<n>`. The inbound path reads the instance
  * and the part from it. A call's key tells itself apart, so that a late answer to a dead attempt satisfies
  * nothing else that waits on the channel. So does that of a `canceling` listener's job, which a cancellation spares.
  */
 export function newIdempotencyKey(
   step: Step,
-  { partId }: LiveScope,
+  { partId, callId }: LiveScope,
   kind: 'send' | 'call' | 'canceling',
 ): string {
   const part = partId === null ? '' : `${partId}.`;
-  return `${step.context.instanceId}:${part}${kind === 'send' ? '' : `${kind}-`}${step.allocate()}`;
+  const called = callId === 0 ? '' : `in${callId}-`;
+  return `${step.context.instanceId}:${part}${called}${kind === 'send' ? '' : `${kind}-`}${step.allocate()}`;
 }
 
 /** @param audited what the history shows of the body; undefined: nothing */

@@ -44,6 +44,7 @@ export type Effect =
     }
   /** The instance is blocked: the entry is stored, and its tasks lose their locks. */
   | { readonly kind: 'blocked'; readonly reason: string; readonly actor: string | null }
+  | CalledInstanceEffect
   | AliasEffect
   | ReplyEffect
   | HistoryEffect
@@ -78,6 +79,20 @@ export interface SendEffect {
   readonly deadlineMs: number | null;
   /** The call's wait, where the author catches that its task turns terminal: it is to be fired like a timer then. */
   readonly terminalWait: { readonly waitId: number; readonly partId: number | null } | null;
+}
+
+/** A called instance has begun, was migrated, or has ended (called-instance.ts). */
+export interface CalledInstanceEffect {
+  readonly kind: 'calledInstance';
+  readonly callId: number;
+  readonly parentCallId: number;
+  readonly partId: number | null;
+  /** The call activity. */
+  readonly elementId: string;
+  readonly deploymentId: string;
+  readonly processId: string;
+  readonly status: Exclude<InstanceStatus, 'failed'>;
+  readonly businessKey: string | null;
 }
 
 export interface AliasEffect {

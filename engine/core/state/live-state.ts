@@ -22,6 +22,8 @@ export interface LiveScope {
   readonly kind: Scope['kind'];
   readonly index: number | undefined;
   readonly called: Scope['called'];
+  /** The called instance that it belongs to (called-instance.ts); 0: the root. */
+  readonly callId: number;
   /** Of the process that runs here. */
   readonly graph: Graph;
   readonly deploymentId: string;
@@ -125,6 +127,7 @@ export function liveScope(scope: ScopeSeed): LiveScope {
     kind,
     index,
     called,
+    callId: called?.isInstance === true ? id : (parent?.callId ?? 0),
     graph,
     deploymentId,
     partId,

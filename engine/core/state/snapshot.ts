@@ -66,8 +66,8 @@ export interface Scope {
   readonly kind?: 'frame' | 'called' | 'handler' | 'restored';
   /** Of a `frame` of a loop: which run it is, from 0. */
   readonly index?: number;
-  /** Of a `called` scope: what runs in it and in the scopes inside. */
-  readonly called?: { readonly deploymentId: string; readonly processId: string };
+  /** Of a `called` scope: what runs in it and in the scopes inside. For `isInstance` see called-instance.ts. */
+  readonly called?: { readonly deploymentId: string; readonly processId: string; readonly isInstance?: true };
   /** By id: complex gateways that have fired and wait to be reset, and the flows whose tokens they took. */
   readonly complexGateways?: Readonly<Record<string, readonly string[]>>;
 }

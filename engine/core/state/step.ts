@@ -13,6 +13,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
+import { calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
 import type { AdvanceResult, Effect, HistoryEffect } from './effect.ts';
 import { ElementFailure } from './element-failure.ts';
@@ -58,7 +59,7 @@ export interface ScopeOptions {
   /** Whose variables are visible inside. Default: the owner's scope. */
   readonly parent?: LiveScope;
   readonly index?: number;
-  readonly called?: { readonly deploymentId: string; readonly graph: Graph };
+  readonly called?: { readonly deploymentId: string; readonly graph: Graph; readonly isInstance: boolean };
   /** A new part stores it and all inside it. */
   readonly isPart?: boolean;
 }
@@ -226,7 +227,11 @@ export class Step {
       elementId: options.elementId ?? owner.elementId,
       kind,
       index,
-      called: called && { deploymentId, processId: graph.process.id },
+      called: called && {
+        deploymentId,
+        processId: graph.process.id,
+        ...(called.isInstance && { isInstance: true }),
+      },
       graph,
       deploymentId,
       partId: options.isPart === true ? id : parent.partId,
@@ -251,13 +256,14 @@ export class Step {
   }
 
   /** Takes out a scope that holds no token, with what waits for events in it and what completed in it. */
-  removeScope(scope: LiveScope): void {
+  removeScope(scope: LiveScope, outcome: 'completed' | 'terminated' = 'terminated'): void {
     if (scope.tokens.size > 0) throw new InvariantError(`scope ${scope.id} still has tokens`);
     this.withdrawWaits(scope);
     this.scopes.delete(scope.id);
     this.changedScopes.delete(scope);
     scope.owner?.childScopes?.delete(scope);
     this.compensations.dropScope(scope.id);
+    if (isCalledInstance(scope)) this.effects.push(calledInstanceEffect(scope, outcome));
   }
 
   /** Puts the token at the end of the queue, to carry on with `phase`. */
@@ -382,6 +388,14 @@ export class Step {
   ): void {
     const entry = { kind: 'history', event, elementId, detail } as const;
     this.effects.push(payload === undefined ? entry : { payload, ...entry });
+  }
+
+  /** As `history`. The entry names the called instance in which it happens. */
+  historyIn(
+    { callId }: LiveScope,
+    ...[event, elementId, detail, payload]: Parameters<Step['history']>
+  ): void {
+    this.history(event, elementId, callId === 0 ? detail : { callId, ...detail }, payload);
   }
 
   // --- records of data stores --------------------------------------------------------------------

@@ -45,6 +45,8 @@ export type Stimulus =
       readonly key: string | null;
       readonly aliases: readonly AliasValue[];
       readonly isAddressed?: boolean;
+      /** Only a wait of this called instance takes it; 0: only one of the root. */
+      readonly callId?: number | undefined;
       /** Makes it a publication: each of these processes receives it once, the instance's own and those it has called. */
       readonly processes?: ProcessChoice;
       /** It answers the call under `key`, and a failed instance keeps it until it is repaired. */
@@ -76,8 +78,13 @@ export type Stimulus =
     }
   /** Somebody says that the ad hoc sub-process at which `tokenId` waits is done. */
   | { readonly kind: 'completeAdHoc'; readonly tokenId: number }
-  /** Somebody writes variables, as seen from the token (null: from the root); conditions are looked at again. */
-  | { readonly kind: 'setVariables'; readonly tokenId: number | null; readonly variables: Context }
+  /** Somebody writes variables, as seen from the token (null: from the called instance, or the root); conditions are looked at again. */
+  | {
+      readonly kind: 'setVariables';
+      readonly tokenId: number | null;
+      readonly callId?: number;
+      readonly variables: Context;
+    }
   /** Run the failed elements again, after the cause is gone. */
   | { readonly kind: 'retry' }
   /** An operator puts tokens somewhere else. `variables` are written first, as seen from the root. */
@@ -93,6 +100,8 @@ export type Stimulus =
     }
   /** An administrator stops the instance permanently. It can then only be cancelled. */
   | { readonly kind: 'block'; readonly reason: string; readonly actor: string | null }
+  /** Ends a called instance, and with it its call activity. */
+  | { readonly kind: 'cancelCall'; readonly callId: number; readonly reason: string }
   | { readonly kind: 'cancel'; readonly reason: string };
 
 /** About the user task at which `tokenId` waits. */

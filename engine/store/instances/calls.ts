@@ -1,6 +1,6 @@
 /**
  * Which live instances have run processes of other deployments. A deployment stays as long as one of them
- * lives: `deployments.ts` asks.
+ * lives: `deployments.ts` asks. And the rows by which called instances are listed.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing } from '../driver/returning.ts';
@@ -38,3 +38,42 @@ WHERE instance_id = ANY($1::uuid[])`,
 
 /** Of instances that have ended, or that call nothing any more. */
 export const deleteCalls = returningNothing<[instanceIds: readonly string[]]>(DELETE_CALLS);
+
+export interface CalledInstanceWrite {
+  readonly id: string;
+  /** The root. */
+  readonly instanceId: string;
+  readonly callId: number;
+  readonly parentId: string;
+  readonly partId: number | null;
+  /** The call activity. */
+  readonly elementId: string;
+  /** Those of the root: they decide who may see it. */
+  readonly tenant: string;
+  readonly module: string;
+  readonly deploymentId: string;
+  readonly processId: string;
+  readonly businessKey: string | null;
+  readonly status: 'running' | 'completed' | 'terminated';
+}
+
+export const UPSERT_CALLED_INSTANCES = {
+  name: 'upsert_called_instances',
+  text: `
+INSERT INTO called_instance (id, instance_id, call_id, parent_id, part_id, element_id, tenant, module, deployment_id,
+  process_id, business_key, status, ended_at)
+SELECT id, "instanceId", "callId", "parentId", "partId", "elementId", tenant, module, "deploymentId",
+  "processId", "businessKey", status, CASE WHEN status <> 'running' THEN now() END
+FROM jsonb_to_recordset($1::jsonb) AS c (id uuid, "instanceId" uuid, "callId" integer, "parentId" uuid, "partId" integer,
+  "elementId" text, tenant text, module text, "deploymentId" text, "processId" text, "businessKey" text, status text)
+ON CONFLICT (id) DO UPDATE
+SET part_id = excluded.part_id, element_id = excluded.element_id, deployment_id = excluded.deployment_id,
+  status = excluded.status, ended_at = excluded.ended_at`,
+};
+
+export async function upsertCalledInstances(
+  runner: StatementRunner,
+  rows: readonly CalledInstanceWrite[],
+): Promise<void> {
+  await runner.run(UPSERT_CALLED_INSTANCES, [JSON.stringify(rows)]);
+}

@@ -88,7 +88,8 @@ export const DELETE_INSTANCES = {
   name: 'delete_instances',
   text: `
 WITH gone AS (DELETE FROM instance WHERE id = ANY($1::uuid[]) RETURNING id),${dropValues('WHERE instance_id = ANY($1::uuid[])')},
-terms AS (DELETE FROM instance_term WHERE instance_id = ANY($1::uuid[]))
+terms AS (DELETE FROM instance_term WHERE instance_id = ANY($1::uuid[])),
+called AS (DELETE FROM called_instance WHERE instance_id = ANY($1::uuid[]))
 DELETE FROM history
 USING gone
 WHERE history.instance_id = ANY($1::uuid[])

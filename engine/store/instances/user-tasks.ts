@@ -14,6 +14,8 @@ export interface UserTaskWrite extends UserTaskKey {
    */
   readonly id: string | null;
   readonly partId: number | null;
+  /** Its called instance; 0: the root. */
+  readonly callId: number;
   readonly tenant: string;
   readonly module: string;
   readonly deploymentId: string;
@@ -32,12 +34,13 @@ export interface UserTaskWrite extends UserTaskKey {
 /** Takes JSON, because `unnest` cannot carry an array for each row. */
 const INSERT = `
 INSERT INTO user_task (id, instance_id, token_id, part_id, tenant, module, deployment_id, process_id, element_id, title,
-  assignee, candidate_users, candidate_groups, due_at, follow_up_at, priority, form_key)
+  assignee, candidate_users, candidate_groups, due_at, follow_up_at, priority, form_key, call_id)
 SELECT id, "instanceId", "tokenId", "partId", tenant, module, "deploymentId", "processId", "elementId", name,
-  assignee, "candidateUsers", "candidateGroups", "dueAt", "followUpAt", priority, "formKey"
+  assignee, "candidateUsers", "candidateGroups", "dueAt", "followUpAt", priority, "formKey", "callId"
 FROM jsonb_to_recordset($1::jsonb) AS t (id uuid, "instanceId" uuid, "tokenId" integer, "partId" integer, tenant text,
   module text, "deploymentId" text, "processId" text, "elementId" text, name text, assignee text, "candidateUsers" text[],
-  "candidateGroups" text[], "dueAt" timestamptz, "followUpAt" timestamptz, priority integer, "formKey" text)`;
+  "candidateGroups" text[], "dueAt" timestamptz, "followUpAt" timestamptz, priority integer, "formKey" text,
+  "callId" integer)`;
 
 function sealedJson({ cipher }: StatementRunner, tasks: readonly UserTaskWrite[]): string {
   return JSON.stringify(

@@ -122,6 +122,9 @@ WITH gone AS (
 ), parts AS (
   DELETE FROM instance_part
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
+), called AS (
+  DELETE FROM called_instance
+  WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
 ), calls AS (
   DELETE FROM instance_call
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))

@@ -4,13 +4,15 @@
  *
  * I1 Live: not ended. One that has failed is live, and waits for its repair.
  * I2 An offset is of the list as it is now: rows that come or go between pages shift it. Our own lists have cursors.
+ * I3 Lists and keys are those of called instances too.
  */
 import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
 import { returningIds } from '../driver/returning.ts';
+import { CALL_OF_KEY, instancesAndCalls } from './called-instances.ts';
 import { openInstanceRow, selectInstanceRow, type InstanceRow, type InstanceSummary } from './instances.ts';
 import { runComposed } from './list.ts';
-import { rowsInScope, type Scoped } from './scope.ts';
+import type { Scoped } from './scope.ts';
 
 /** The alias under which an instance has its business key. */
 export const BUSINESS_KEY_ALIAS = 'businessKey';
@@ -26,6 +28,13 @@ export interface LiveInstanceFilter extends Scoped {
   readonly businessKey?: string | null;
   /** With an open incident, or without any. */
   readonly hasIncident?: boolean | null;
+  /** Called by this instance. */
+  readonly parentId?: string | null;
+  /** The caller of this instance. */
+  readonly childId?: string | null;
+  readonly isRoot?: boolean;
+  /** It has no running call. */
+  readonly isLeaf?: boolean;
 }
 
 export const LIVE_INSTANCE_ORDERS = {
@@ -71,8 +80,21 @@ export async function countLiveInstances(database: Database, filter: LiveInstanc
   return row?.count ?? 0;
 }
 
+/** A root has all incidents in it. A called instance has those of its own tasks, and a failure, which stops all calls. */
+const HAS_INCIDENT = `EXISTS (
+  SELECT FROM incident AS i
+  WHERE i.instance_id = instance.root_id AND i.resolved_at IS NULL
+    AND (instance.call_id = 0 OR i.kind = 'instance-failed'
+      OR instance.call_id = (SELECT ${CALL_OF_KEY} FROM external_task WHERE id = i.subject_id)))`;
+
+/** A called instance that waits for a message registers its key as an alias of the root, whose key it is not. */
+const isKeyOfRoot = (alias: string): string => `(
+  NOT EXISTS (
+    SELECT FROM called_instance AS c WHERE c.business_key = ${alias}.value AND c.instance_id = ${alias}.instance_id OFFSET 0)
+  OR ${alias}.value = (SELECT r.business_key FROM instance AS r WHERE r.id = ${alias}.instance_id))`;
+
 function live(database: Database, filter: LiveInstanceFilter): Knex.QueryBuilder {
-  const builder = rowsInScope(database, 'instance', filter.scope).whereNull('instance.ended_at');
+  const builder = instancesAndCalls(database, filter.scope).whereNull('instance.ended_at');
   // One parameter for any number of values: the statement is the same.
   const any = (sql: string, values: readonly string[] | null = null): void => {
     if (values !== null) builder.whereRaw(sql, [[...values]]);
@@ -82,7 +104,18 @@ function live(database: Database, filter: LiveInstanceFilter): Knex.QueryBuilder
   any('instance.process_id = ANY (?::text[])', filter.processIds);
   any('instance.process_id <> ALL (?::text[])', filter.notProcessIds);
   any('instance.deployment_id = ANY (?::text[])', filter.deploymentIds);
-  const { businessKey = null, hasIncident = null } = filter;
+  const { businessKey = null, hasIncident = null, parentId = null, childId = null } = filter;
+  if (parentId !== null) builder.whereRaw('instance.parent_id = ?::uuid', [parentId]);
+  if (childId !== null)
+    builder.whereRaw(
+      'instance.id = (SELECT parent_id FROM called_instance WHERE id = ?::uuid AND ended_at IS NULL)',
+      [childId],
+    );
+  if (filter.isRoot === true) builder.whereNull('instance.parent_id');
+  if (filter.isLeaf === true)
+    builder.whereRaw(
+      'NOT EXISTS (SELECT FROM called_instance AS c WHERE c.parent_id = instance.id AND c.ended_at IS NULL)',
+    );
   if (businessKey !== null) {
     // As an array and from the inside out: joined, a planner that expects few keys reads all instances or all aliases.
     const sql = `instance.id = ANY (ARRAY(
@@ -92,15 +125,14 @@ function live(database: Database, filter: LiveInstanceFilter): Knex.QueryBuilder
         SELECT alias.instance_id
         FROM alias
         WHERE alias.tenant = m.tenant AND alias.module = m.module
-          AND alias.name = '${BUSINESS_KEY_ALIAS}' AND alias.value = ?::text
+          AND alias.name = '${BUSINESS_KEY_ALIAS}' AND alias.value = ?::text AND ${isKeyOfRoot('alias')}
         OFFSET 0
-      ) AS a))`;
-    builder.whereRaw(sql, [businessKey]);
+      ) AS a
+      UNION ALL
+      SELECT id FROM called_instance WHERE business_key = ?::text))`;
+    builder.whereRaw(sql, [businessKey, businessKey]);
   }
-  if (hasIncident !== null) {
-    const open = `EXISTS (SELECT FROM incident AS i WHERE i.instance_id = instance.id AND i.resolved_at IS NULL)`;
-    builder.whereRaw(hasIncident ? open : `NOT ${open}`);
-  }
+  if (hasIncident !== null) builder.whereRaw(hasIncident ? HAS_INCIDENT : `NOT ${HAS_INCIDENT}`);
   return builder;
 }
 
@@ -138,16 +170,18 @@ LIMIT $2::integer`,
 export const listInvolvedInstances =
   returningIds<[deploymentIds: readonly string[], limit: number]>(LIST_INVOLVED_INSTANCES);
 
-/** Uses `alias_instance`. */
+/** Uses `alias_instance`, `called_instance_key` and the primary keys. */
 export const READ_BUSINESS_KEYS = {
   name: 'read_business_keys',
   text: `
 SELECT asked.id AS "instanceId", own.value
 FROM unnest($1::uuid[]) AS asked (id)
 CROSS JOIN LATERAL (
-  SELECT min(kept.value) FILTER (WHERE kept.name = '${BUSINESS_KEY_ALIAS}') AS value
+  SELECT min(kept.value) FILTER (WHERE kept.name = '${BUSINESS_KEY_ALIAS}' AND ${isKeyOfRoot('kept')}) AS value
   FROM alias AS kept
   WHERE kept.instance_id = asked.id
+  UNION ALL
+  (SELECT business_key FROM called_instance WHERE id = asked.id OFFSET 0)
 ) AS own
 WHERE own.value IS NOT NULL`,
 };

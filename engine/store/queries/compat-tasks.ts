@@ -10,6 +10,7 @@ import type { Sent } from '../../ports/transport.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
+import { CALL_OF_KEY, type InstanceRef } from './called-instances.ts';
 import { runComposed } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
@@ -24,7 +25,7 @@ export interface CompatTaskFilter extends Scoped {
   readonly lockExpiresAfter?: Date | null;
   readonly lockExpiresBefore?: Date | null;
   readonly elementIds?: readonly string[] | null;
-  readonly instanceIds?: readonly string[] | null;
+  readonly instances?: readonly InstanceRef[] | null;
   readonly processIds?: readonly string[] | null;
   readonly deploymentId?: string | null;
   readonly tenants?: readonly string[] | null;
@@ -52,7 +53,7 @@ export interface CompatTaskOrder {
   readonly direction: 'asc' | 'desc';
 }
 
-export interface CompatTask extends Omit<Sent, 'module' | 'idempotencyKey'> {
+export interface CompatTask extends Omit<Sent, 'module'> {
   readonly retries: number;
   /** A worker has reported a failure, or an operator has set the retries. */
   readonly hasChosenRetries: boolean;
@@ -70,7 +71,7 @@ const HAS_CHOSEN_RETRIES = `(last_error IS NOT NULL OR policy ->> 'hasChosenRetr
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, version, process_id AS "processId", channel,
   instance_id AS "instanceId", element_id AS "elementId", retries, priority, created_at AS "createdAt",
   ${WORKER_ID} AS "lockOwner", ${LOCK_EXPIRY} AS "lockExpiresAt", held AS "isHeld", last_error AS "lastError",
-  ${HAS_CHOSEN_RETRIES}`;
+  idempotency_key AS "idempotencyKey", ${HAS_CHOSEN_RETRIES}`;
 
 /**
  * LIST_COMPAT_TASKS, at most `limit` after the first `offset`. Uses the primary key for ids and as the order,
@@ -123,7 +124,14 @@ function tasks(database: Database, filter: CompatTaskFilter): Knex.QueryBuilder 
     if (typeof value === 'boolean') builder.whereRaw(value ? whenTrue : whenFalse);
   };
   any('id = ANY (?::uuid[])', filter.ids);
-  any('instance_id = ANY (?::uuid[])', filter.instanceIds);
+  any(
+    'instance_id = ANY (?::uuid[])',
+    filter.instances?.map(({ instanceId }) => instanceId),
+  );
+  any(
+    `instance_id || ' ' || ${CALL_OF_KEY} = ANY (?::text[])`,
+    filter.instances?.map(({ instanceId, callId }) => `${instanceId} ${callId}`),
+  );
   any('element_id = ANY (?::text[])', filter.elementIds);
   any('process_id = ANY (?::text[])', filter.processIds);
   any('tenant = ANY (?::text[])', filter.tenants);

@@ -12,6 +12,7 @@ export interface Scoped {
 
 const HAS_CHANNEL = {
   instance: false,
+  called_instance: false,
   deployment: false,
   incident: false,
   run: false,

@@ -50,6 +50,7 @@ export type UserTaskFilter = {
 interface Filters {
   id: string;
   instanceId: string;
+  callId: number;
   tenants: readonly string[];
   module: string;
   deploymentId: string;
@@ -78,6 +79,7 @@ type Condition = readonly [sql: string, ...bindings: Knex.RawBinding[]];
 const CONDITIONS: { readonly [Name in keyof Filters]: (value: Filters[Name]) => Condition } = {
   id: (id) => ['id = ?', id],
   instanceId: (id) => ['instance_id = ?', id],
+  callId: (id) => ['COALESCE(call_id, 0) = ?', id],
   tenants: (tenants) => ['tenant = ANY (?::text[])', [...tenants]],
   module: (module) => ['module = ?', module],
   deploymentId: (id) => ['deployment_id = ?', id],
@@ -129,7 +131,8 @@ export interface UserTaskPageRequest extends PageRequest {
 const COLUMNS = `id, title AS name, element_id AS "elementId", process_id AS "processId", instance_id AS "instanceId",
   token_id AS "tokenId", part_id AS "partId", deployment_id AS "deploymentId", tenant, module, assignee,
   candidate_users AS "candidateUsers", candidate_groups AS "candidateGroups", due_at AS "dueAt",
-  follow_up_at AS "followUpAt", priority, form_key AS "formKey", created_at AS "createdAt"`;
+  follow_up_at AS "followUpAt", priority, form_key AS "formKey", created_at AS "createdAt",
+  COALESCE(call_id, 0) AS "callId"`;
 
 const open = opening<UserTaskRow>((row) => row.instanceId, ['name']);
 

@@ -34,6 +34,12 @@ export const compatCodes = {
     meaning: 'There is no such instance, variable, definition or deployment.',
     remedy: 'Compare the id with the list; instances that have ended are not found here.',
   },
+  'SUTRA.COMPAT.NOT_ROOT': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The Camunda 8 API cancels no called instance by itself.',
+    remedy: 'Nothing was changed. Cancel the root instance that the message names.',
+  },
   'SUTRA.COMPAT.MULTIPART_INVALID': {
     httpStatus: 400,
     retry: 'after-change',

@@ -1,16 +1,23 @@
 /** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
+import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../../engine/core/state/snapshot.ts';
+import type { CalledInstanceRow } from '../../../../engine/store/queries/called-instances.ts';
 import { readInstances } from '../../../../engine/store/queries/compat-instances.ts';
-import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
-import { wholeInstance, type WholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
+import { listInstanceParts, type InstanceSummary } from '../../../../engine/store/queries/instances.ts';
+import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../../services.ts';
 import { copyFilter, snapshotView, type ScopeView } from '../../views/instance-view.ts';
 import { processesOf, withParts } from '../../views/sensitive-data.ts';
+import { calledAmong, callIdsOf, type InstanceRef } from './instance-ids.ts';
 
-/** One instance at its last commit. */
+/** One instance at its last commit: a root, or a called instance. */
 export interface InstanceReading {
+  /** Where commands for it go. */
+  readonly ref: InstanceRef;
+  /** Of its caller; null: it is a root. */
+  readonly parentId: string | null;
   readonly summary: InstanceSummary;
   /** Undefined: the model cannot be read. */
   readonly process: ProcessDefinition | undefined;
@@ -18,14 +25,15 @@ export interface InstanceReading {
   readonly variables: Context | null;
   /** For a view: drops the variables that hold a sensitive value. Correlation and a starter's result need them. */
   readonly withoutCopies: (variables: Context) => Context;
-  /** In sub-processes, loops and called processes, those of parts that are shown included. */
+  /** In sub-processes, loops and called processes that are no instances, those of parts that are shown included. */
   readonly scopes: readonly ScopeView[];
-  /** Message waits only: one entry a wait. */
+  /** One entry for each message wait of the root and of all called instances in it. */
   readonly messageWaits: readonly MessageWaitReading[];
 }
 
 interface MessageWaitReading {
   readonly channel: string;
+  readonly callId: number;
   /** Whose process it is in: the instance's own, or one that it has called. */
   readonly deploymentId: string;
 }
@@ -41,45 +49,86 @@ export async function readInstanceState(deps: ReadingDeps, id: string): Promise<
   return undefined;
 }
 
-/** One instance at a time, so that the variables of a thousand are not in the heap together. */
+/** One instance at a time, so that the variables of a thousand are not in the heap together. @param ids as clients know them */
 export async function* instanceStates(
   deps: ReadingDeps,
-  instanceIds: readonly string[],
+  ids: readonly string[],
 ): AsyncGenerator<InstanceReading> {
-  for (let at = 0; at < instanceIds.length; at += INSTANCES_PER_READ) {
-    for (const row of await readInstances(deps.database, instanceIds.slice(at, at + INSTANCES_PER_READ))) {
+  for (let at = 0; at < ids.length; at += INSTANCES_PER_READ) {
+    const asked = ids.slice(at, at + INSTANCES_PER_READ);
+    const called = await calledAmong(deps.database, asked);
+    for (const row of await readInstances(deps.database, [
+      ...asked,
+      ...called.map(({ instanceId }) => instanceId),
+    ])) {
       const found = await wholeInstance(deps.database, row);
-      if (found !== null) yield await readingOf(deps, found);
+      if (found === null) continue;
+      const snapshot = await withParts(deps, found.snapshot);
+      if (asked.includes(row.id)) yield await readingOf(deps, found.summary, snapshot, null);
+      for (const call of called.filter(({ instanceId }) => instanceId === row.id))
+        yield await readingOf(deps, found.summary, await withPartOf(deps, snapshot, call), call);
     }
   }
 }
 
+/** The part of a called instance may lie beyond those that are shown. */
+async function withPartOf(
+  { database }: ReadingDeps,
+  snapshot: Snapshot,
+  { partId, instanceId }: CalledInstanceRow,
+): Promise<Snapshot> {
+  const { parts = [] } = snapshot;
+  if (partId === null || parts.some(({ id }) => id === partId)) return snapshot;
+  const rows = await listInstanceParts(database, instanceId, partId - 1, 1);
+  const own = rows.filter((row) => row.partId === partId).map(({ data }) => decodePart(data));
+  return { ...snapshot, parts: [...parts, ...own] };
+}
+
 async function readingOf(
   deps: ReadingDeps,
-  { summary, snapshot: main }: WholeInstance,
+  root: InstanceSummary,
+  snapshot: Snapshot,
+  call: CalledInstanceRow | null,
 ): Promise<InstanceReading> {
-  const snapshot = await withParts(deps, main);
   const processOf = await processesOf(deps, snapshot);
-  const { variables, scopes } = snapshotView(snapshot, processOf, 'kept');
+  const view = snapshotView(snapshot, processOf, 'kept');
+  const [callId, callIdOf] = [call?.callId ?? 0, callIdsOf(snapshot)];
+  const own = call === null ? view : view.scopes.find(({ id }) => id === callId);
+  const summary = call === null ? root : calledSummary(root, call, own !== undefined);
   return {
+    ref: { instanceId: root.id, callId },
+    parentId: call?.parentId ?? null,
     summary,
     process: processOf(summary.deploymentId, summary.processId) ?? undefined,
-    variables,
+    variables: own === undefined ? {} : own.variables,
     withoutCopies: (shown) => copyFilter(snapshot, processOf)(shown),
-    scopes,
-    messageWaits: messageWaits(snapshot),
+    scopes: view.scopes.filter(({ id }) => id !== callId && callIdOf(id) === callId),
+    messageWaits: messageWaits(snapshot, callIdOf),
   };
 }
 
-function messageWaits(snapshot: Snapshot): readonly MessageWaitReading[] {
+/** While it runs, it fails with its root. @param isRunning by the snapshot, which was read after the row */
+function calledSummary(root: InstanceSummary, call: CalledInstanceRow, isRunning: boolean): InstanceSummary {
+  const { id, deploymentId, processId, businessKey, createdAt } = call;
+  const summary = { ...root, id, deploymentId, processId, businessKey, createdAt, activeElements: null };
+  if (isRunning) return summary;
+  const status = call.status === 'running' ? 'completed' : call.status;
+  const noFailure = { failureCode: null, failureMessage: null, failureElement: null };
+  return { ...summary, ...noFailure, status, endedAt: call.endedAt ?? root.updatedAt };
+}
+
+function messageWaits(
+  snapshot: Snapshot,
+  callIdOf: (scopeId: number) => number,
+): readonly MessageWaitReading[] {
   const all = [snapshot, ...(snapshot.parts ?? [])];
   const scopes = new Map(all.flatMap((each) => each.scopes).map((scope) => [scope.id, scope]));
   const scopeIdOf = new Map(all.flatMap(({ tokens }) => tokens).map(({ id, scopeId }) => [id, scopeId]));
   const waits = all.flatMap((each) => each.waits).filter((wait) => wait.kind === 'message');
-  return waits.map(({ channel, tokenId, scopeId }) => ({
-    channel,
-    deploymentId: deploymentOf(snapshot, scopes, tokenId === null ? scopeId : scopeIdOf.get(tokenId)),
-  }));
+  return waits.map(({ channel, tokenId, scopeId: ofEvent }) => {
+    const scopeId = tokenId === null ? ofEvent : scopeIdOf.get(tokenId);
+    return { channel, callId: callIdOf(scopeId ?? 0), deploymentId: deploymentOf(snapshot, scopes, scopeId) };
+  });
 }
 
 /** Whose process runs in the scope. */

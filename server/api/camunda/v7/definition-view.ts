@@ -1,6 +1,6 @@
 /** Process and decision definitions as Camunda shows them. */
 import { hasBehaviour } from '../../../../definitions/edition.ts';
-import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
+import { firstNodesOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import type { LiveDefinition } from '../shared/live-definitions.ts';
@@ -32,7 +32,7 @@ export function definitionView({
     tenantId: tenantIdOf(deployment.tenant),
     versionTag: shownVersionTag(process) ?? model.identity.version,
     historyTimeToLive: null,
-    startableInTasklist: process.start.length > 0,
+    startableInTasklist: firstNodesOf(process).length > 0,
   };
 }
 

@@ -92,6 +92,7 @@ const FILTERS = [
     'withIncident',
     'rootProcessInstances',
   ],
+  ...['superProcessInstance', 'subProcessInstance', 'leafProcessInstances'],
   ...['variables', ...TENANT_PARAMETERS],
 ];
 const LIST = [...FILTERS, 'sorting', 'sortBy', 'sortOrder'];
@@ -113,10 +114,12 @@ function readSearch(fields: CamundaFields, scope: Scope): Search {
   const deploymentIds = inAll(fields.text('deploymentId'), wanted?.deploymentId);
   const ids = fields.texts('processInstanceIds');
   const conditions = readConditions(fields, 'variables');
-  // All are roots: a called process runs in its caller's instance.
-  fields.flag('rootProcessInstances');
+  const [parentId, childId] = [fields.text('superProcessInstance'), fields.text('subProcessInstance')];
   fields.flag('active');
-  const isImpossible = fields.flag('suspended') === true || (definition !== null && wanted === null);
+  const isImpossible =
+    fields.flag('suspended') === true ||
+    (definition !== null && wanted === null) ||
+    [parentId, childId].some((id) => id !== null && !isUuid(id));
   const filter: LiveInstanceFilter = {
     scope,
     ids: ids === null ? null : ids.filter((id) => isUuid(id)).map((id) => id.toLowerCase()),
@@ -126,6 +129,10 @@ function readSearch(fields: CamundaFields, scope: Scope): Search {
     deploymentIds,
     businessKey: fields.text(BUSINESS_KEY),
     hasIncident: fields.flag('withIncident') === true ? true : null,
+    parentId,
+    childId,
+    isRoot: fields.flag('rootProcessInstances') === true,
+    isLeaf: fields.flag('leafProcessInstances') === true,
   };
   return { filter: isImpossible ? null : filter, conditions };
 }
@@ -233,10 +240,17 @@ async function remove(
   try {
     // An instance that the caller can see does exist, so it must not pass for one that has gone.
     const known = fields.flag('failIfNotExists') === false ? caller.scope('read') : scope;
-    const { summary } = await requireLive(services, id, 'Process instance', known);
+    const { summary, ref } = await requireLive(services, id, 'Process instance', known);
     requirePlace(scope, summary);
     const reason = 'deleted by a client of Camunda 7';
-    await services.instances.by(caller.principal).run(summary.id, { kind: 'cancel', reason }, reason);
+    const { instanceId, callId } = ref;
+    await services.instances
+      .by(caller.principal)
+      .run(
+        instanceId,
+        callId === 0 ? { kind: 'cancel', reason } : { kind: 'cancelCall', callId, reason },
+        reason,
+      );
   } catch (error) {
     const isGone = error instanceof EngineError && GONE.has(error.code);
     if (!isGone || fields.flag('failIfNotExists') !== false) throw error;

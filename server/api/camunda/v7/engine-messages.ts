@@ -28,6 +28,7 @@ import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
+import { clientIdOf } from '../shared/instance-ids.ts';
 import { readInstanceState } from '../shared/instance-reading.ts';
 import { businessKeyOf, withBusinessKey } from './business-key.ts';
 import { bodyFields, requestInvalid, type CamundaFields } from './camunda-request.ts';
@@ -183,14 +184,15 @@ function checkAnswerSize(waits: readonly FoundWait[], startCount: number, variab
 
 async function deliverToWait(
   services: Services,
-  { instanceId, tenant, module }: FoundWait,
+  { instanceId, callId, tenant, module }: FoundWait,
   { channel, variables, trace }: Correlation,
 ): Promise<Result> {
   await services.inbound.deliverTo(
     instanceId,
     deliveryOf({ tenant, module, channel }, variables, { ...trace }),
+    callId,
   );
-  return { kind: 'Execution', instanceId, tenant };
+  return { kind: 'Execution', instanceId: clientIdOf(instanceId, callId), tenant };
 }
 
 /** What the message is correlated by belongs to the instance that it starts. */

@@ -12,6 +12,7 @@ import {
   listLiveInstances,
 } from '../../../../engine/store/queries/compat-instances.ts';
 import type { Services } from '../../services.ts';
+import { clientIdOf, type InstanceRef } from '../shared/instance-ids.ts';
 import { instanceStates } from '../shared/instance-reading.ts';
 import { MAX_COMPARED, tooWide } from './engine-instances.ts';
 import { equalToAll } from './variable-conditions.ts';
@@ -38,8 +39,7 @@ export interface LiveModel {
   readonly model: PackageModel;
 }
 
-export interface FoundWait {
-  readonly instanceId: string;
+export interface FoundWait extends InstanceRef {
   readonly tenant: string;
   /** Of the process that waits, which may be a called one. */
   readonly module: string;
@@ -93,22 +93,31 @@ export async function findWaits(
   models: readonly LiveModel[],
   wanted: Correlation,
 ): Promise<readonly FoundWait[]> {
-  const { channel, processInstanceId, keys, isForAll, areVariablesWanted } = wanted;
+  const { channel, processInstanceId, businessKey, keys, isForAll, areVariablesWanted } = wanted;
   const waiting = models.filter((live) => waitsOn(live, channel)).map(({ row }) => row);
   if (waiting.length === 0 || (processInstanceId !== null && !isUuid(processInstanceId))) return [];
   const ids = await candidatesOf(services, waiting, wanted);
   const moduleOf = new Map(waiting.map(({ id, module }) => [id, module]));
   const conditions = equalToAll(withoutNotes(keys));
   const found: FoundWait[] = [];
-  for await (const { summary, variables, messageWaits } of instanceStates(services, ids)) {
-    if (summary.status !== 'running' || !conditions.every((holds) => holds(variables ?? {}))) continue;
-    for (const wait of messageWaits) {
-      const module = moduleOf.get(wait.deploymentId);
-      if (wait.channel !== channel || module === undefined) continue;
-      const shownBytes = isForAll && areVariablesWanted ? toPlainJson(variables ?? {}).length : 0;
-      found.push({ instanceId: summary.id, tenant: summary.tenant, module, shownBytes });
+  const calledIds = new Set<string>();
+  const search = async (among: readonly string[]): Promise<void> => {
+    for await (const { ref, summary, variables, messageWaits } of instanceStates(services, among)) {
+      if (summary.status !== 'running') continue;
+      const fits = conditions.every((holds) => holds(variables ?? {}));
+      for (const wait of messageWaits) {
+        const module = moduleOf.get(wait.deploymentId);
+        if (wait.channel !== channel || module === undefined) continue;
+        if (wait.callId !== 0) calledIds.add(clientIdOf(ref.instanceId, wait.callId));
+        if (wait.callId !== ref.callId || !fits) continue;
+        const shownBytes = isForAll && areVariablesWanted ? toPlainJson(variables ?? {}).length : 0;
+        found.push({ ...ref, tenant: summary.tenant, module, shownBytes });
+      }
     }
-  }
+  };
+  await search(ids);
+  // Without an id or a key, the candidates were only roots.
+  if (processInstanceId === null && businessKey === null) await search(bounded([...calledIds]));
   return found;
 }
 
@@ -139,6 +148,10 @@ async function candidatesOf(
             { orders: [], offset: 0, limit },
           )
         ).map(({ id }) => id);
+  return bounded(ids);
+}
+
+function bounded(ids: readonly string[]): readonly string[] {
   if (ids.length <= MAX_COMPARED) return ids;
   throw tooWide(
     `more than ${String(MAX_COMPARED)} process instances may wait for the message; send its businessKey or the processInstanceId`,

@@ -151,11 +151,11 @@ function writing<Body>(changesOf: (body: Body, name: string) => Context) {
     services: Services,
     { caller, params: { id = '', name = '' }, body }: CamundaCall<Body>,
   ): Promise<void> => {
-    const { summary } = await requireLive(services, id, 'Execution');
+    const { instanceId, callId } = (await requireLive(services, id, 'Execution')).ref;
     const variables = changesOf(body, name);
     if (Object.keys(variables).length === 0) return;
-    const stimulus = { kind: 'setVariables', tokenId: null, variables } as const;
-    await services.instances.by(caller.principal).run(summary.id, stimulus, REASON);
+    const stimulus = { kind: 'setVariables', tokenId: null, callId, variables } as const;
+    await services.instances.by(caller.principal).run(instanceId, stimulus, REASON);
   };
 }
 

@@ -19,6 +19,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
+import { clientIdOfTask } from '../shared/instance-ids.ts';
 import { requiredFields, type CamundaFields } from './camunda-request.ts';
 import { route } from './protocol.ts';
 import { FETCH_FIELDS, readTopicFetch, type TopicFetchRequest } from './task-fetch-request.ts';
@@ -102,7 +103,7 @@ async function lockedViews(
 ): Promise<readonly unknown[]> {
   if (tasks.length === 0) return [];
   const [keys, reports] = await Promise.all([
-    businessKeysOf(services.database, [...new Set(tasks.map(({ instanceId }) => instanceId))]),
+    businessKeysOf(services.database, [...new Set(tasks.map(clientIdOfTask))]),
     readTaskErrors(
       services.database,
       tasks.map(({ id }) => id),
@@ -126,7 +127,7 @@ async function lockedViews(
     const deserialises =
       topic?.wantsDeserialised === true && hasBehaviour(model.process, 'camunda7-deserialised-values');
     return {
-      ...taskView({ ...task, ...locked }, model, keys.get(task.instanceId)),
+      ...taskView({ ...task, ...locked }, model, keys.get(clientIdOfTask(task))),
       errorDetails: lastErrorDetails,
       variables: writeVariables(variables, topic?.variables, deserialises),
       // The only strings besides the variables that Camunda's clients hand to a handler.

@@ -17,6 +17,7 @@ import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answ
 import type { Services } from '../../services.ts';
 import { readSensitiveData } from '../../views/sensitive-data.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
+import { clientIdOfTask, resolveInstances } from '../shared/instance-ids.ts';
 import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { NO_TENANT, parseDefinitionId } from './engine-ids.ts';
 import { MAX_RESULTS, PAGE_PARAMETERS, readPage, inAll, type SearchCall } from './engine-queries.ts';
@@ -116,7 +117,7 @@ async function listTopicNames({ database }: Services, { query: fields, scope }: 
 async function list(services: Services, { query, body, scope }: SearchCall): Promise<Answer> {
   const orders = body === undefined ? ordersOfQuery(query) : ordersOfBody(body);
   const { offset, limit } = readPage(query);
-  const filter = readFilter(body ?? query, scope);
+  const filter = await readFilter(services.database, body ?? query, scope);
   if (filter === null || limit === 0) return jsonAnswer(200, []);
   const tasks = await listCompatTasks(services.database, filter, {
     orders,
@@ -133,20 +134,22 @@ async function list(services: Services, { query, body, scope }: SearchCall): Pro
 }
 
 async function count({ database }: Services, { query, body, scope }: SearchCall): Promise<Answer> {
-  const filter = readFilter(body ?? query, scope);
+  const filter = await readFilter(database, body ?? query, scope);
   return jsonAnswer(200, { count: filter === null ? 0 : await countCompatTasks(database, filter) });
 }
 
 async function views(services: Services, tasks: readonly CompatTask[]): Promise<readonly unknown[]> {
   const modelOf = await taskModels(services, tasks);
-  const keys = await businessKeysOf(services.database, [
-    ...new Set(tasks.map(({ instanceId }) => instanceId)),
-  ]);
-  return tasks.map((task) => taskView(task, modelOf(task), keys.get(task.instanceId)));
+  const keys = await businessKeysOf(services.database, [...new Set(tasks.map(clientIdOfTask))]);
+  return tasks.map((task) => taskView(task, modelOf(task), keys.get(clientIdOfTask(task))));
 }
 
 /** Null: nothing can match. */
-function readFilter(fields: CamundaFields, scope: Scope): CompatTaskFilter | null {
+async function readFilter(
+  database: Services['database'],
+  fields: CamundaFields,
+  scope: Scope,
+): Promise<CompatTaskFilter | null> {
   const definition = definitionOf(fields);
   const ids = both(fields, 'externalTaskId', 'externalTaskIdIn');
   const instances = both(fields, 'processInstanceId', 'processInstanceIdIn', 'executionId');
@@ -154,7 +157,7 @@ function readFilter(fields: CamundaFields, scope: Scope): CompatTaskFilter | nul
   const filter: CompatTaskFilter = {
     scope,
     ids: uuids(ids),
-    instanceIds: uuids(instances),
+    instances: instances && (await resolveInstances(database, instances)),
     elementIds: both(fields, 'activityId', 'activityIdIn'),
     processIds: inAll(processIds, definition?.processId),
     deploymentId: definition?.deploymentId ?? null,
@@ -174,7 +177,7 @@ function readFilter(fields: CamundaFields, scope: Scope): CompatTaskFilter | nul
     isContradiction(fields, 'locked', 'notLocked') ||
     isContradiction(fields, 'withRetriesLeft', 'noRetriesLeft') ||
     isContradiction(fields, 'suspended', 'active') ||
-    [filter.ids, filter.instanceIds, filter.elementIds, filter.processIds].some((list) => list?.length === 0);
+    [filter.ids, filter.instances, filter.elementIds, filter.processIds].some((list) => list?.length === 0);
   return isImpossible ? null : { ...filter, tenants: withoutDefault(filter.tenants ?? null) };
 }
 

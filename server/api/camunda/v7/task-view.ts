@@ -1,5 +1,6 @@
 import type { CompatTask } from '../../../../engine/store/queries/compat-tasks.ts';
 /** An external task as clients of Camunda 7 read it. */
+import { clientIdOfTask } from '../shared/instance-ids.ts';
 import { shownVersionTag } from './definition-view.ts';
 import { camundaDate, definitionIdOf, tenantIdOf } from './engine-ids.ts';
 import type { TaskModel } from './task-model.ts';
@@ -10,14 +11,15 @@ export function taskView(
   { process, defaultRetries }: TaskModel,
   businessKey: string | null = null,
 ): Readonly<Record<string, unknown>> {
+  const instanceId = clientIdOfTask(task);
   return {
     id: task.id,
     topicName: task.channel,
     workerId: task.lockOwner,
     lockExpirationTime: task.lockExpiresAt === null ? null : camundaDate(task.lockExpiresAt),
     createTime: camundaDate(task.createdAt),
-    processInstanceId: task.instanceId,
-    executionId: task.instanceId,
+    processInstanceId: instanceId,
+    executionId: instanceId,
     activityId: task.elementId,
     activityInstanceId: `${task.elementId}:${task.id}`,
     processDefinitionId: definitionIdOf(task, task),

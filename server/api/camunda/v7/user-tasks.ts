@@ -11,6 +11,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
 import { notFound, type CamundaCall, type CamundaRoute } from '../shared/camunda-route.ts';
+import { clientIdOf, resolveInstance } from '../shared/instance-ids.ts';
 import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { camundaDate, definitionIdOf, parseDefinitionId, tenantIdOf } from './engine-ids.ts';
 import {
@@ -142,7 +143,7 @@ function userOf(body: CamundaFields): string {
 }
 
 async function count(services: Services, call: SearchCall): Promise<Answer> {
-  const filter = readFilter(call.body ?? call.query);
+  const filter = await readFilter(services, call.body ?? call.query);
   return jsonAnswer(200, { count: await new UserTasks(services, call).count(filter, null) });
 }
 
@@ -151,7 +152,10 @@ async function list(services: Services, call: SearchCall): Promise<Answer> {
     call.body === undefined ? [call.query, call.query] : [call.body, sortingOf(call.body)];
   const { offset, limit } = readPage(call.query);
   const page = { offset, limit: limit ?? MAX_RESULTS, cursor: null, ...readOrder(sorting) };
-  const { rows, nextCursor } = await new UserTasks(services, call).list(readFilter(fields), page);
+  const { rows, nextCursor } = await new UserTasks(services, call).list(
+    await readFilter(services, fields),
+    page,
+  );
   if (limit === null && nextCursor !== null)
     throw call.query.refuse('maxResults', `is needed: more than ${MAX_RESULTS} tasks match`);
   return jsonAnswer(200, await Promise.all(rows.map((task) => taskView(services, task, null))));
@@ -174,8 +178,9 @@ function readOrder(fields: CamundaFields): Pick<UserTaskPageRequest, 'order' | '
 }
 
 /** As in Camunda, a query for candidates leaves out assigned tasks unless it asks for them. */
-function readFilter(fields: CamundaFields): UserTaskFilter {
+async function readFilter({ database }: Services, fields: CamundaFields): Promise<UserTaskFilter> {
   const [id, instanceId] = [fields.text('taskId'), fields.text('processInstanceId')];
+  const instance = instanceId === null ? {} : await resolveInstance(database, instanceId);
   const definitionId = fields.text('processDefinitionId');
   const definition = definitionId === null ? null : parseDefinitionId(definitionId);
   const [isAssigned, isUnassigned] = [fields.flag('assigned') === true, fields.flag('unassigned') === true];
@@ -185,7 +190,8 @@ function readFilter(fields: CamundaFields): UserTaskFilter {
   const isFree = isUnassigned || (isForCandidates && fields.flag('includeAssignedTasks') !== true);
   fields.flag('active');
   const isImpossible =
-    [id, instanceId].some((each) => each !== null && !isUuid(each)) ||
+    (id !== null && !isUuid(id)) ||
+    instance === null ||
     (definitionId !== null && definition === null) ||
     (isAssigned && isFree);
   if (isImpossible) return { processIds: [] };
@@ -198,7 +204,7 @@ function readFilter(fields: CamundaFields): UserTaskFilter {
   );
   return {
     id,
-    instanceId,
+    ...instance,
     deploymentId: definition?.deploymentId ?? null,
     processIds,
     elementId: fields.text('taskDefinitionKey'),
@@ -226,7 +232,8 @@ async function taskView(
   task: UserTaskRow,
   description: string | null,
 ): Promise<object> {
-  const { id, name, assignee, priority, formKey, instanceId, dueAt, followUpAt } = task;
+  const { id, name, assignee, priority, formKey, dueAt, followUpAt } = task;
+  const instanceId = clientIdOf(task.instanceId, task.callId);
   const version = (await deployments.model(task.deploymentId))?.identity.version ?? 'unknown';
   return {
     id,

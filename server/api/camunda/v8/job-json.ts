@@ -9,6 +9,7 @@ import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.t
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
+import { clientIdOfTask } from '../shared/instance-ids.ts';
 import type { Definition } from './definitions.ts';
 import { keyOf } from './keys.ts';
 import { listenerFields } from './listener-jobs.ts';
@@ -25,12 +26,13 @@ export interface JobWording {
 export function jobJson(task: LockedTask, wording: JobWording): string {
   const { definition, worker, withLease } = wording;
   const jobKey = keyOf(task.id);
-  const processInstanceKey = keyOf(task.instanceId);
+  const rootProcessInstanceKey = keyOf(task.instanceId);
+  const instanceId = clientIdOfTask(task);
   const before = JSON.stringify({
     type: task.channel,
     jobKey,
-    processInstanceKey,
-    rootProcessInstanceKey: processInstanceKey,
+    processInstanceKey: instanceId === task.instanceId ? rootProcessInstanceKey : keyOf(instanceId),
+    rootProcessInstanceKey,
     processDefinitionKey: definition.processDefinitionKey,
     processDefinitionId: definition.processDefinitionId,
     processDefinitionVersion: definition.processDefinitionVersion,

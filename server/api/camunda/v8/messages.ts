@@ -25,6 +25,7 @@ import { afterCommit } from '../../../../engine/store/driver/connection-errors.t
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
+import { clientIdOf } from '../shared/instance-ids.ts';
 import { keyOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { requiredBody, type RequestBody } from './request-body.ts';
@@ -90,9 +91,8 @@ async function correlate(services: Services, call: CamundaCall<RequestBody>): Pr
   const message = messageOf(call, '');
   requireWholeTenant(call.scope, message.tenant, message.channel);
   const [first] = await deliver(services, message, 0, 'deliverNow');
-  const instanceId = first?.instanceId ?? null;
-  if (instanceId === null) throw unclaimed(message, 'so nothing was correlated');
-  return answer(message, { processInstanceKey: keyOf(instanceId) });
+  if (first === undefined || first.instanceId === null) throw unclaimed(message, 'so nothing was correlated');
+  return answer(message, { processInstanceKey: keyOf(clientIdOf(first.instanceId, first.callId ?? 0)) });
 }
 
 function messageOf({ body, headers }: CamundaCall<RequestBody>, messageId: string): Message {

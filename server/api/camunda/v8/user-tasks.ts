@@ -13,6 +13,7 @@ import type { Services } from '../../services.ts';
 import type { TaskReading } from '../../user-tasks/task-reading.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
+import { clientIdOf, resolveInstance } from '../shared/instance-ids.ts';
 import { definitionOf, processOfKey, versionNumberOf } from './definitions.ts';
 import { idOf, keyOf } from './keys.ts';
 import { route, command } from './protocol.ts';
@@ -69,8 +70,12 @@ async function getForm(services: Services, call: CamundaCall): Promise<Answer> {
 async function searchVariables(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
   for (const name of SEARCH)
     call.body.refuseUnlessEmpty(name, 'is not supported: the response has all variables');
-  const [{ tenant, instanceId }, { shown }] = await read(services, call);
-  const common = { tenantId: tenantIdOf(tenant), processInstanceKey: keyOf(instanceId), isTruncated: false };
+  const [{ tenant, instanceId, callId }, { shown }] = await read(services, call);
+  const common = {
+    tenantId: tenantIdOf(tenant),
+    processInstanceKey: keyOf(clientIdOf(instanceId, callId)),
+    isTruncated: false,
+  };
   const items = Object.entries(shown).map(([name, value]) => ({
     name,
     value: toPlainJson(value),
@@ -170,13 +175,14 @@ async function readFilter(services: Services, scope: Scope, filter: RequestBody)
   ];
   const definition = definitionKey === null ? null : await processOfKey(services, definitionKey, scope);
   const isOtherProcess = definition !== null && processId !== null && processId !== definition.processId;
+  const instance = typeof instanceId === 'string' ? await resolveInstance(services.database, instanceId) : {};
   const due = operators('dueDate', ['$gt', '$gte', '$lt', '$lte']);
   return {
     id: id ?? null,
-    instanceId: instanceId ?? null,
+    ...instance,
     deploymentId: definition?.model.deploymentId ?? null,
     processIds:
-      isOtherProcess || (equal('state') ?? 'CREATED') !== 'CREATED'
+      isOtherProcess || instance === null || (equal('state') ?? 'CREATED') !== 'CREATED'
         ? []
         : listed(definition?.processId ?? processId),
     elementId: equal('elementId'),
@@ -212,7 +218,7 @@ async function taskView(services: Services, task: UserTaskRow): Promise<object> 
   return {
     userTaskKey: keyOf(task.id),
     elementInstanceKey: keyOf(task.id),
-    processInstanceKey: keyOf(task.instanceId),
+    processInstanceKey: keyOf(clientIdOf(task.instanceId, task.callId)),
     ...(await definitionOf(services, task)),
     state: 'CREATED',
     elementId,

@@ -190,6 +190,6 @@ export const userTaskRoutes: readonly RestRoute[] = [
   }),
 ];
 
-function taskView({ partId: _, ...task }: UserTaskRow): object {
+function taskView({ partId: _, callId: _callId, ...task }: UserTaskRow): object {
   return task;
 }

@@ -1,0 +1,30 @@
+/** Cancels one called instance. Its caller takes no results and does not go on behind the call activity. */
+import { calledInstanceGone, cancel, endedRefusal, isEnded, run, type StimulusOf } from './apply-stimulus.ts';
+import { keepOtherFailures } from './barrier.ts';
+import { interruptActivity } from './semantics/interrupt.ts';
+import { dropRun } from './semantics/loops.ts';
+import type { AdvanceResult } from './state/effect.ts';
+import { isRun, type LiveToken } from './state/live-state.ts';
+import type { Step } from './state/step.ts';
+
+/** @throws NeedsParts */
+export function cancelCall(step: Step, { callId, reason }: StimulusOf<'cancelCall'>): AdvanceResult {
+  const { before } = step;
+  if (isEnded(before)) return endedRefusal(before);
+  step.requireParts();
+  const call = step.scopes.get(callId)?.owner ?? null;
+  if (call === null) return calledInstanceGone(step, callId);
+  const token = outermostWithOnly(call);
+  if (token === null) return cancel(step, { kind: 'cancel', reason });
+  interruptActivity(step, token);
+  if (isRun(token)) dropRun(step, token);
+  else step.removeToken(token);
+  return run(step, before.status === 'failed' && !keepOtherFailures(step));
+}
+
+/** The token of the largest activity that would be left empty without this one. Null: the root would be. */
+function outermostWithOnly(token: LiveToken): LiveToken | null {
+  const { tokens, owner } = token.scope;
+  if (tokens.size > 1 || (isRun(token) && (owner?.loop?.active ?? 1) > 1)) return token;
+  return owner === null ? null : outermostWithOnly(owner);
+}

@@ -1,0 +1,49 @@
+/** Reads called instances (`engine/core/state/called-instance.ts`), alone or in one list with their roots. */
+import type { Knex } from 'knex';
+import type { Scope } from '../../ports/scope.ts';
+import type { Database } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
+import type { CalledInstanceWrite } from '../instances/calls.ts';
+import { rowsInScope } from './scope.ts';
+
+/** A root instance, or a called instance in it. */
+export interface InstanceRef {
+  readonly instanceId: string;
+  /** 0: the root itself. */
+  readonly callId: number;
+}
+
+export interface CalledInstanceRow extends CalledInstanceWrite {
+  readonly createdAt: Date;
+  readonly endedAt: Date | null;
+}
+
+/** `callOfKey` in SQL, for a row of `external_task` or `outbox`. */
+export const CALL_OF_KEY = `COALESCE(substring(idempotency_key FROM '^[-0-9a-f]{36}:[0-9.]*in([0-9]{1,10})-')::bigint, 0)`;
+
+/** Uses the primary key. */
+export const READ_CALLED_INSTANCES = {
+  name: 'read_called_instances',
+  text: `
+SELECT id, instance_id AS "instanceId", call_id AS "callId", parent_id AS "parentId", part_id AS "partId",
+  element_id AS "elementId", tenant, module, deployment_id AS "deploymentId", process_id AS "processId",
+  business_key AS "businessKey", status, created_at AS "createdAt", ended_at AS "endedAt"
+FROM called_instance
+WHERE id = ANY($1::uuid[])`,
+};
+
+export const readCalledInstances = returningRows<CalledInstanceRow, [ids: readonly string[]]>(
+  READ_CALLED_INSTANCES,
+);
+
+const COMMON = 'tenant, module, deployment_id, process_id, business_key, status, created_at, ended_at';
+const BOTH = `(
+  SELECT id, id AS root_id, NULL::uuid AS parent_id, 0 AS call_id, NULL::text AS element_id, ${COMMON} FROM instance
+  UNION ALL
+  SELECT id, instance_id, parent_id, call_id, element_id, ${COMMON} FROM called_instance
+) AS instance`;
+
+/** Roots and called instances as one table named `instance`, ended ones included. */
+export function instancesAndCalls(database: Database, scope: Scope): Knex.QueryBuilder {
+  return rowsInScope(database, 'instance', scope).from(database.knex.raw(BOTH));
+}

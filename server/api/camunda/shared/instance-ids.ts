@@ -1,0 +1,54 @@
+/** A client's instance id names a root instance or a called instance in one. This turns it into both parts, and back. */
+import { isUuid } from '../../../../base/new-id.ts';
+import { calledInstanceId, isCalledInstanceId } from '../../../../engine/core/state/called-instance.ts';
+import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
+import type { Database } from '../../../../engine/store/driver/database.ts';
+import {
+  readCalledInstances,
+  type CalledInstanceRow,
+  type InstanceRef,
+} from '../../../../engine/store/queries/called-instances.ts';
+import { callOfKey } from '../../../../engine/turns/implicit-key.ts';
+
+export { calledInstanceId as clientIdOf, type InstanceRef };
+
+/** Of the instance in which an external task or a delivery was made. */
+export function clientIdOfTask(task: {
+  readonly instanceId: string;
+  readonly idempotencyKey: string;
+}): string {
+  return calledInstanceId(task.instanceId, callOfKey(task.idempotencyKey));
+}
+
+/** The rows of those UUIDs that are ids of called instances. Ids of roots cost no statement. */
+export async function calledAmong(
+  database: Database,
+  ids: readonly string[],
+): Promise<readonly CalledInstanceRow[]> {
+  const called = ids.filter(isCalledInstanceId);
+  return called.length === 0 ? [] : readCalledInstances(database, called);
+}
+
+/** Leaves out what can be the id of no instance. Whether a root exists is not looked up. */
+export async function resolveInstances(
+  database: Database,
+  clientIds: readonly string[],
+): Promise<readonly InstanceRef[]> {
+  const ids = clientIds.filter((id) => isUuid(id)).map((id) => id.toLowerCase());
+  const roots = ids.filter((id) => !isCalledInstanceId(id)).map((instanceId) => ({ instanceId, callId: 0 }));
+  const called = await calledAmong(database, ids);
+  return [...roots, ...called.map(({ instanceId, callId }) => ({ instanceId, callId }))];
+}
+
+export async function resolveInstance(database: Database, clientId: string): Promise<InstanceRef | null> {
+  return (await resolveInstances(database, [clientId]))[0] ?? null;
+}
+
+/** Gives the called instance that a scope of the snapshot or its parts belongs to. */
+export function callIdsOf({ scopes, parts = [] }: Snapshot): (scopeId: number) => number {
+  const callIds = new Map<number | null, number>();
+  // A scope comes after its parent.
+  for (const { id, parentId, called } of [...scopes, ...parts.flatMap((part) => part.scopes)])
+    callIds.set(id, called?.isInstance === true ? id : (callIds.get(parentId) ?? 0));
+  return (scopeId) => callIds.get(scopeId) ?? 0;
+}
