@@ -4,6 +4,7 @@ export { Client, type TypedClient } from './client/typed-client.ts';
 export type { Handlers, PackageTypes, TypedHandler } from './package-types.ts';
 export type {
   CallOptions,
+  DecideOptions,
   Enqueued,
   EnqueueOptions,
   Instance,

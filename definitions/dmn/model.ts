@@ -187,6 +187,7 @@ export type Aggregation = 'SUM' | 'COUNT' | 'MIN' | 'MAX';
 
 export interface TableInput {
   readonly place: Place;
+  readonly id?: string;
   readonly label?: string;
   readonly source: SourceText;
   readonly type: TypeReference | null;
@@ -198,6 +199,7 @@ export interface TableInput {
 
 export interface TableOutput {
   readonly place: Place;
+  readonly id?: string;
   readonly label?: string;
   /** Null only where there is one output. */
   readonly name: string | null;

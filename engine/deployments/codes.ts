@@ -93,6 +93,18 @@ export const deploymentCodes = {
     remedy:
       'Compare the id with GET /sutra/deployments/{id}. A deployment that drains starts no more instances.',
   },
+  'SUTRA.DECISION.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'after-change',
+    meaning: 'No active deployment has exactly one decision of that id or name.',
+    remedy: 'Deploy its package, or name the decision by its id.',
+  },
+  'SUTRA.DECISION.AMBIGUOUS': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'Several modules have an active decision of that id or name.',
+    remedy: 'Name one of attributes.modules with the query parameters module and tenant.',
+  },
   'SUTRA.PROCESS.AMBIGUOUS': {
     httpStatus: 409,
     retry: 'after-change',

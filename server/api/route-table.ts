@@ -12,6 +12,7 @@ import { backlogRoute } from './rest/routes/backlog.ts';
 import { bufferedMessageRoutes } from './rest/routes/buffered-messages.ts';
 import { dataStoreRoutes } from './rest/routes/data-stores.ts';
 import { deadLetterRoutes } from './rest/routes/dead-letters.ts';
+import { evaluateRoute } from './rest/routes/decisions.ts';
 import { deliveryRoutes } from './rest/routes/deliveries.ts';
 import { deploymentRoutes } from './rest/routes/deployments.ts';
 import { externalTaskRoutes } from './rest/routes/external-tasks.ts';
@@ -79,6 +80,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     queryRoute(services),
     ...userTaskRoutes,
     ...startRoutes,
+    evaluateRoute,
     ...runRoutes(services),
     ...scheduleRoutes(services),
     ...publishedContractRoutes(services),

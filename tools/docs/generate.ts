@@ -17,6 +17,7 @@ import { flowSchemaText } from './flow-schema.ts';
 import { lintPage } from './lint-page.ts';
 import { GENERATED, line } from './markdown.ts';
 import { modelsPage } from './models-page.ts';
+import { operationsPage } from './operations-page.ts';
 import { addToRecord, compareWithRecord, currentEntries, RECORD_DIR } from './public-record.ts';
 
 /** Text of every generated page by its path from the root. */
@@ -27,6 +28,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['docs/reference/editions.md', editionsPage()],
     ['docs/reference/bpmn.md', bpmnPage()],
     ['docs/reference/models.md', modelsPage()],
+    ['docs/reference/camunda-operations.md', operationsPage()],
     ['docs/flow.schema.json', flowSchemaText()],
     ['docs/reference/lint.md', await lintPage()],
   ]);

@@ -14,8 +14,8 @@ const UNRELEASED = 'unreleased.txt';
 /** The record in the commit of 0.2.0 has other kinds too, which test/public/promises.test.ts reads from the build. */
 const ENTRY = /^(?:route|code|metric) /;
 
-/** Sorted. A fact that can grow, such as a metric's labels, has a line per item. */
-export async function currentEntries(): Promise<string[]> {
+/** Of every API, for what the rows say. */
+export function allRoutes(): ReturnType<typeof routeTable> {
   const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true', SUTRA_COMPAT_WEAVE: 'true' };
   const { settings } = loadSettings({ env, cwd: RECORD_DIR });
   // No handler runs, so every service but the settings can be a placeholder that accepts any use.
@@ -26,7 +26,12 @@ export async function currentEntries(): Promise<string[]> {
     },
     apply: () => placeholder,
   });
-  const routes = routeTable(placeholder as Parameters<typeof routeTable>[0]);
+  return routeTable(placeholder as Parameters<typeof routeTable>[0]);
+}
+
+/** Sorted. A fact that can grow, such as a metric's labels, has a line per item. */
+export async function currentEntries(): Promise<string[]> {
+  const routes = allRoutes();
   const codes = (await readCodeTables()).flatMap(({ rows }) => rows);
   const metrics = Object.entries<{ readonly kind: string; readonly labels?: readonly string[] }>(metricTable);
   const entries = [

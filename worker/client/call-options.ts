@@ -27,6 +27,7 @@ const OPTIONS = {
   listSchedules: ['signal', 'tenant', 'module', 'name', 'channel', 'cursor'],
   deleteSchedule: ['signal', 'tenant', 'module'],
   getRun: ['signal', 'cursor'],
+  decide: ['signal', 'tenant', 'module'],
   getInstance: ['signal'],
   getStep: ['signal'],
   finishRun: ['signal'],

@@ -35,6 +35,8 @@ export interface StartOptions extends KeyedOptions, Place {
   readonly businessKey?: string;
 }
 
+export interface DecideOptions extends CallOptions, Place {}
+
 export interface Started {
   readonly instanceId: string;
   readonly duplicate: boolean;

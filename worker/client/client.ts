@@ -71,6 +71,19 @@ export class Client {
     });
   }
 
+  /** Evaluates a deployed decision by its id or name, and returns its result. */
+  async decide<Result = unknown>(
+    decision: string,
+    variables: Readonly<Record<string, unknown>> = {},
+    options: T.DecideOptions = {},
+  ): Promise<Result> {
+    checkOptions('decide', options);
+    const { tenant, module, signal } = options;
+    const path = `/sutra/decisions/${encodeURIComponent(decision)}/evaluate`;
+    const call = { method: 'POST', path, query: { tenant, module }, body: { variables }, signal } as const;
+    return (await this.#caller.json<{ readonly value: Result }>(call)).value;
+  }
+
   getInstance<Variables = T.Instance['variables']>(
     id: string,
     options: T.CallOptions = {},

@@ -58,9 +58,10 @@ export function readTable(context: ReadContext, element: XmlElement): DecisionTa
   };
 }
 
-function labelOf(clause: XmlElement): { readonly label?: string } {
+function labelOf(clause: XmlElement): { readonly id?: string; readonly label?: string } {
   const text = attributeOf(clause, 'label')?.trim() ?? '';
-  return text === '' ? {} : { label: text };
+  const id = attributeOf(clause, 'id');
+  return { ...(id === null ? {} : { id }), ...(text === '' ? {} : { label: text }) };
 }
 
 function readAggregation(

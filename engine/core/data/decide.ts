@@ -2,7 +2,7 @@
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import type { Decision, DecisionProblem, DecisionResult } from '../../../definitions/dmn/decisions.ts';
 import { inForm, rowsOf, type ResultForm } from '../../../definitions/dmn/result-rows.ts';
-import { TurnBudgetError } from '../../../definitions/feel.ts';
+import { TurnBudgetError, type TurnBudget } from '../../../definitions/feel.ts';
 import { Meter } from '../../../definitions/feel/budget.ts';
 import { toVariableValue } from '../../../definitions/feel/result.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
@@ -62,31 +62,33 @@ export function decide(
   };
   let result: Value | undefined;
   try {
-    const value = resultOf(step, decision, form, read, steps);
-    if (isTooLarge(value)) {
-      const message = `the decision ${decision.name} gave a value larger than ${MAX_VALUE_SIZE}`;
-      throw new ElementFailure('SUTRA.CORE.VALUE_TOO_LARGE', message);
-    }
-    return (result = value);
+    return (result = decisionResult(step.budget, decision, form, read, steps));
   } finally {
     recordDecision(step, token, node, { decision, deploymentId, lookup, readNames, steps, result });
   }
 }
 
-function resultOf(
-  step: Step,
+/** @param steps gets the first steps of the evaluation @throws ElementFailure */
+export function decisionResult(
+  budget: TurnBudget,
   decision: Decision,
   form: ResultForm | null,
   lookup: (name: string) => Value | undefined,
   steps: DecisionStep[],
 ): Value {
   try {
-    const result = decision.evaluate(lookup, step.budget, steps);
+    const result = decision.evaluate(lookup, budget, steps);
     const [problem, ...more] = errorsOf(result);
     if (problem !== undefined) throw noResult(decision, problem, more.length);
-    const meter = new Meter(step.budget);
+    const meter = new Meter(budget);
     try {
-      return toVariableValue(form === null ? result.value : formed(decision, result.value, form), meter);
+      const value = toVariableValue(
+        form === null ? result.value : formed(decision, result.value, form),
+        meter,
+      );
+      if (!isTooLarge(value)) return value;
+      const message = `the decision ${decision.name} gave a value larger than ${MAX_VALUE_SIZE}`;
+      throw new ElementFailure('SUTRA.CORE.VALUE_TOO_LARGE', message);
     } finally {
       meter.end();
     }

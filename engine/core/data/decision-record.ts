@@ -51,10 +51,10 @@ export function recordDecision(step: Step, token: LiveToken, node: ServiceTask, 
     {
       inputs: inputs.map(({ name, value }) => ({
         name,
-        value: small(audit ? audit.shown(name, value) : value),
+        value: recordedValue(audit ? audit.shown(name, value) : value),
       })),
       steps: withheld === null ? steps : [],
-      value: withheld === null ? small(result ?? null) : { withheld },
+      value: withheld === null ? recordedValue(result ?? null) : { withheld },
     },
   );
 }
@@ -84,15 +84,15 @@ function reasonToWithhold(
 function stepRecord({ key, inputs, hits, value }: DecisionStep): Context {
   return {
     key,
-    inputs: inputs.map(small),
+    inputs: inputs.map(recordedValue),
     rules: hits.map(({ ruleNumber }) => ruleNumber),
-    outputs: hits.map((hit) => small(hit.value)),
-    value: small(value),
+    outputs: hits.map((hit) => recordedValue(hit.value)),
+    value: recordedValue(value),
   };
 }
 
 /** The value, or `{ omitted: true }` if it is large, or has a function or a range in it. */
-function small(value: FeelValue): Value {
+export function recordedValue(value: FeelValue): Value {
   return roomAfter(value, MAX_VALUE_SIZE) < 0 ? { omitted: true } : (value as Value);
 }
 

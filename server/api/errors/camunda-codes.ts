@@ -14,7 +14,7 @@ export const compatCodes = {
     retry: 'never',
     meaning: 'The facade does not serve this path of the other system.',
     remedy:
-      'docs/reference/camunda7.md lists what is served. What is not has a counterpart below /sutra or none.',
+      'docs/reference/camunda-operations.md lists what is served. What is not has a counterpart below /sutra or none.',
   },
   'SUTRA.COMPAT.METHOD_NOT_ALLOWED': {
     httpStatus: 405,

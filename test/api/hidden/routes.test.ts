@@ -60,13 +60,17 @@ const SUBJECTS = [
   [/\/operations\/\{/, ['pausedOperation']],
   [/\/deployments?\/\{/, ['deployment']],
   [/\/process-definition\/\{/, ['definition']],
+  [/\/decision-definition\/\{/, ['decision']],
   [/\/services\/\{/, ['service']],
   [/\/message$|\/messages\//, ['listening']],
 ];
 
 /** The other parameters, by name. */
-const PARAMETERS = { processId: 'pay', tenantId: 'test', elementId: 'look' };
-const KEYS = [[/\/process-definition\//, 'free']];
+const PARAMETERS = { processId: 'pay', tenantId: 'test', elementId: 'look', decision: 'risk' };
+const KEYS = [
+  [/\/process-definition\//, 'free'],
+  [/\/decision-definition\//, 'risk'],
+];
 const NAMES = [
   [/\/queries\//, ['echo']],
   [/\/data$/, ['file', 'copy']],
@@ -106,6 +110,9 @@ const REQUESTS = [
   [/\/task\/\{id\}\/(claim|assignee)$/, [{ userId: 'ann' }]],
   [/^POST \/sutra\S*\/(start|conditions)$/, [{ variables: card }]],
   [/\/start$/, [{ variables: typed }]],
+  [/\/evaluation$/, [{ decisionDefinitionId: 'risk', tenantId: 'test' }]],
+  [/\/signal$/, [{ name: 'alarm', variables: typed }]],
+  [/\/broadcast$/, [{ signalName: 'alarm', tenantId: 'test', variables: card }]],
   [/\/v2\/process-instances$/, [{ processDefinitionId: 'pay', tenantId: 'test', variables: card }]],
   [
     /\/message$/,
@@ -195,6 +202,7 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
       ...made,
       deployment: () => deployments.active,
       definition: async () => (await admin.get('/engine-rest/process-definition/key/free')).body.id,
+      decision: async () => (await admin.get('/engine-rest/decision-definition/key/risk')).body.id,
       service: () => 'limited',
     };
     for (const role of [...ROLES, 'worker'])

@@ -41,7 +41,7 @@ const ALLOWED: [RegExp, string][] = [
     'operator',
   ],
   [
-    /^GET \/(sutra\/(deployments|releases|contracts)|engine-rest\/(deployment|process-definition))/,
+    /^GET \/(sutra\/(deployments|releases|contracts)|engine-rest\/(deployment|(process|decision)-definition))/,
     'viewer operator deployer',
   ],
   [
@@ -54,7 +54,7 @@ const ALLOWED: [RegExp, string][] = [
   [/^PUT \/engine-rest\/external-task\/.*(retries|priority)$/, 'operator'],
   [/\/(external-tasks?|jobs)\/|\/sutra\/workers/, 'worker'],
   [
-    /\/start$|\/(signals|channels|messages)\/|\/(conditions|message|v2\/process-instances)$/,
+    /\/(start|evaluate|evaluation)$|\/(signals|channels|messages)\/|\/(conditions|message|signal|v2\/process-instances)$/,
     'producer operator',
   ],
   [/\/(instances|process-instances?|execution)\/\{/, 'operator'],

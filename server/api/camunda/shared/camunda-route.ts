@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { noContent, type Answer } from '../../http/answer.ts';
+import { isJsonObject } from '../../http/parse-request.ts';
 import type { Protocol } from '../../http/protocol.ts';
 import type { BodyReader, Call, Method, Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -72,4 +73,22 @@ export const formParts = bodyOf(
 
 export function notFound(message: string): EngineError {
   return new EngineError('SUTRA.COMPAT.NOT_FOUND', message);
+}
+
+/** Null, an empty list or an empty map: what generated clients send for a field that the application has not set. */
+export function isUnset(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length === 0;
+  return value === null || (isJsonObject(value) && Object.keys(value).length === 0);
+}
+
+const fieldNames = new WeakMap<object, readonly string[]>();
+
+/** Notes which fields the reader of a query or a body takes, for the table of operations. */
+export function taking<Reader extends object>(names: readonly string[], reader: Reader): Reader {
+  fieldNames.set(reader, names);
+  return reader;
+}
+
+export function fieldsOf({ query, body }: Route): readonly string[] {
+  return [query, body].flatMap((reader) => (reader && fieldNames.get(reader)) ?? []);
 }

@@ -18,7 +18,8 @@ const taken: Wording = { status: 400, type: 'RestException' };
 const gone: Wording = { status: 404, type: 'RestException' };
 
 /** Source: Camunda 7, REST API reference, External Task; what its clients' own tests expect. */
-const taskWordings: Readonly<Record<string, Wording>> = {
+const wordings: Readonly<Record<string, Wording>> = {
+  'SUTRA.CORE.DECISION_FAILED': { status: 500, type: 'RestException' },
   'SUTRA.EXTERNAL_TASK.REQUEST_INVALID': { status: 400, type: 'InvalidRequestException' },
   'SUTRA.EXTERNAL_TASK.NOT_FOUND': gone,
   'SUTRA.EXTERNAL_TASK.WITHDRAWN': gone,
@@ -39,7 +40,7 @@ const typesOfStatuses: Readonly<Record<number, string>> = {
 const ENGINE_EXCEPTIONS: ReadonlySet<string> = new Set(['RestException', 'ProcessEngineException']);
 
 export function camundaProblem(problem: Problem): Answer {
-  const { status, type } = taskWordings[problem.code] ?? {
+  const { status, type } = wordings[problem.code] ?? {
     status: statusOf(problem),
     type: typeOf(problem),
   };

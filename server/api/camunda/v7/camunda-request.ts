@@ -1,8 +1,9 @@
 /**
  * Strict reading of what clients of Camunda 7 send.
  *
- * Q1 `null` is as good as absent: clients in Java and Python write what they do not say as `null`.
- * Q2 What is unknown is refused by its name: a filter that is passed over answers another question.
+ * Q1 `null`, an empty list and an empty map are as good as absent: generated clients send them for what is not set.
+ * Q2 What is unknown is refused by its name: a filter that is passed over answers another question. Only an
+ *    unset one passes, and `false`, which is the default of all of Camunda's flags.
  * Q3 A number or boolean is taken for its text, and digits in a string for a number, as Camunda's JSON reader does.
  */
 import { z } from 'zod';
@@ -15,7 +16,7 @@ import { isFeelNumber } from '../../../../definitions/values/number.ts';
 import { mendText } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
-import { bodyOf } from '../shared/camunda-route.ts';
+import { bodyOf, isUnset, taking } from '../shared/camunda-route.ts';
 
 export function requestInvalid(field: string, reason: string, more: object = {}): EngineError {
   return new EngineError('SUTRA.COMPAT.REQUEST_INVALID', `${field} ${reason}`, {
@@ -44,10 +45,8 @@ export const anyJson = bodyOf(decodeJson, z.unknown());
 
 /** An empty body has no fields. */
 export function bodyFields(known: readonly string[]): BodyReader<CamundaFields> {
-  return bodyOf(
-    decodeJson,
-    z.unknown().transform((value) => new CamundaFields(value ?? {}, known)),
-  );
+  const schema = z.unknown().transform((value) => new CamundaFields(value ?? {}, known));
+  return taking(known, bodyOf(decodeJson, schema));
 }
 
 /** @param isFailureReport characters that cannot be stored are replaced, not refused */
@@ -56,18 +55,18 @@ export function requiredFields(known: readonly string[], isFailureReport = false
     if (value === null) throw requestInvalid('the body', 'is missing: send a JSON object');
     return new CamundaFields(value, known);
   };
-  return bodyOf(
-    (bytes, contentType) => decodeJson(bytes, contentType, isFailureReport),
-    z.unknown().transform(read),
-  );
+  const decode = (bytes: Buffer, contentType?: string): unknown =>
+    decodeJson(bytes, contentType, isFailureReport);
+  return taking(known, bodyOf(decode, z.unknown().transform(read)));
 }
 
 export function queryFields(known: readonly string[]): z.ZodType<CamundaFields> {
-  return z.custom<object>().transform((values) => {
+  const schema = z.custom<object>().transform((values) => {
     const repeated = Object.entries(values).find(([, value]) => Array.isArray(value));
     if (repeated !== undefined) throw requestInvalid(repeated[0], 'is given more than once');
     return new CamundaFields(values, known);
   });
+  return taking(known, schema);
 }
 
 const UNSTORABLE = 'holds a NUL character or half of a surrogate pair';
@@ -75,6 +74,10 @@ const UNSTORABLE = 'holds a NUL character or half of a surrogate pair';
 /** Whether PostgreSQL can hold the text, or be asked for it. */
 export function isStorable(text: string): boolean {
   return !text.includes('\u0000') && text.isWellFormed();
+}
+
+export function isDefault(value: unknown): boolean {
+  return isUnset(value) || value === false || value === 'false';
 }
 
 function scalarAsText(value: unknown): unknown {
@@ -97,7 +100,7 @@ export class CamundaFields {
   }
 
   has(name: string): boolean {
-    return this.raw(name) !== null;
+    return !isUnset(this.raw(name));
   }
 
   raw(name: string): unknown {
@@ -148,10 +151,10 @@ export class CamundaFields {
     return number;
   }
 
-  /** Of a body an array of strings, of a query texts with commas between. */
+  /** Of a body an array of strings, of a query texts with commas between. Null: absent or empty. */
   texts(name: string): readonly string[] | null {
     const value = this.raw(name);
-    if (value === null) return null;
+    if (value === null || (Array.isArray(value) && value.length === 0)) return null;
     const given: unknown = typeof value === 'string' ? value.split(',') : value;
     const list = Array.isArray(given) ? given.map(scalarAsText) : null;
     if (list === null || !list.every((item): item is string => typeof item === 'string')) {
@@ -167,8 +170,8 @@ export class CamundaFields {
   }
 
   #refuseUnknown(known: readonly string[]): void {
-    for (const name of this.#fields.keys()) {
-      if (known.includes(name)) continue;
+    for (const [name, value] of this.#fields) {
+      if (known.includes(name) || isDefault(value)) continue;
       throw requestInvalid(
         `${this.#place}${quoteText(name.slice(0, 100))}`,
         `is not supported here; these are: ${known.join(', ')}`,

@@ -2,7 +2,7 @@
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { firstNodesOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
-import { decisionsIn } from '../../../../definitions/package/calls.ts';
+import { decisionsIn, type CallableDecision } from '../../../../definitions/package/calls.ts';
 import type { LiveDefinition } from '../shared/live-definitions.ts';
 import { definitionIdOf, tenantIdOf } from './engine-ids.ts';
 
@@ -47,21 +47,28 @@ export function decisionViews(
   paths: ReadonlySet<string>,
   version: number,
 ): readonly DefinitionView[] {
-  const { deploymentId, identity } = model;
   return decisionsIn(model)
     .filter(({ model: { file } }) => paths.has(file))
-    .map(({ id, decision, model: { file, namespace } }) => ({
-      id: `${id}:${identity.version}:${deploymentId}`,
-      key: id,
-      category: namespace,
-      name: decision.name,
-      version,
-      resource: file.replace(/^rules\//, ''),
-      deploymentId,
-      tenantId: tenantIdOf(identity.tenant),
-      decisionRequirementsDefinitionId: null,
-      decisionRequirementsDefinitionKey: null,
-      versionTag: decision.versionTag ?? identity.version,
-      historyTimeToLive: null,
-    }));
+    .map((found) => decisionView(model, found, version));
+}
+
+export function decisionView(
+  { deploymentId, identity }: PackageModel,
+  { id, decision, model: { file, namespace } }: CallableDecision,
+  version: number,
+): DefinitionView {
+  return {
+    id: `${id}:${identity.version}:${deploymentId}`,
+    key: id,
+    category: namespace,
+    name: decision.name,
+    version,
+    resource: file.replace(/^rules\//, ''),
+    deploymentId,
+    tenantId: tenantIdOf(identity.tenant),
+    decisionRequirementsDefinitionId: null,
+    decisionRequirementsDefinitionKey: null,
+    versionTag: decision.versionTag ?? identity.version,
+    historyTimeToLive: null,
+  };
 }

@@ -1,4 +1,4 @@
-/** The REST API of Camunda 7 at `/engine-rest`: external tasks, deployments, starts, messages, instances and variables. */
+/** The REST API of Camunda 7 at `/engine-rest`. */
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -9,6 +9,8 @@ import { deploymentRoutes } from './engine-deployments.ts';
 import { instanceRoutes } from './engine-instances.ts';
 import { messageRoute } from './engine-messages.ts';
 import { variableRoutes } from './engine-variables.ts';
+import { decisionRoutes } from './operations/decisions.ts';
+import { signalRoute } from './operations/signals.ts';
 import { route } from './protocol.ts';
 import { fetchRoute } from './task-fetch.ts';
 import { taskQueryRoutes } from './task-queries.ts';
@@ -34,7 +36,9 @@ export function camunda7Routes(services: Services): readonly Route[] {
     constant('engine', [{ name: 'default' }]),
     ...deploymentRoutes,
     ...definitionRoutes,
+    ...decisionRoutes,
     messageRoute,
+    signalRoute,
     ...instanceRoutes,
     ...variableRoutes,
     ...userTaskRoutes,

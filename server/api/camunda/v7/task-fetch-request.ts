@@ -68,7 +68,8 @@ export function readTopicFetch(fields: CamundaFields, limits: TaskLimits): Topic
 
 function readTopic(topic: unknown, index: number, limits: TaskLimits): TopicRequest {
   const fields = new CamundaFields(topic, TOPIC_FIELDS, `topics[${String(index)}].`);
-  const variables = fields.texts('variables');
+  // Here an empty list is no default: as in Camunda, it asks for no variables.
+  const variables = fields.raw('variables') === null ? null : (fields.texts('variables') ?? []);
   return {
     topicName: requiredText(fields, 'topicName'),
     lockDurationMs: requiredInteger(fields, 'lockDuration', limits.lockDuration),

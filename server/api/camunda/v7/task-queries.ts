@@ -161,7 +161,7 @@ async function readFilter(
     elementIds: both(fields, 'activityId', 'activityIdIn'),
     processIds: inAll(processIds, definition?.processId),
     deploymentId: definition?.deploymentId ?? null,
-    tenants: nonEmpty(fields.texts('tenantIdIn')),
+    tenants: fields.texts('tenantIdIn'),
     channel: fields.text('topicName'),
     lockOwner: fields.text('workerId'),
     isLocked: choice(fields, 'locked', 'notLocked'),
@@ -189,14 +189,7 @@ function definitionOf(fields: CamundaFields): ReturnType<typeof parseDefinitionI
 
 /** What is in all of the fields that say something. Null: none does. */
 function both(fields: CamundaFields, ...names: readonly string[]): readonly string[] | null {
-  return inAll(
-    ...names.map((name) => (name.endsWith('In') ? nonEmpty(fields.texts(name)) : fields.text(name))),
-  );
-}
-
-/** An empty list says nothing, as in Camunda. */
-function nonEmpty(list: readonly string[] | null): readonly string[] | null {
-  return list === null || list.length === 0 ? null : list;
+  return inAll(...names.map((name) => (name.endsWith('In') ? fields.texts(name) : fields.text(name))));
 }
 
 /** Without what can be the id of nothing. */

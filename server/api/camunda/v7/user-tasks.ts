@@ -64,7 +64,7 @@ export const userTaskRoutes = [
     list,
   ),
   route('GET', 'task/count', { grant, query: queryFields(FILTERS) }, count),
-  route('POST', 'task/count', { grant, body: bodyFields(FILTERS) }, count),
+  route('POST', 'task/count', { grant, body: bodyFields([...FILTERS, 'sorting']) }, count),
   get('', [], async (task, tasks, _query, services) =>
     taskView(services, task, (await tasks.read(task)).description),
   ),

@@ -9,7 +9,7 @@
 import { quoteText } from '../../../../base/quote-text.ts';
 import { contentOf, isCamundaObject, TYPE_TAG } from '../../../../definitions/values/camunda-object.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../../definitions/values/value.ts';
-import { requestInvalid } from './camunda-request.ts';
+import { isDefault, requestInvalid } from './camunda-request.ts';
 import { markOf, readTyped, writeTyped, type CamundaVariable } from './typed-values.ts';
 
 const MAX_TYPE_LENGTH = 255;
@@ -90,7 +90,7 @@ export function isNote(name: string): boolean {
 function readVariable(typed: Value, at: string): ReturnType<typeof readTyped> {
   if (!isContext(typed)) throw requestInvalid(at, 'must be a JSON object with type, value and valueInfo');
   for (const field of Object.keys(typed)) {
-    if (!FIELDS.has(field))
+    if (!FIELDS.has(field) && !isDefault(typed[field]))
       throw requestInvalid(`${at}.${quoteText(field.slice(0, 100))}`, 'is no field of a variable');
   }
   const type = ownProperty(typed, 'type') ?? null;

@@ -2,10 +2,12 @@
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { activateJobsRoute } from './activate-jobs.ts';
+import { decisionRoute } from './decisions.ts';
 import { deploymentsRoute } from './deployments.ts';
 import { messageRoutes } from './messages.ts';
 import { processInstanceRoutes } from './process-instances.ts';
 import { reportJobsRoutes } from './report-jobs.ts';
+import { signalRoute } from './signals.ts';
 import { startProcessRoute } from './start-process.ts';
 import { topologyRoute } from './topology.ts';
 import { userTaskRoutes } from './user-tasks.ts';
@@ -18,6 +20,8 @@ export function camunda8Routes(services: Services): readonly Route[] {
     ...processInstanceRoutes,
     ...userTaskRoutes,
     ...messageRoutes,
+    signalRoute,
+    decisionRoute,
     deploymentsRoute,
     topologyRoute,
   ].map((bind) => bind(services));

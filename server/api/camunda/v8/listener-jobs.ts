@@ -11,6 +11,7 @@ import { corrected } from '../../../../engine/core/semantics/task-changes.ts';
 import { ElementFailure } from '../../../../engine/core/state/element-failure.ts';
 import type { TaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
 import type { Services } from '../../services.ts';
+import { isUnset } from '../shared/camunda-route.ts';
 import { keyOf } from './keys.ts';
 import type { RequestBody } from './request-body.ts';
 
@@ -45,6 +46,15 @@ export function listenerFields(headers: Readonly<Record<string, string>>): objec
   };
 }
 
+/** Some clients send a result of defaults with every completion. Of a job that has gone, it may be a listener's repetition. */
+function hasResult(body: RequestBody, isJobKnown: boolean): boolean {
+  if (!body.has('result')) return false;
+  const { type: _, corrections, ...others } = body.variables('result');
+  const values = [...Object.values(others), ...Object.values(Object(corrections ?? {}) as Context)];
+  const isEmpty = values.every((value) => isUnset(value) || value === false);
+  return !isEmpty || (!isJobKnown && Object.keys(body.variables()).length === 0);
+}
+
 /** The variables of a completion, or its `result` as the engine takes it from a listener. */
 export async function completionPayload(
   { deployments }: Services,
@@ -54,7 +64,7 @@ export async function completionPayload(
   const process =
     element && (await deployments.model(element.deploymentId))?.processes.get(element.processId);
   const kind = element && process?.nodes.get(element.elementId)?.kind;
-  if (kind !== 'userTask' && !body.has('result')) return body.variables();
+  if (kind !== 'userTask' && !hasResult(body, typeof kind === 'string')) return body.variables();
   if (kind !== 'userTask' && typeof kind === 'string')
     throw body.refusal('result', 'is for the job of a task listener');
   body.refuseUnlessEmpty('variables', 'cannot be set by a task listener');

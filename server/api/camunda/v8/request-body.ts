@@ -1,7 +1,8 @@
 /**
  * Strict parsing of the JSON bodies of the Camunda 8 API.
  *
- * B1 As in Camunda, an unknown field is refused, and null in an optional field means that it is absent.
+ * B1 An unknown field is refused, unless it is unset or false, as generated clients send their defaults. In a filter, false
+ *    asks for something. Null in an optional field means that it is absent.
  * B2 A 64-bit number may be a string of digits, which is how clients send it when their validation is on.
  * B3 An invalid value is refused. It is never replaced by a default or lowered to a limit.
  */
@@ -14,7 +15,7 @@ import { mendText } from '../../http/json-body.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
-import { bodyOf } from '../shared/camunda-route.ts';
+import { bodyOf, isUnset, taking } from '../shared/camunda-route.ts';
 
 /** Far above any type, name or key; a body's variables are bounded by the body. */
 const MAX_TEXT = 4_000;
@@ -44,15 +45,16 @@ export function requiredBody(known: readonly string[]): BodyReader<RequestBody> 
     if (value === undefined) throw invalidRequest('body', 'This request needs a JSON object as its body.');
     return new RequestBody(value, known);
   };
-  return bodyOf(decodeJson, z.unknown().transform(read));
+  return taking(known, bodyOf(decodeJson, z.unknown().transform(read)));
 }
 
 /** An empty body has no fields. @param isFailureReport characters that cannot be stored are replaced, not refused */
 export function optionalBody(known: readonly string[], isFailureReport = false): BodyReader<RequestBody> {
-  return bodyOf(
+  const reader = bodyOf(
     (bytes, contentType) => decodeJson(isFailureReport ? mendText(bytes) : bytes, contentType),
     z.unknown().transform((value) => new RequestBody(value ?? {}, known)),
   );
+  return taking(known, reader);
 }
 
 export class RequestBody {
@@ -64,8 +66,8 @@ export class RequestBody {
       throw invalidRequest(at === '' ? 'body' : at, `${at || 'The body'} must be a JSON object.`);
     this.#fields = value;
     this.#at = at;
-    for (const name of Object.keys(value)) {
-      if (known.includes(name)) continue;
+    for (const [name, given] of Object.entries(value)) {
+      if (known.includes(name) || isUnset(given) || (given === false && !at.startsWith('filter'))) continue;
       throw invalidRequest(
         this.#name(name.slice(0, 100)),
         `Request property [${this.#name(name.slice(0, 100))}] is unknown; known are ${known.join(', ')}.`,
@@ -162,9 +164,7 @@ export class RequestBody {
 
   /** Takes what says nothing (absent, null, an empty list or object); @throws for anything else. */
   refuseUnlessEmpty(name: string, why: string): void {
-    const value = this.raw(name);
-    if (value === null || (typeof value === 'object' && Object.keys(value).length === 0)) return;
-    throw this.refusal(name, why);
+    if (!isUnset(this.raw(name))) throw this.refusal(name, why);
   }
 
   refusal(name: string, why: string, attributes?: object): EngineError {

@@ -129,7 +129,8 @@ async function byId(services: Services, body: RequestBody, scope: Scope): Promis
 
 async function byKey(services: Services, body: RequestBody, scope: Scope): Promise<Wanted> {
   for (const other of ['processDefinitionId', 'processDefinitionVersion']) {
-    if (body.has(other)) throw body.refusal(other, 'and processDefinitionKey exclude each other');
+    if (body.has(other) && body.raw(other) !== LATEST)
+      throw body.refusal(other, 'and processDefinitionKey exclude each other');
   }
   const key = body.text('processDefinitionKey');
   const { model, processId } = await processOfKey(services, key, scope);

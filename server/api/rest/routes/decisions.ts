@@ -1,13 +1,18 @@
-/** The route that says why the decisions of an instance came out as they did. It reads the instance's history. */
+/** The routes that evaluate a decision, and that say from an instance's history why its decisions came out as they did. */
+import { EngineError } from '../../../../base/engine-error.ts';
+import { quoteText } from '../../../../base/quote-text.ts';
+import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { readHistory, readInstance } from '../../../../engine/store/queries/instances.ts';
 import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { decisionView } from '../../views/decision-view.ts';
+import { evaluateDecision, modelsWithDecisions } from '../../views/evaluate-decision.ts';
 import { entriesOf } from '../../views/timeline.ts';
-import { instanceParams } from '../path-parameters.ts';
+import { instanceParams, nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { defineRoute, jsonDoc } from '../rest-route.ts';
+import { object, variables } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL } from '../rest-route.ts';
 import { instanceNotFound } from './history.ts';
 
 const LIST = 'decisions';
@@ -57,5 +62,51 @@ export const decisionsRoute = defineRoute({
     const last = turns.at(-1)?.turn;
     const hasMore = last !== undefined && (await readHistory(database, id, last, 1)).length > 0;
     return answer(hasMore ? [last, 0] : null);
+  },
+});
+
+export const evaluateRoute = defineRoute({
+  method: 'POST',
+  path: '/sutra/decisions/{decision}/evaluate',
+  grant: 'messages:send',
+  checksScope: true,
+  operationId: 'evaluateDecision',
+  tag: 'decisions',
+  summary: 'Evaluates a decision of an active deployment, by its id or name. Nothing is stored.',
+  params: { decision: nameOf("a decision's id or name", MAX_NAME_LENGTH) },
+  query: {
+    tenant: q.text('Whose decision, when several tenants have it.'),
+    module: q.text('Whose decision, when several modules have it.'),
+  },
+  body: jsonBody('EvaluateDecisionRequest', object({ variables: variables.default({}) }), OPTIONAL),
+  answers: { 200: jsonDoc('Its result.', 'EvaluatedDecision') },
+  codes: [
+    ...['SUTRA.DECISION.NOT_FOUND', 'SUTRA.DECISION.AMBIGUOUS', 'SUTRA.OPERATE.ID_INVALID'],
+    ...['SUTRA.CORE.DECISION_FAILED', 'SUTRA.CORE.COST_LIMIT', 'SUTRA.CORE.VALUE_TOO_LARGE'],
+  ],
+  handle: async ({ params: { decision: name }, query, body, scope }, services) => {
+    const found = (await modelsWithDecisions(services, scope)).flatMap(({ model, isActive }) => {
+      const { tenant, module } = model.identity;
+      if (!isActive || (query.tenant ?? tenant) !== tenant || (query.module ?? module) !== module) return [];
+      const named = model.decisions.find(name);
+      const decision = model.decisions.called(name) ?? (named.kind === 'found' ? named.decision : null);
+      return decision === null ? [] : [{ model, decision: decision.byCamunda ?? decision }];
+    });
+    const [first] = found;
+    if (first === undefined)
+      throw new EngineError(
+        'SUTRA.DECISION.NOT_FOUND',
+        `no active deployment has a decision ${quoteText(name)}`,
+      );
+    if (found.length > 1) {
+      const modules = found.map(({ model: { identity } }) => `${identity.tenant}/${identity.module}`).sort();
+      const message = `the decision ${quoteText(name)} is in ${modules.join(', ')}; name one with tenant and module`;
+      throw new EngineError('SUTRA.DECISION.AMBIGUOUS', message, { attributes: { modules } });
+    }
+    const { model, decision } = first;
+    const { value, failure } = await evaluateDecision(services, decision, body.variables);
+    if (failure !== null) throw new EngineError(failure.code, failure.message);
+    const { deploymentId, identity } = model;
+    return jsonAnswer(200, { decision: decision.name, deploymentId, version: identity.version, value });
   },
 });

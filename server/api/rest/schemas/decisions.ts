@@ -1,4 +1,4 @@
-/** JSON Schemas of the responses about the decisions of an instance. */
+/** JSON Schemas of the responses about decisions. */
 import {
   anyJson,
   count,
@@ -57,6 +57,7 @@ export const decisionSchemas: Readonly<Record<string, Schema>> = {
     },
     value: anyJson,
   }),
+  EvaluatedDecision: object({ decision: text, deploymentId: text, version: text, value: anyJson }),
   DecisionPage: object({
     instanceId: uuid,
     decisions: listOf(schemaRef('MadeDecision')),

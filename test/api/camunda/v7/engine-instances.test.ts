@@ -89,7 +89,7 @@ for (const target of testDatabases()) {
       const before = await rest.get('process-instance/count');
       const refused: readonly (readonly [body: unknown, message: RegExp])[] = [
         [[], /must be a JSON object/],
-        [{ variable: {} }, /"variable" is not supported/],
+        [{ variable: { a: { value: 1 } } }, /"variable" is not supported/],
         [{ variables: { a: 1 } }, /variables\."a" must be a JSON object/],
         [{ variables: { a: { value: 'x', type: 'Integer' } } }, /whole number/],
         [{ businessKey: [1] }, /businessKey must be a string/],
@@ -362,7 +362,7 @@ for (const target of testDatabases()) {
       );
       for (const [method, target, body] of [
         ['PUT', `${path}/text`, { type: 'Integer', value: 'x' }],
-        ['POST', path, { modification: {} }],
+        ['POST', path, { modification: { a: { value: 1 } } }],
         ['POST', path, { deletions: 'x', modifications: [] }],
       ] as const) {
         assert.equal((await rest.refused(method, target, body)).status, 400, JSON.stringify(body));

@@ -1,0 +1,122 @@
+/** `POST /v2/decision-definitions/evaluation`. As in Camunda, a decision without a result is a 200 with a `failureMessage`. */
+import { newId } from '../../../../base/new-id.ts';
+import { quoteText } from '../../../../base/quote-text.ts';
+import type { DecisionStep } from '../../../../definitions/dmn/decision-run.ts';
+import type { BoxedExpression } from '../../../../definitions/dmn/model.ts';
+import type { FeelValue } from '../../../../definitions/feel/runtime.ts';
+import { isFeelContext } from '../../../../definitions/feel/value-kind.ts';
+import { decisionsIn } from '../../../../definitions/package/calls.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { recordedValue } from '../../../../engine/core/data/decision-record.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { evaluateDecision } from '../../views/evaluate-decision.ts';
+import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
+import {
+  decisionsOfDeployment,
+  liveDecisions,
+  logicOf,
+  type DeployedDecision,
+} from '../shared/live-decisions.ts';
+import { definitionKeyOf, definitionPlaceOf, keyOf } from './keys.ts';
+import { route } from './protocol.ts';
+import { requiredBody, type RequestBody } from './request-body.ts';
+import { tenantIdOf, tenantOfRequest } from './tenants.ts';
+
+const body = requiredBody(['decisionDefinitionId', 'decisionDefinitionKey', 'variables', 'tenantId']);
+
+export const decisionRoute = route(
+  'POST',
+  'decision-definitions/evaluation',
+  { grant: 'messages:send', body },
+  evaluate,
+);
+
+async function evaluate(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
+  const found = await find(services, call);
+  const { owner, model } = found;
+  const { value, steps, failure } = await evaluateDecision(services, found.decision, call.body.variables());
+  const decisions = decisionsIn(owner).map((each, index) => ({ ...found, ...each, index }));
+  const logics = new Map(decisions.map((each) => [logicOf(each)?.[0], each]));
+  const key = keyOf(newId());
+  const evaluatedDecisions = steps.flatMap((step, place) => {
+    const made = logics.get(step.key);
+    if (made === undefined) return [];
+    const decisionEvaluationInstanceKey = `${key}-${place + 1}`;
+    return [{ ...definitionOf(made), ...stepView(step, logicOf(made)?.[1]), decisionEvaluationInstanceKey }];
+  });
+  return jsonAnswer(200, {
+    ...definitionOf(found),
+    decisionRequirementsId: model.id ?? model.name,
+    decisionRequirementsKey: keyAt(found, decisions.length + owner.decisions.models.indexOf(model)),
+    output: toPlainJson(value),
+    failedDecisionDefinitionId: failure === null ? '' : found.id,
+    failureMessage: failure?.message ?? '',
+    decisionEvaluationKey: key,
+    decisionInstanceKey: key,
+    evaluatedDecisions,
+  });
+}
+
+async function find(
+  services: Services,
+  { body, scope }: CamundaCall<RequestBody>,
+): Promise<DeployedDecision> {
+  const key = body.optionalText('decisionDefinitionKey');
+  if (key !== null) {
+    if (body.has('decisionDefinitionId'))
+      throw body.refusal('decisionDefinitionId', 'and decisionDefinitionKey exclude each other');
+    const place = definitionPlaceOf(key);
+    const all = place === null ? [] : await decisionsOfDeployment(services, place.deploymentId, scope);
+    const found = all.find((each) => keyAt(each, each.index) === key);
+    if (found !== undefined) return found;
+    throw notFound(`Expected to find a decision with key ${key.slice(0, 50)}, but none was found.`);
+  }
+  const [id, tenant] = [body.text('decisionDefinitionId'), tenantOfRequest(body.optionalText('tenantId'))];
+  const found = (await liveDecisions(services, scope)).find(
+    (each) => each.isLatest && each.id === id && each.owner.identity.tenant === tenant,
+  );
+  if (found !== undefined) return found;
+  throw notFound(`Expected to find a decision with id ${quoteText(id)}, but none was found.`);
+}
+
+/** As a deployment gives them out: after those of the processes. */
+function keyAt({ owner: { deploymentId, processes } }: DeployedDecision, place: number): string {
+  return definitionKeyOf({ deploymentId, index: processes.size + place + 1 });
+}
+
+function definitionOf(found: DeployedDecision): object {
+  return {
+    decisionDefinitionId: found.id,
+    decisionDefinitionName: found.decision.name,
+    decisionDefinitionVersion: found.versionNumber,
+    decisionDefinitionKey: keyAt(found, found.index),
+    tenantId: tenantIdOf(found.owner.identity.tenant),
+  };
+}
+
+function stepView({ inputs, hits, value }: DecisionStep, logic: BoxedExpression | undefined): object {
+  const json = (held: FeelValue | undefined): string => toPlainJson(recordedValue(held ?? null));
+  if (logic?.kind !== 'decision-table') {
+    const decisionDefinitionType = logic?.kind === 'literal' ? 'LITERAL_EXPRESSION' : 'UNKNOWN';
+    return { decisionDefinitionType, output: json(value), evaluatedInputs: [], matchedRules: [] };
+  }
+  return {
+    decisionDefinitionType: 'DECISION_TABLE',
+    output: json(value),
+    evaluatedInputs: logic.inputs.map(({ id = '', label, source }, index) => ({
+      inputId: id,
+      inputName: label ?? source.text.trim(),
+      inputValue: json(inputs[index]),
+    })),
+    matchedRules: hits.map(({ ruleNumber, value: row }) => ({
+      ruleId: logic.rules[ruleNumber - 1]?.id ?? '',
+      ruleIndex: ruleNumber,
+      evaluatedOutputs: logic.outputs.map(({ id = '', label, name }) => ({
+        outputId: id,
+        outputName: label ?? name ?? '',
+        outputValue: json(logic.outputs.length > 1 && isFeelContext(row) ? row[name ?? ''] : row),
+      })),
+    })),
+  };
+}
