@@ -20,7 +20,7 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     ...Object.fromEntries(
       Object.entries(nouns).map(([noun, { verbs }]) => [noun, Object.keys(verbs).join(' | ')]),
     ),
-    audit: 'List who changed what',
+    audit: 'List who changed what; also verify | export',
   },
 };
 

@@ -101,7 +101,7 @@ export interface Settings {
   /** Absent: authentication is off. */
   readonly auth?: { readonly mode: 'off' | 'required'; readonly oidc: OidcSettings | null };
   /** Absent: entries are kept for ever. */
-  readonly audit?: { readonly retentionMs: number };
+  readonly audit?: { readonly retentionMs: number; readonly hasReads?: boolean };
   /** Absent: this replica has no MQTT sessions of its own. */
   readonly mqtt?: { readonly replicaName: string | null };
   /** Absent: the web console is served. */

@@ -59,7 +59,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
     admin: { apiKey: values['sutra.admin.api-key'], isOpen: values['sutra.admin.open'] },
     compat: compatSettings(values),
     auth: { mode: values['sutra.auth.mode'] === 'off' ? 'off' : 'required', oidc: oidcSettings(values) },
-    audit: { retentionMs: values['sutra.audit.retention'] },
+    audit: { retentionMs: values['sutra.audit.retention'], hasReads: values['sutra.audit.reads'] },
     mqtt: { replicaName: values['sutra.mqtt.replica-name'] },
     console: { isEnabled: values['sutra.console.enabled'] },
     log: { level: LOG_LEVELS.find((level) => level === values['sutra.log.level']) ?? 'info' },

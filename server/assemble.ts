@@ -26,7 +26,7 @@ import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
 import { SendLoop } from '../engine/relay/send-loop.ts';
-import { createBackfillLoop } from '../engine/scheduler/backfill-loop.ts';
+import { createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
@@ -36,6 +36,7 @@ import { createStalledSessionLoop } from '../engine/scheduler/stalled-session-lo
 import { StartTimerLoop } from '../engine/scheduler/start-timer-loop.ts';
 import { TimerLoop } from '../engine/scheduler/timer-loop.ts';
 import { createVacuumLoop, type VacuumLoop } from '../engine/scheduler/vacuum-loop.ts';
+import { AUDIT_BACKFILL, linkOldEntries } from '../engine/store/audit/chain.ts';
 import { isDeploymentKnown } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
@@ -141,7 +142,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const services: Services = {
     settings,
     database,
-    identity: new Identity({ settings, database, fetch: proxiedFetch(deps.secrets), log }),
+    identity: createIdentity(deps, registry),
     policies: new ServiceCommands({ database, registry, log }),
     ...workerServices(deps, pull),
     ...intakeServices(intake, { database, registry, wakeSignals: () => signals.wake() }, addJob),
@@ -171,6 +172,14 @@ export function assembleParts(deps: EngineDeps): Parts {
     transports,
     ...{ services, pull },
   };
+}
+
+function createIdentity(
+  { settings, database, secrets, log }: EngineDeps,
+  registry: DeploymentRegistry,
+): Identity {
+  const liveTenants = (): string[] => registry.live().map(({ model }) => model.identity.tenant);
+  return new Identity({ settings, database, fetch: proxiedFetch(secrets), log, liveTenants });
 }
 
 function createTransports(
@@ -205,7 +214,14 @@ function housekeeping(services: Services): Pick<Components, 'retention' | 'backf
   const { database, settings, log } = services;
   return {
     retention: new Retention({ database, settings, log }),
-    backfills: createBackfillLoop(database, new Map([['instance-search', instanceBackfill(services)]]), log),
+    backfills: createBackfillLoop(
+      database,
+      new Map<string, Backfill>([
+        ['instance-search', instanceBackfill(services)],
+        [AUDIT_BACKFILL, (pass) => linkOldEntries(database, pass)],
+      ]),
+      log,
+    ),
     vacuum: createVacuumLoop({ database, log }),
   };
 }

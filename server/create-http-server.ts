@@ -21,6 +21,7 @@ export function createHttpServer(services: Services, timeouts: Partial<HttpTimeo
     channels: services.httpChannel,
     authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),
     handle: (route, call, exchange) => identity.audit.handle(route, call, exchange),
+    denied: (denial, error) => identity.audit.denied(denial, error),
     refused: ({ scope, caller }, workerId, error) =>
       services.ceilingUse.refused({ scope, principalId: caller.principal?.id ?? null, workerId }, error),
     maxPayloadBytes: settings.codec.maxPayloadBytes,

@@ -224,6 +224,7 @@ function splitAlias(text: string): readonly [name: string, value: string] {
 export const auditFilters: readonly Filter[] = [
   asked('--actor <principal>', 'only by this principal', 'actor'),
   asked('--target <text>', 'only those that mention this text, such as an id', 'target'),
+  asked('--tenant <tenant>', 'only those that concern this tenant', 'tenant'),
   asked('--after <instant>', 'only after it, such as 2026-03-01T10:00:00Z', 'after'),
   asked('--before <instant>', 'only before it', 'before'),
 ];

@@ -2,6 +2,7 @@
 import { Option, type Command } from 'commander';
 import type { EngineClient } from '../client/engine-client.ts';
 import { numberOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { auditCommands } from './audit-commands.ts';
 import {
   auditColumns,
   contractColumns,
@@ -76,6 +77,7 @@ interface ListCommand {
   readonly columns: Columns;
   /** What can be done about the rows. */
   readonly hint?: string;
+  readonly verbs?: () => readonly Command[];
   /** With `--summary`, the same filters give groups instead. */
   readonly summary?: { readonly route: ListRoute; readonly columns: Columns };
 }
@@ -181,6 +183,7 @@ const lists: readonly ListCommand[] = [
     route: auditList,
     filters: auditFilters,
     columns: auditColumns,
+    verbs: auditCommands,
   },
   {
     name: 'release list',
@@ -218,6 +221,7 @@ export function listCommands(): readonly Command[] {
           ? runSummary(list, options)
           : runAgainstEngine(options, (client) => printList(client, list, options)),
       );
+    for (const verb of list.verbs?.() ?? []) command.addCommand(verb);
     if (list.summary === undefined) return command;
     const summary = new Option('--summary', 'how many by kind, code, process and element, most first');
     return command.addOption(summary.conflicts(['limit', 'all', 'cursor']));

@@ -84,6 +84,12 @@ export const authRows = {
     meaning:
       'Further issuers whose tokens are accepted, each as `cluster issuer=https://… audience=sutra`. Their subjects and groups begin with `cluster:`.',
   },
+  'sutra.audit.reads': {
+    kind: 'boolean',
+    default: 'false',
+    meaning:
+      'Also record each request that reads variables or other payloads. It costs such a request three statements.',
+  },
   'sutra.audit.retention': {
     kind: 'duration',
     default: 'P400D',

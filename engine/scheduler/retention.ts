@@ -9,6 +9,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Settings } from '../../config/settings.ts';
 import type { Service } from '../ports/service.ts';
+import { purgeAuditLinks, sealLinks } from '../store/audit/chain.ts';
 import { reopenDeployments } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
@@ -101,11 +102,14 @@ export class Retention implements Service {
       deadLetters: await this.#purge(purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
       incidents: await this.#purge(purgeIncidents, instance.retentionMs, ROW_BATCH),
       ...(audit && { auditEntries: await this.#purge(purgeAuditEntries, audit.retentionMs, ROW_BATCH) }),
+      auditLinks: await this.#purge(purgeAuditLinks, 0, ROW_BATCH),
       operationRows: await this.#purge(purgeOperations, OPERATION_RETENTION_MS, ROW_BATCH),
       workers: await this.#purge(purgeWorkers, WORKER_RETENTION_MS, ROW_BATCH),
       taskKeys: await this.#purge(purgeTaskKeys, 60_000, ROW_BATCH),
       releases: await this.#purge(purgeReleases, WORKER_RETENTION_MS, ROW_BATCH),
     };
+    // Those of this purge, of killed replicas, and of replicas of release 0.2.0.
+    while (!this.#stopping.signal.aborted && (await sealLinks(database)));
     for (const deploymentId of await reopenDeployments(database)) {
       this.#options.log.warn('deployment.reopened', { deploymentId });
     }

@@ -57,6 +57,7 @@ import * as operations from './migrations/0031-operations.ts';
 import * as ceilingUse from './migrations/0032-ceiling-use.ts';
 import * as schedules from './migrations/0033-schedules.ts';
 import * as calledInstances from './migrations/0034-called-instances.ts';
+import * as auditChain from './migrations/0035-audit-chain.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -101,6 +102,7 @@ export const migrations: readonly Migration[] = [
   ceilingUse,
   schedules,
   calledInstances,
+  auditChain,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -7,7 +7,7 @@ import type { Route } from './http/route.ts';
 import { operationRoutes } from './rest/operations/routes.ts';
 import { serve, type RestRoute, type ServedRoute } from './rest/rest-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
-import { auditRoute } from './rest/routes/audit.ts';
+import { auditRoutes } from './rest/routes/audit.ts';
 import { backlogRoute } from './rest/routes/backlog.ts';
 import { bufferedMessageRoutes } from './rest/routes/buffered-messages.ts';
 import { dataStoreRoutes } from './rest/routes/data-stores.ts';
@@ -96,7 +96,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     ...dataStoreRoutes,
     ...loginRoutes,
     ...principalRoutes,
-    auditRoute,
+    ...auditRoutes,
     ...healthRoutes(services),
     ...serviceRoutes(services, () => routes),
   ];

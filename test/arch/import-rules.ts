@@ -140,7 +140,11 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'server/api/errors': { ours: api, packages: ['node:'] },
   'server/api/http': { ours: api, packages: ['express', 'zod', 'node:'] },
-  'server/api/identity': { ours: [...api, 'server/api/http'], packages: ['jose', 'uuid', 'zod', 'node:'] },
+  'server/api/audit': { ours: [...api, 'server/api/http', 'server/api/camunda/v8/keys.ts'], packages: [] },
+  'server/api/identity': {
+    ours: [...api, 'server/api/http', 'server/api/audit'],
+    packages: ['jose', 'uuid', 'zod', 'node:'],
+  },
   'server/api/views': { ours: [...api, 'server/api/http/media-type.ts'], packages: ['node:'] },
   'server/api/user-tasks': {
     ours: [...api, 'server/api/http', 'server/api/views', 'server/api/services.ts'],

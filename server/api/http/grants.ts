@@ -10,6 +10,8 @@ interface GrantRow {
   readonly isGlobal?: true;
   /** Its changes go into the audit log, unless the caller holds it by this role of programs alone. Absent: never. */
   readonly audit?: 'always' | { readonly except: Role };
+  /** Its reads go into the audit log if `sutra.audit.reads` is set. */
+  readonly showsPayloads?: true;
 }
 
 const rows = {
@@ -18,13 +20,13 @@ const rows = {
   /** Facts about the caller or the software, and no tenant's data. */
   authenticated: { roles: 'all' },
   /** Instances, tasks, incidents, deliveries and history. */
-  read: { roles: ['viewer', 'operator'] },
+  read: { roles: ['viewer', 'operator'], showsPayloads: true },
   /** A run by its id, with its steps and their results; and schedules. */
-  'runs:read': { roles: ['producer', 'viewer', 'operator'] },
+  'runs:read': { roles: ['producer', 'viewer', 'operator'], showsPayloads: true },
   'deployments:read': { roles: ['viewer', 'operator', 'deployer'] },
   'metrics:read': { roles: ['viewer', 'operator'], isGlobal: true },
-  'tasks:work': { roles: ['worker'], audit: { except: 'worker' } },
-  'user-tasks:read': { roles: ['user', 'viewer', 'operator'] },
+  'tasks:work': { roles: ['worker'], audit: { except: 'worker' }, showsPayloads: true },
+  'user-tasks:read': { roles: ['user', 'viewer', 'operator'], showsPayloads: true },
   'user-tasks:work': { roles: ['user', 'operator'], audit: 'always' },
   /** Messages, signals, starts, and the steps of runs. */
   'messages:send': { roles: ['producer', 'operator'], audit: { except: 'producer' } },
@@ -32,7 +34,7 @@ const rows = {
   /** Cancelling an instance and setting its variables. */
   'instances:write': { roles: ['operator'], audit: 'always' },
   /** Repairs, dead letters, buffered messages and data stores. */
-  operate: { roles: ['operator'], needsAdminKey: true, audit: 'always' },
+  operate: { roles: ['operator'], needsAdminKey: true, audit: 'always', showsPayloads: true },
   deploy: { roles: ['deployer'], needsAdminKey: true, audit: 'always' },
   /** Principals, keys and the audit log. */
   admin: { roles: [], needsAdminKey: true, audit: 'always' },

@@ -18,6 +18,8 @@ export interface Call<Params = unknown, Query = unknown, Body = unknown> {
   readonly params: Params;
   readonly query: Query;
   readonly body: Body;
+  /** The body as it was decoded, before its schema read it. */
+  readonly sentBody?: unknown;
   readonly headers: IncomingHttpHeaders;
   /** Aborts when the client hangs up, or its credential is revoked, expires or gets other grants. */
   readonly signal: AbortSignal;

@@ -16,7 +16,7 @@ import { channelRoute, hasOwnAuth } from './channel-route.ts';
 import type { Exchange } from './exchange.ts';
 import { nativeProtocol, type Protocol } from './protocol.ts';
 import { PATH_PARAMETER, postRouteAt, type Route } from './route.ts';
-import { runRoute, urlInvalid, type Pipeline } from './run-route.ts';
+import { denialOf, runRoute, urlInvalid, type Pipeline } from './run-route.ts';
 
 /** No channel is served below these, whatever it is bound to. */
 const RESERVED = /^\/(?:sutra|admin|metrics|openapi\.json)(?:\/|$)/;
@@ -97,6 +97,12 @@ export class Router {
       if (path.startsWith(protocol.prefix) && (path[protocol.prefix.length] ?? '/') === '/') return protocol;
     }
     return nativeProtocol;
+  }
+
+  /** Answers a request that is refused before its route is looked up. */
+  async turnAway(exchange: Exchange, refusal: Error): Promise<void> {
+    await this.#options.denied(denialOf(exchange, '*'), refusal);
+    await exchange.fail(refusal);
   }
 
   /** Answers the exchange, by its route or with a refusal. */

@@ -1,7 +1,7 @@
 /** The pipeline that every route of every API runs: authenticate, authorise, parse, handle, format the error. */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
-import type { Authenticate, Session } from './access.ts';
+import type { Authenticate, Principal, Session } from './access.ts';
 import type { Answer } from './answer.ts';
 import type { Exchange } from './exchange.ts';
 import { isOverload, type HeldRefusals } from './held-refusals.ts';
@@ -9,19 +9,34 @@ import { isJsonObject, parseWith, type FieldError } from './parse-request.ts';
 import type { BodyReader, Call, Route } from './route.ts';
 import { WORKER_HEADERS } from './security-headers.ts';
 
+/** A request that has ended in an error. */
+export interface Denial {
+  /** The method and the route. */
+  readonly action: string;
+  readonly path: string;
+  readonly params: unknown;
+  /** Of the connection's other end. */
+  readonly address: string | null;
+  readonly principal: Principal | null;
+  /** Absent: it lacked the credential or the role. */
+  readonly call?: Call | undefined;
+}
+
 export interface Pipeline {
   readonly authenticate: Authenticate;
   /** Runs the route's handler, and writes the audit log around it. */
   readonly handle: (route: Route, call: Call, exchange: Exchange) => Promise<Answer>;
   /** Gets each error of an authorised request, with the worker that its body names. */
   readonly refused: (call: Call, workerId: unknown, error: unknown) => void;
+  /** Gets each error before it is answered, and writes a refusal of access into the audit log. Never rejects. */
+  readonly denied: (denial: Denial, error: unknown) => Promise<void>;
   readonly heldRefusals: HeldRefusals;
   readonly maxPayloadBytes: number;
 }
 
 /** Never rejects: whatever is thrown becomes the answer. */
 export async function runRoute(
-  { authenticate, handle, refused, heldRefusals, maxPayloadBytes }: Pipeline,
+  { authenticate, handle, refused, denied, heldRefusals, maxPayloadBytes }: Pipeline,
   route: Route,
   params: Readonly<Record<string, unknown>>,
   exchange: Exchange,
@@ -31,9 +46,11 @@ export async function runRoute(
     route.isHot === true && route.method === 'POST' && exchange.request.headers.origin === undefined;
   if (isWorkerCall) exchange.commonHeaders = WORKER_HEADERS;
   let call: ExchangeCall | undefined;
+  let session: Session | undefined;
   try {
     const found = authenticate(exchange.request, route);
-    call = new ExchangeCall(exchange, route, authenticate, found instanceof Promise ? await found : found);
+    session = found instanceof Promise ? await found : found;
+    call = new ExchangeCall(exchange, route, authenticate, session);
     if (route.query !== null) call.query = parseQuery(route.query, exchange.query);
     call.params = route.params.parse(params);
     if (route.body !== null) call.takeBody(route.body, await route.body.read(exchange, maxPayloadBytes));
@@ -45,6 +62,8 @@ export async function runRoute(
     await exchange.answer(answer);
   } catch (error) {
     if (call !== undefined) refused(call, call.workerId, error);
+    const principal = session?.principal ?? null;
+    await denied({ ...denialOf(exchange, route.path), params, principal, call }, error);
     if (isOverload(error) && isForSenders(route)) {
       call?.releaseBody();
       await heldRefusals.hold(Number(exchange.request.headers['content-length']));
@@ -53,6 +72,11 @@ export async function runRoute(
   } finally {
     exchange.releaseBody();
   }
+}
+
+export function denialOf({ request, path }: Exchange, route: string): Denial {
+  const address = request.socket.remoteAddress ?? null;
+  return { action: `${request.method ?? ''} ${route}`, path, params: null, address, principal: null };
 }
 
 /** A channel that checks its senders itself is public. */
@@ -97,6 +121,7 @@ class ExchangeCall implements Call {
   params: unknown;
   query: unknown;
   body: unknown;
+  sentBody: unknown;
   /** As the body has it, valid or not. */
   workerId: unknown;
   readonly #exchange: Exchange;
@@ -125,6 +150,7 @@ class ExchangeCall implements Call {
     // The second is Camunda 8's name for it.
     if (this.#route.grant === 'tasks:work' && isJsonObject(decoded))
       this.workerId = decoded['workerId'] ?? decoded['worker'];
+    this.sentBody = decoded;
     this.body = reader.parse(decoded);
   }
 
@@ -139,6 +165,7 @@ class ExchangeCall implements Call {
 
   releaseBody(): void {
     this.body = undefined;
+    this.sentBody = undefined;
     this.#exchange.releaseBody();
   }
 

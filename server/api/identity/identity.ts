@@ -5,17 +5,19 @@ import type { Service } from '../../../engine/ports/service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { requireFormat } from '../../../engine/store/format/format.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
-import { AuditLog } from './audit.ts';
-import { Authenticator } from './authenticator.ts';
+import { AuditLog } from '../audit/audit-log.ts';
+import { ADMIN_KEY_PRINCIPAL, Authenticator } from './authenticator.ts';
 import { OidcProviders, type BrowserLogin } from './oidc.ts';
 import { Principals } from './principals.ts';
 
 export interface IdentityOptions {
-  readonly settings: Pick<Settings, 'admin' | 'auth' | 'http'>;
+  readonly settings: Pick<Settings, 'admin' | 'audit' | 'auth' | 'http'>;
   readonly database: Database;
   /** Reaches the identity provider. */
   readonly fetch: typeof fetch;
   readonly log: Log;
+  /** Of the live deployments. Default: none. */
+  readonly liveTenants?: () => readonly string[];
 }
 
 export class Identity implements Service {
@@ -32,13 +34,20 @@ export class Identity implements Service {
     this.#provider = oidc === null ? null : new OidcProviders(oidc, options.fetch, log);
     this.authenticator = new Authenticator({ settings, database, provider: this.#provider, log });
     this.principals = new Principals(database, this.authenticator.directory, oidc?.groupGrants ?? []);
-    this.audit = new AuditLog(database, log, settings.admin.apiKey !== null);
+    this.audit = new AuditLog({
+      database,
+      log,
+      keyHolder: settings.admin.apiKey === null ? null : ADMIN_KEY_PRINCIPAL,
+      hasReads: settings.audit?.hasReads === true,
+      liveTenants: options.liveTenants ?? (() => []),
+    });
   }
 
   /** @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING */
   async start(): Promise<void> {
     const { settings, database, log } = this.#options;
     const { isRequired, directory } = this.authenticator;
+    await this.audit.start();
     if (!isRequired) {
       if (!isLoopback(settings.http.host))
         log.warn('auth.off', { host: settings.http.host, notice: OPEN_NOTICE });
@@ -52,8 +61,9 @@ export class Identity implements Service {
       });
   }
 
-  stop(): Promise<void> {
-    return this.authenticator.directory.stop();
+  async stop(): Promise<void> {
+    await this.audit.stop();
+    await this.authenticator.directory.stop();
   }
 
   /** How a browser logs in. @throws EngineError SUTRA.AUTH.PROVIDER_UNAVAILABLE */

@@ -11,7 +11,8 @@ const READABLE_NAMES = `id tenant module version channel name kind state status 
 /** The other columns that stay readable. Keep "What stays readable" in docs/reference/security.md true when you add one. */
 const READABLE = {
   alias: 'value',
-  audit_entry: 'actor_name action target detail',
+  audit_entry: 'actor_name action target detail tenants',
+  audit_link: 'request_hash outcome_hash previous_hash hash',
   buffer_check: 'lookup_key',
   buffered_message: 'lookup_keys correlation_keys may_start received_by',
   ceiling_use: 'caller',

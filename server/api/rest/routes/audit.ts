@@ -1,23 +1,26 @@
-/** The route that reads the audit log. */
-import { listAuditEntries } from '../../../../engine/store/identity/audit.ts';
+/** The routes that read and verify the audit log. */
+import { EngineError } from '../../../../base/engine-error.ts';
+import { listAuditEntries } from '../../../../engine/store/audit/entries.ts';
+import { ANCHOR_FORM, verifyAudit } from '../../../../engine/store/audit/verify.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc } from '../rest-route.ts';
 
-export const auditRoute = defineRoute({
+const listRoute = defineRoute({
   method: 'GET',
   path: '/admin/audit',
   grant: 'admin',
   operationId: 'listAuditEntries',
   tag: 'principals',
-  summary: 'Lists the changes that people and deployers asked for, newest first.',
+  summary: 'Lists the changes that people and deployers asked for, refused requests and recorded reads.',
   query: {
     actor: q.text('Only those by the principal with this name or id.'),
     action: q.text('Only this method and route, such as `POST /admin/deployments`.'),
     target: q.text('Only those whose target or detail contains this text, such as an instance id.'),
-    tenant: q.text('Only those by actors whose role was limited to this tenant.'),
+    tenant: q.text('Only those that concern this tenant.'),
     after: q.instant('Only those after it.'),
     before: q.instant('Only those before it.'),
+    order: q.choice(['newest', 'oldest'], 'Which come first. Default: `newest`.'),
     ...q.paging(),
   },
   answers: { 200: jsonDoc('A page of entries.', 'AuditPage') },
@@ -27,3 +30,32 @@ export const auditRoute = defineRoute({
     return jsonAnswer(200, { entries: rows, nextCursor });
   },
 });
+
+const verifyRoute = defineRoute({
+  method: 'GET',
+  path: '/admin/audit/verify',
+  grant: 'admin',
+  operationId: 'verifyAudit',
+  tag: 'principals',
+  summary: 'Checks the audit log against its chain. A long log takes several requests.',
+  query: {
+    anchor: q.text('The `anchor` of an earlier check. It must still be in the chain.'),
+    cursor: q.paging().cursor,
+  },
+  answers: { 200: jsonDoc('What this part of the check has found.', 'AuditVerification') },
+  codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+  handle: async ({ scope, query: { anchor, cursor } }, { database }) => {
+    if (scope !== null)
+      throw new EngineError(
+        'SUTRA.AUTH.FORBIDDEN',
+        'the chain spans all tenants, so this needs the role admin for all of them',
+      );
+    if (anchor !== null && !ANCHOR_FORM.test(anchor)) {
+      const message = 'query parameter "anchor" must be a position, a colon and 64 hexadecimal digits';
+      throw new EngineError('SUTRA.HTTP.QUERY_INVALID', message, { attributes: { parameter: 'anchor' } });
+    }
+    return jsonAnswer(200, await verifyAudit(database, anchor, cursor));
+  },
+});
+
+export const auditRoutes = [listRoute, verifyRoute];

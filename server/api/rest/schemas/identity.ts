@@ -1,5 +1,6 @@
-/** JSON Schemas of the responses about principals, keys, logins and the audit log. */
 import { ROLES } from '../../../../config/roles.ts';
+/** JSON Schemas of the responses about principals, keys, logins and the audit log. */
+import { FAULT_KINDS } from '../../../../engine/store/audit/verify.ts';
 import { GRANTS } from '../../http/grants.ts';
 import {
   count,
@@ -62,9 +63,16 @@ export const identitySchemas: Readonly<Record<string, Schema>> = {
   AuditEntry: object({
     id: uuid,
     at: instant,
-    actor: { ...orNull(object({ id: uuid, name: text })), description: 'Null: the admin routes were open.' },
-    tenant: { ...orNull(text), description: "The one tenant to which the actor's role was limited." },
+    actor: {
+      ...orNull(object({ id: uuid, name: text })),
+      description: 'Null: the request had no principal.',
+    },
+    tenant: { ...orNull(text), description: 'The tenant whose data the request concerned.' },
     module: orNull(text),
+    tenants: {
+      ...orNull({ type: 'array', items: text }),
+      description: 'Instead of `tenant`, if there are several.',
+    },
     action: text,
     target: text,
     status: {
@@ -73,6 +81,27 @@ export const identitySchemas: Readonly<Record<string, Schema>> = {
     },
     code: orNull(text),
     detail: { type: 'object' },
+  }),
+  AuditVerification: object({
+    faults: {
+      type: 'array',
+      items: object({
+        kind: { type: 'string', enum: FAULT_KINDS },
+        entryId: orNull(uuid),
+        at: orNull(instant),
+      }),
+    },
+    entryCount: count,
+    unchainedCount: {
+      ...count,
+      description: 'Entries from before the upgrade that are not in the chain yet.',
+    },
+    purgedUpTo: { ...orNull(instant), description: 'Retention has deleted the entries up to this time.' },
+    anchor: {
+      ...orNull(text),
+      description: 'Keep that of the last part outside the database, if no part had a fault.',
+    },
+    nextCursor: { ...orNull(text), description: 'Null: the check is complete.' },
   }),
   AuditPage: page('entries', 'AuditEntry'),
 };

@@ -255,6 +255,12 @@ export class StreamSocket implements Movable {
     const { problem } = problemOf(error, this.#deps.log);
     if (this.#webSocket.readyState !== this.#webSocket.OPEN) return;
     this.#isRefusing = true;
+    const { principal } = this.#opening.caller;
+    const path = '/sutra/streams';
+    void this.#deps.identity.audit.denied(
+      { action: `GET ${path}`, path, params: null, address: null, principal },
+      error,
+    );
     this.#deps.log.warn('stream.rejected', { code: problem.code, detail: problem.detail });
     this.#send({ type: 'rejected', status: problem.status }, encodeProblem(problem));
     this.#webSocket.close(POLICY_VIOLATION, problem.code);

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { ROLES } from '../../../config/roles.ts';
+import { isRecorded } from '../../../server/api/audit/is-recorded.ts';
 import { keyOf } from '../../../server/api/camunda/v8/keys.ts';
 import { RequestBody } from '../../../server/api/camunda/v8/request-body.ts';
-import { isRecorded } from '../../../server/api/identity/audit.ts';
 import { PrincipalSession } from '../../../server/api/identity/principal-session.ts';
 import { routeTable } from '../../../server/api/route-table.ts';
 import { testDeps, testSettings } from '../../server/fixture.ts';
@@ -86,7 +86,8 @@ for (const target of testDatabases()) {
       assert.deepEqual(done, {
         actor: { id: deployer.id, name: deployer.name },
         tenant: 'test',
-        module: null,
+        module: 'main',
+        tenants: null,
         action: 'POST /admin/deployments',
         target: '/admin/deployments',
         status: 201,
@@ -166,13 +167,13 @@ for (const target of testDatabases()) {
       );
     });
 
-    it("shows the administrator of a tenant only what that tenant's principals did", async () => {
+    it('shows the administrator of a tenant only what concerns that tenant', async () => {
       const local = await principalWith(admin, [{ role: 'admin', tenant: 'acme' }]);
       await principalWith(local, [{ role: 'user', tenant: 'acme' }], { name: 'bob' });
       const entries = await entriesOf('', local);
       assert.deepEqual(
         entries.map(({ actor }) => actor.id),
-        [local.id, local.id],
+        [local.id, local.id, '00000000-0000-0000-0000-000000000000', '00000000-0000-0000-0000-000000000000'],
       );
       assert.deepEqual(entries[1].detail.grants, [{ role: 'user', tenant: 'acme' }]);
     });

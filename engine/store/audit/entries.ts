@@ -1,0 +1,141 @@
+/** The audit log: one row for each request that is recorded. */
+import type { Scope } from '../../ports/scope.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Database, Statement } from '../driver/database.ts';
+import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from '../queries/list.ts';
+
+type Detail = Readonly<Record<string, unknown>>;
+
+/** Whose data a request concerned. */
+export interface AuditPlace {
+  readonly tenant: string | null;
+  readonly module: string | null;
+  /** Instead of `tenant`, if there are several. */
+  readonly tenants: readonly string[] | null;
+}
+
+export interface AuditRequest {
+  readonly id: string;
+  readonly actor: { readonly id: string; readonly name: string } | null;
+  /** The method and the route: `POST /sutra/instances/{id}/cancel`. */
+  readonly action: string;
+  /** The path as it was requested. */
+  readonly target: string;
+}
+
+export interface AuditOutcome {
+  readonly place: AuditPlace;
+  /** Null: the request is not answered yet. */
+  readonly status: number | null;
+  readonly code: string | null;
+  /** Added to the entry's detail. */
+  readonly detail: Detail;
+}
+
+export interface AuditEntry extends AuditRequest, AuditPlace, Omit<AuditOutcome, 'place'> {
+  readonly at: Date;
+}
+
+function valuesOf({ place, status, code, detail }: AuditOutcome): readonly unknown[] {
+  return [place.tenant, place.module, place.tenants, status, code, JSON.stringify(detail)];
+}
+
+export const OPEN_AUDIT_ENTRY: Statement = {
+  name: 'open_audit_entry',
+  text: `
+INSERT INTO audit_entry (id, at, actor_id, actor_name, action, target, tenant, module, tenants, status, code, detail)
+VALUES ($1::uuid, date_trunc('milliseconds', now()), $2::uuid, $3::text, $4::text, $5::text, $6::text, $7::text, $8::text[],
+  $9::integer, $10::text, $11::jsonb)`,
+};
+
+export async function openAuditEntry(
+  runner: StatementRunner,
+  { id, actor, action, target }: AuditRequest,
+  outcome: AuditOutcome,
+): Promise<void> {
+  const request = [id, actor?.id ?? null, actor?.name ?? null, action, target];
+  await runner.run(OPEN_AUDIT_ENTRY, [...request, ...valuesOf(outcome)]);
+}
+
+export const CLOSE_AUDIT_ENTRY: Statement = {
+  name: 'close_audit_entry',
+  text: `
+UPDATE audit_entry
+SET tenant = $2::text, module = $3::text, tenants = $4::text[], status = $5::integer, code = $6::text, detail = detail || $7::jsonb
+WHERE id = $1::uuid`,
+};
+
+export async function closeAuditEntry(
+  runner: StatementRunner,
+  id: string,
+  outcome: AuditOutcome,
+): Promise<void> {
+  await runner.run(CLOSE_AUDIT_ENTRY, [id, ...valuesOf(outcome)]);
+}
+
+/** Null: not filtered by. */
+export interface AuditFilter {
+  /** A name or an id. */
+  readonly actor: string | null;
+  readonly action: string | null;
+  /** Text that occurs in the target or the detail, such as an id. */
+  readonly target: string | null;
+  readonly tenant: string | null;
+  readonly after: Date | null;
+  readonly before: Date | null;
+  /** `oldest` reverses the order. */
+  readonly order: string | null;
+}
+
+const MILLISECONDS_PART = /^\d{1,14}$/;
+
+const COLUMNS = `id, at,
+  CASE WHEN actor_id IS NOT NULL THEN jsonb_build_object('id', actor_id, 'name', actor_name) END AS actor,
+  tenant, module, tenants, action, target, status, code, detail`;
+
+/** LIST_AUDIT_ENTRIES. Uses `audit_entry_at`. */
+export async function listAuditEntries(
+  database: Database,
+  scope: Scope,
+  { actor, action, target, tenant, after, before, order }: AuditFilter,
+  page: PageRequest,
+): Promise<Page<AuditEntry>> {
+  const { knex } = database;
+  const [direction, beyond] = order === 'oldest' ? ['ASC', '>'] : ['DESC', '<'];
+  const list = order === 'oldest' ? 'export_audit_entries' : 'list_audit_entries';
+  const builder = knex('audit_entry')
+    .select(knex.raw(COLUMNS))
+    .orderByRaw(`at ${direction}, id ${direction}`);
+  if (scope !== null) {
+    builder.whereRaw(
+      `EXISTS (SELECT FROM jsonb_to_recordset(?::jsonb) AS s (tenant text, module text)
+        WHERE (s.tenant IS NULL OR s.tenant = audit_entry.tenant OR s.tenant = ANY (tenants))
+          AND (s.module IS NULL OR s.module = audit_entry.module))`,
+      [JSON.stringify(scope)],
+    );
+  }
+  if (actor !== null) builder.whereRaw('?::text IN (actor_name, actor_id::text)', [actor]);
+  if (action !== null) builder.where('action', action);
+  if (target !== null) builder.whereRaw("strpos(target || ' ' || detail::text, ?::text) > 0", [target]);
+  if (tenant !== null) builder.whereRaw('?::text = ANY (tenants || tenant)', [tenant]);
+  if (scope !== null && target !== null) builder.whereNull('tenants');
+  if (after !== null) builder.where('at', '>', after);
+  if (before !== null) builder.where('at', '<', before);
+  if (page.cursor !== null) {
+    const [atMs = '', id = ''] = decodeCursor(list, page.cursor, [MILLISECONDS_PART, UUID_PART]);
+    builder.whereRaw(`(at, id) ${beyond} (?::timestamptz, ?::uuid)`, [new Date(Number(atMs)), id]);
+  }
+  const found = await readPage<AuditEntry>(database, { list, builder, page }, ({ at, id }) => [
+    String(at.getTime()),
+    id,
+  ]);
+  return scope === null ? found : { ...found, rows: found.rows.map((entry) => withinScope(entry, scope)) };
+}
+
+/** An entry of several tenants tells none of them about the others. */
+function withinScope(entry: AuditEntry, scope: NonNullable<Scope>): AuditEntry {
+  const tenants = entry.tenants?.filter((name) => scope.some(({ tenant }) => (tenant ?? name) === name));
+  return tenants === undefined
+    ? entry
+    : { ...entry, tenants, target: entry.target.replace(/\?.*/, ''), detail: {} };
+}

@@ -1,0 +1,33 @@
+/** Finds the tenants and modules to which ids belong, whatever they are the ids of. */
+import type { Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
+
+export interface Owner {
+  readonly tenant: string;
+  readonly module: string | null;
+}
+
+const OWNED_TABLES = [
+  ...['instance', 'external_task', 'user_task', 'outbox', 'dead_letter', 'buffered_message'],
+  ...['run', 'worker', 'worker_release'],
+];
+
+/** Uses the primary keys. An operation belongs to the owners of its first instances, and a principal to those of its grants. */
+export const READ_OWNERS: Statement = {
+  name: 'read_owners',
+  text: `
+SELECT DISTINCT tenant, NULLIF(module, '') AS module
+FROM (
+  ${OWNED_TABLES.map((table) => `SELECT tenant, module FROM ${table} WHERE id = ANY ($1::uuid[])`).join('\n  UNION ALL ')}
+  UNION ALL SELECT tenant, module FROM deployment WHERE id = ANY ($2::text[])
+  UNION ALL SELECT tenant, module FROM instance WHERE id = ANY (ARRAY(
+    SELECT instance_id FROM operation_item WHERE operation_id = ANY ($1::uuid[]) LIMIT 10000))
+  UNION ALL SELECT g.tenant, g.module FROM principal, jsonb_to_recordset(grants) AS g (tenant text, module text)
+    WHERE id = ANY ($1::uuid[])
+) AS owner
+WHERE tenant IS NOT NULL`,
+};
+
+export const readOwners = returningRows<Owner, [ids: readonly string[], deploymentIds: readonly string[]]>(
+  READ_OWNERS,
+);

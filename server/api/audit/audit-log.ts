@@ -1,0 +1,215 @@
+/**
+ * Writes the audit log. The pipeline passes every route and every refusal through here.
+ *
+ * U1 The entry is committed before the handler runs. A change cannot happen without its entry, even in a crash.
+ * U2 An entry cannot be erased, so it holds no payload: only the path, the names of the query's parameters, ids from the answer,
+ *    and what a route's `auditDetail` selects.
+ * U3 A refusal is answered whether or not its entry can be written.
+ */
+import { EngineError } from '../../../base/engine-error.ts';
+import { isUuid, newId } from '../../../base/new-id.ts';
+import { within } from '../../../base/within.ts';
+import { theOnly, type Scope } from '../../../engine/ports/scope.ts';
+import type { Service } from '../../../engine/ports/service.ts';
+import { errorLabel, isOutage } from '../../../engine/scheduler/refusal.ts';
+import { WakeLoop } from '../../../engine/scheduler/wake-loop.ts';
+import { sealLinks } from '../../../engine/store/audit/chain.ts';
+import { closeAuditEntry, openAuditEntry, type AuditOutcome } from '../../../engine/store/audit/entries.ts';
+import type { Owner } from '../../../engine/store/audit/owners.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { silentLog, type Log } from '../../../engine/telemetry/observe.ts';
+import { problemOf } from '../errors/problem.ts';
+import type { Principal } from '../http/access.ts';
+import type { Answer } from '../http/answer.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { Call, Route } from '../http/route.ts';
+import type { Denial } from '../http/run-route.ts';
+import { ownersOf, placeOf } from './concerned.ts';
+import { hasAdminKey, isRecorded } from './is-recorded.ts';
+import { RefusalBudget } from './refusal-budget.ts';
+
+const MAX_TARGET_CHARACTERS = 2_000;
+/** Anybody can choose the path of a refused request. */
+const MAX_REFUSED_TARGET_CHARACTERS = 200;
+/** A refusal waits so long for its entry. */
+const REFUSAL_WAIT_MS = 1_000;
+/** After a write: until its link is sealed, and until the refusals that were left out are summed up. */
+const SETTLE_MS = 2_000;
+/** The fields of an answer that say what was changed or created. */
+const ID_FIELDS = [
+  'id',
+  'runId',
+  'instanceId',
+  'deploymentId',
+  'messageId',
+  'deploymentKey',
+  'processInstanceKey',
+];
+/** The parameters whose values are kept: names from models and packages. Any other value may name a person. */
+const PLAIN_PARAMETER =
+  /^(?:tenant|module|channel|processId|deploymentId|elementId|status|state|kind|dryRun|force)$/;
+
+type Target = Pick<Exchange, 'path' | 'query'>;
+
+export interface AuditLogOptions {
+  readonly database: Database;
+  readonly log: Log;
+  /** Who passes an admin route while authentication is off. Null: the routes are open. */
+  readonly keyHolder: Principal | null;
+  readonly hasReads: boolean;
+  /** Of the live deployments. */
+  readonly liveTenants: () => readonly string[];
+}
+
+export class AuditLog implements Service {
+  readonly #options: AuditLogOptions;
+  readonly #budget = new RefusalBudget();
+  /** Calls that have an entry, and need no second one if their handler refuses them. */
+  readonly #recorded = new WeakSet<Call>();
+  readonly #loop: WakeLoop;
+
+  constructor(options: AuditLogOptions) {
+    this.#options = options;
+    this.#loop = new WakeLoop({
+      pass: async () => {
+        await this.#sumUpRefusals();
+        return (await sealLinks(options.database)) ? 0 : null;
+      },
+      onFailure: (error, failures) => {
+        if (failures === 1 && !isOutage(error))
+          options.log.warn('audit.seal-failed', { cause: errorLabel(error) });
+      },
+      random: Math.random,
+    });
+  }
+
+  start(): Promise<void> {
+    return this.#loop.start();
+  }
+
+  async stop(): Promise<void> {
+    await this.#loop.stop();
+    await this.#sumUpRefusals().catch((error: unknown) => {
+      this.#options.log.warn('audit.refusals-lost', { cause: errorLabel(error) });
+    });
+  }
+
+  /** Runs the route's handler. */
+  handle(route: Route, call: Call, exchange: Target): Promise<Answer> {
+    const isWanted = isRecorded(route, call, this.#options.hasReads);
+    return isWanted ? this.#record(route, call, exchange) : route.handle(call);
+  }
+
+  /** Records the error if it is a 401 or a 403. Never rejects. */
+  async denied({ action, path, params, address, principal, call }: Denial, error: unknown): Promise<void> {
+    if (!(error instanceof EngineError) || (call !== undefined && this.#recorded.has(call))) return;
+    const { status, code } = problemOf(error, silentLog).problem;
+    if (status !== 401 && status !== 403) return;
+    this.#loop.wakeIn(SETTLE_MS);
+    if (!this.#budget.take(principal)) return;
+    const { database } = this.#options;
+    const write = async (): Promise<void> => {
+      const place = placeOf(scopeOf(principal), await ownersOf(database, [params]));
+      const target = path.slice(0, MAX_REFUSED_TARGET_CHARACTERS);
+      const request = { id: newId(), actor: principal, action, target };
+      await openAuditEntry(database, request, { place, status, code, detail: { address } });
+    };
+    const written = write().catch(() => this.#budget.leaveOut({ actor: principal, count: 1 }));
+    await within(
+      REFUSAL_WAIT_MS,
+      written.then(() => this.#loop.wakeIn(SETTLE_MS)),
+      null,
+    );
+  }
+
+  async #sumUpRefusals(): Promise<void> {
+    const counts = [...this.#budget.takeLeftOut()];
+    try {
+      for (let next = counts[0]; next !== undefined; counts.shift(), next = counts[0]) {
+        const { actor, count } = next;
+        await openAuditEntry(
+          this.#options.database,
+          { id: newId(), actor, action: 'REFUSED', target: '*' },
+          { place: placeOf(scopeOf(actor), []), status: 403, code: null, detail: { leftOutCount: count } },
+        );
+      }
+    } finally {
+      for (const unwritten of counts) this.#budget.leaveOut(unwritten);
+    }
+  }
+
+  async #record(route: Route, call: Call, { path, query }: Target): Promise<Answer> {
+    const { database, keyHolder } = this.#options;
+    const id = newId();
+    const actor = call.caller.principal ?? (hasAdminKey(call.caller) ? keyHolder : null);
+    // A query that no schema checks, such as that of a channel's path, may hold a sender's secret.
+    const parameters = new URLSearchParams(route.query === null ? '' : query);
+    const target = targetOf(path, parameters).slice(0, MAX_TARGET_CHARACTERS);
+    const detail = route.auditDetail?.(call) ?? {};
+    // Before the handler, which may delete what the ids name.
+    const owners = await this.#ownersOf(call, [call.params, Object.fromEntries(parameters), call.sentBody]);
+    const place = placeOf(call.scope, owners);
+    const request = { id, actor, action: `${route.method} ${route.path}`, target };
+    await openAuditEntry(database, request, { place, status: null, code: null, detail });
+    this.#recorded.add(call);
+    let answer: Answer;
+    try {
+      answer = await route.handle(call);
+    } catch (error) {
+      const { status, code } = problemOf(error, silentLog).problem;
+      // The outcome is unknown then, and a second wait for the database would only delay the answer.
+      if (code !== 'SUTRA.PERSISTENCE_UNAVAILABLE')
+        await this.#close(id, { place, status, code, detail: {} });
+      throw error;
+    }
+    const { status } = answer;
+    const later = owners.length > 0 ? owners : await this.#ownersIn(answer, route, call);
+    await this.#close(id, { place: placeOf(call.scope, later), status, code: null, detail: idsOf(answer) });
+    return answer;
+  }
+
+  #ownersOf({ scope }: Call, parts: readonly unknown[]): Promise<readonly Owner[]> {
+    const isKnown = theOnly(scope, 'tenant') !== null && theOnly(scope, 'module') !== null;
+    return ownersOf(this.#options.database, isKnown ? [] : parts);
+  }
+
+  /** For a request that names no owner. Never rejects. */
+  async #ownersIn({ body, headers }: Answer, { grant }: Route, call: Call): Promise<readonly Owner[]> {
+    const parts = [body.kind === 'json' ? body.value : null, { id: headers?.['sutra-instance-id'] }];
+    const owners = await this.#ownersOf(call, parts).catch(() => []);
+    if (owners.length > 0 || grant === 'admin') return owners;
+    // Routes take the only tenant for granted.
+    const [tenant, ...others] = new Set(this.#options.liveTenants());
+    return tenant === undefined || others.length > 0 ? [] : [{ tenant, module: null }];
+  }
+
+  /** The change has happened by now, so the caller gets its answer even if this fails. */
+  async #close(id: string, outcome: AuditOutcome): Promise<void> {
+    const { database, log } = this.#options;
+    await closeAuditEntry(database, id, outcome).catch((error: unknown) => {
+      log.warn('audit.outcome-lost', { entryId: id, status: outcome.status, cause: errorLabel(error) });
+    });
+    this.#loop.wakeIn(SETTLE_MS);
+  }
+}
+
+/** Where the principal has any role. */
+function scopeOf(principal: Principal | null): Scope {
+  return principal?.grants ?? null;
+}
+
+function targetOf(path: string, parameters: URLSearchParams): string {
+  const shown = [...parameters].map(([name, value]) =>
+    PLAIN_PARAMETER.test(name) || (name.endsWith('Id') && isUuid(value))
+      ? `${encodeURIComponent(name)}=${encodeURIComponent(value)}`
+      : encodeURIComponent(name),
+  );
+  return shown.length === 0 ? path : `${path}?${shown.join('&')}`;
+}
+
+function idsOf({ body }: Answer): Record<string, unknown> {
+  const fields = body.kind === 'json' ? Object.entries(Object(body.value) as object) : [];
+  return Object.fromEntries(
+    fields.filter(([name, value]) => ID_FIELDS.includes(name) && typeof value === 'string'),
+  );
+}

@@ -1,0 +1,52 @@
+/**
+ * Bounds the entries for refused requests, which anybody can cause. Each caller has a budget of its own, so a flood without a
+ * credential hides no refusal of a principal. What is over the budget is counted.
+ */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { Principal } from '../http/access.ts';
+
+/** Of one caller, in a minute. All requests without a principal share one budget. */
+export const REFUSALS_PER_MINUTE = 60;
+/** In a minute. The refusals of further principals are counted with those that have none. */
+export const MAX_REFUSED_CALLERS = 100;
+
+export interface LeftOut {
+  readonly actor: Principal | null;
+  count: number;
+}
+
+export class RefusalBudget {
+  /** Both by the principal's id, which is empty for none. */
+  readonly #taken = new Map<string, number>();
+  readonly #leftOut = new Map<string, LeftOut>();
+  #endsAt = 0;
+
+  /** False: the refusal gets no entry, and is counted. */
+  take(principal: Principal | null): boolean {
+    if (performance.now() >= this.#endsAt) {
+      this.#taken.clear();
+      this.#endsAt = performance.now() + 60_000;
+    }
+    const id = principal?.id ?? '';
+    const hasBudget = id === '' || this.#taken.has(id) || this.#taken.size < MAX_REFUSED_CALLERS;
+    const taken = this.#taken.get(id) ?? 0;
+    if (hasBudget && taken < REFUSALS_PER_MINUTE) {
+      this.#taken.set(id, taken + 1);
+      return true;
+    }
+    this.leaveOut({ actor: hasBudget ? principal : null, count: 1 });
+    return false;
+  }
+
+  leaveOut({ actor, count }: LeftOut): void {
+    const own = this.#leftOut.size < MAX_REFUSED_CALLERS || this.#leftOut.has(actor?.id ?? '') ? actor : null;
+    getOrAdd(this.#leftOut, own?.id ?? '', () => ({ actor: own, count: 0 })).count += count;
+  }
+
+  /** The counts since the last call. */
+  takeLeftOut(): readonly LeftOut[] {
+    const counts = [...this.#leftOut.values()];
+    this.#leftOut.clear();
+    return counts;
+  }
+}
