@@ -103,7 +103,7 @@ export const behaviours = {
   },
   'strict-formats': {
     since: 2,
-    now: 'A body that cannot be written in the CSV or XML of its content type fails its element.',
+    now: 'A body that cannot be written in the CSV, XML or form of its content type fails its element.',
     before: 'It is sent as JSON under that content type.',
   },
   'compensation-of-interrupted-blocks': {
@@ -161,6 +161,11 @@ export const behaviours = {
     since: 3,
     now: 'In `parallel` with `any`, a branch that finishes at an `end` step cancels the other branches.',
     before: 'They go on, unless the `end` has `terminate: true`.',
+  },
+  'declared-formats': {
+    since: 3,
+    now: 'A channel may have `charset`, `cloudevents-mode`, `codec: form`, `csv.per-row`, binary CloudEvents on MQTT, and the `auth` of Stripe, Slack or Svix. CSV is written in `csv.charset`, and text that the charset of a channel or file lacks fails its element. On NATS and MQTT, a CloudEvent needs no content type.',
+    before: 'Those keys are refused, such text is written in UTF-8, and such an event is plain JSON.',
   },
   searchable: {
     since: 3,

@@ -4,7 +4,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
-import { signatureHeaders, signingKey, type SigningKey } from './signatures.ts';
+import { isSigned, signatureHeaders, signingKey, type SigningKey } from './signatures.ts';
 
 /** Carries a channel's credentials when their usual header is taken by the caller's own key. */
 export const CHANNEL_AUTHORIZATION = 'sutra-channel-authorization';
@@ -16,6 +16,9 @@ const HEADERS = {
   'api-key': 'x-api-key',
   github: 'x-hub-signature-256',
   'standard-webhooks': 'webhook-signature',
+  svix: 'svix-signature',
+  stripe: 'stripe-signature',
+  slack: 'x-slack-signature',
 };
 
 export type Credentials =
@@ -44,7 +47,8 @@ export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAcc
   if (!found.ok)
     return { kind: 'unresolved', headerName, isForbidden: found.isForbidden, reason: found.message };
   const { secret } = found;
-  if (secret === '' || /\p{Cc}/u.test(secret)) {
+  // A signing secret may have a line for each key.
+  if (secret === '' || /\p{Cc}/u.test(isSigned(auth.kind) ? secret.replaceAll(/\r?\n/g, '') : secret)) {
     const reason = `${auth.reference} is empty or has a control character`;
     return { kind: 'unresolved', headerName, isForbidden: false, reason };
   }
@@ -59,12 +63,15 @@ export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAcc
       return { kind: 'api-key', headerName, headerValue: wireText(secret) };
     case 'github':
     case 'standard-webhooks':
+    case 'svix':
+    case 'stripe':
+    case 'slack':
       return (
-        signingKey(auth.kind, headerName, secret) ?? {
+        signingKey(auth.kind, headerName, secret, auth.toleranceMs) ?? {
           kind: 'unresolved',
           headerName,
           isForbidden: false,
-          reason: `${auth.reference} is not whsec_ followed by base64`,
+          reason: `${auth.reference} is blank, or is not whsec_ followed by base64 where that is expected`,
         }
       );
   }
@@ -76,7 +83,7 @@ export function credentialHeaders(
   body: Uint8Array,
   id: string,
 ): Readonly<Record<string, string>> {
-  if ('key' in credentials) return signatureHeaders(credentials, body, id);
+  if ('keys' in credentials) return signatureHeaders(credentials, body, id);
   return 'headerValue' in credentials ? { [credentials.headerName]: credentials.headerValue } : {};
 }
 
@@ -94,7 +101,7 @@ export function checkCredentials(credentials: Credentials, headers: IncomingHttp
       'the channel declares auth, but the secret that it refers to is not set or not allowed',
     );
   }
-  if ('key' in credentials)
+  if ('keys' in credentials)
     throw new EngineError(
       'SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED',
       'the channel takes only signed webhooks, on its own path',

@@ -21,16 +21,18 @@ import type {
 } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindGuards, bindPaths, qualifiedName, type PathBinding } from './bindings.ts';
+import { unpack, type Unpack } from './content-encoding.ts';
 import { checkCredentials, type Credentials } from './credentials.ts';
 import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';
 import { requireSignature, verifySignature } from './signatures.ts';
+import { readWebhook, senderOf } from './webhooks.ts';
 
 export interface HttpIntakeRequest {
   readonly headers: IncomingHttpHeaders;
   /** Aborts when the sender hangs up. */
   readonly signal: AbortSignal;
-  /** The body, refused with the server's own code when it has more than `maxBytes`. */
-  readBody(maxBytes: number): Promise<Uint8Array>;
+  /** The body, refused with the server's own code when it has more than `maxBytes`. `unpacked` makes it of the bytes that came. */
+  readBody(maxBytes: number, unpacked?: Unpack): Promise<Uint8Array>;
   /** Gives the body's room in the heap to the next request. */
   releaseBody?(): void;
 }
@@ -119,23 +121,33 @@ export class BoundHttpIntake implements Source {
   /** @throws EngineError with the code of the refusal; nothing was kept then. */
   async handle(binding: PathBinding, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
     const outcome = await this.#deliver(binding, request);
+    if ('challenge' in outcome) return plainAnswer(outcome.challenge, {});
     this.#options.meter.add(
       'sutra_http_channel_messages_total',
       1,
       outcome.isDuplicate ? DUPLICATE : ACCEPTED,
     );
-    if (outcome.instanceId === null) return buffered(outcome);
-    if (outcome.ackMode === 'on-persist') return persisted(outcome);
-    request.releaseBody?.();
-    const settled = await outcome.settled(this.#options.maxHoldMs, request.signal);
-    return settledAnswer(outcome, settled);
+    const sender = binding.kind === 'channel' ? senderOf(binding.credentials.kind) : undefined;
+    let answer: HttpIntakeAnswer;
+    if (outcome.instanceId === null) answer = buffered(outcome);
+    else if (outcome.ackMode === 'on-persist') answer = persisted(outcome);
+    else {
+      request.releaseBody?.();
+      const holdMs = Math.min(this.#options.maxHoldMs, sender?.holdMs ?? Infinity);
+      answer = settledAnswer(outcome, await outcome.settled(holdMs, request.signal));
+    }
+    if (sender?.showsAnswer !== true || answer.kind !== 'json') return answer;
+    return plainAnswer('', {
+      ...(outcome.instanceId !== null && { 'sutra-instance-id': outcome.instanceId }),
+      ...(outcome.isDuplicate && { 'sutra-duplicate': 'true' }),
+    });
   }
 
   /** A method of its own, so that a request that is held for its reply does not keep its body in memory. */
   async #deliver(
     binding: PathBinding,
     request: HttpIntakeRequest,
-  ): Promise<InboundOutcome | BufferedOutcome> {
+  ): Promise<InboundOutcome | BufferedOutcome | { readonly challenge: string }> {
     if (binding.kind === 'ambiguous') {
       throw new EngineError(
         'SUTRA.HTTP_CHANNEL.PATH_AMBIGUOUS',
@@ -144,7 +156,7 @@ export class BoundHttpIntake implements Source {
       );
     }
     const { endpoint } = binding;
-    const signing = 'key' in binding.credentials ? binding.credentials : null;
+    const signing = 'keys' in binding.credentials ? binding.credentials : null;
     if (signing === null) checkCredentials(binding.credentials, request.headers);
     else requireSignature(signing, request.headers);
     const inbound = this.#inbound;
@@ -152,19 +164,42 @@ export class BoundHttpIntake implements Source {
       throw new EngineError('SUTRA.SHUTTING_DOWN', 'this replica is stopping; send the request again');
     inbound.admit();
     const capBytes = Math.min(endpoint.payloadCapBytes ?? Infinity, this.#options.maxPayloadBytes);
-    const body = await request.readBody(capBytes);
+    const encoding = request.headers['content-encoding'];
+    let packed: Uint8Array | undefined;
+    const body = await (encoding === undefined
+      ? request.readBody(capBytes)
+      : request.readBody(capBytes, (bytes) => unpack((packed = bytes), encoding, capBytes)));
     const headers = inboundHeaders(request.headers, binding.credentials.headerName);
-    const verified =
-      signing === null ? headers : { ...headers, ...verifySignature(signing, request.headers, body) };
+    const contentType = request.headers['content-type'] ?? null;
+    // Some senders sign before they compress, and some after.
+    const webhook =
+      signing &&
+      readWebhook(
+        signing.kind,
+        verifySignature(signing, request.headers, packed ? [packed, body] : [body]),
+        request.headers,
+        body,
+      );
+    if (webhook !== null && 'challenge' in webhook) return webhook;
     return inbound.deliver({
       tenant: endpoint.tenant,
       module: endpoint.module,
       channel: endpoint.name,
-      headers: verified,
-      contentType: request.headers['content-type'] ?? null,
+      headers: webhook === null ? headers : { ...headers, ...webhook.headers },
+      contentType,
       body,
     });
   }
+}
+
+function plainAnswer(text: string, headers: Readonly<Record<string, string>>): HttpIntakeAnswer {
+  return {
+    kind: 'reply',
+    status: 200,
+    contentType: 'text/plain; charset=utf-8',
+    body: Buffer.from(text),
+    headers,
+  };
 }
 
 /** Whatever the channel's `ack-mode`: there is no instance whose end the request could wait for. */

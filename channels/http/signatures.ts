@@ -1,93 +1,163 @@
 /**
- * Webhook signatures: an HMAC-SHA256 over the body's bytes, in GitHub's form or that of Standard Webhooks.
- * The latter also signs the message's id and time, which stops replays.
+ * Webhook signatures: an HMAC-SHA256 over the body's bytes, in the form of each sender. All but GitHub's also sign the time,
+ * which stops replays. While a secret is being replaced, either side may have several.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
 
-export interface SigningKey {
-  readonly kind: 'github' | 'standard-webhooks';
-  /** The header with the signature, in lower case. */
-  readonly headerName: string;
-  readonly key: Uint8Array;
+interface Scheme {
+  readonly digest: 'hex' | 'base64';
+  /** Comes before each signature in its header. */
+  readonly label: string;
+  /** Between several signatures. Absent: there is one. */
+  readonly separator?: string;
+  readonly idHeader?: string;
+  /** Where the time is: a header, or the entry `t` among the signatures. Absent: none is signed. */
+  readonly time?: string;
+  /** What is signed before the body. */
+  readonly prefix: (id: string, time: string) => string;
 }
 
-/** How far the signed time may be from ours, either way. */
+const standard = (name: string): Scheme => ({
+  digest: 'base64',
+  label: 'v1,',
+  separator: ' ',
+  idHeader: `${name}-id`,
+  time: `${name}-timestamp`,
+  prefix: (id, time) => `${id}.${time}.`,
+});
+
+const SCHEMES = {
+  github: { digest: 'hex', label: 'sha256=', idHeader: 'x-github-delivery', prefix: () => '' },
+  'standard-webhooks': standard('webhook'),
+  svix: standard('svix'),
+  stripe: { digest: 'hex', label: 'v1=', separator: ',', time: 't', prefix: (_, time) => `${time}.` },
+  slack: {
+    digest: 'hex',
+    label: 'v0=',
+    time: 'x-slack-request-timestamp',
+    prefix: (_, time) => `v0:${time}:`,
+  },
+} satisfies Record<string, Scheme>;
+
+export interface SigningKey {
+  readonly kind: keyof typeof SCHEMES;
+  /** The header with the signature, in lower case. */
+  readonly headerName: string;
+  readonly keys: readonly Uint8Array[];
+  readonly toleranceSeconds: number;
+}
+
+/** What a request says about itself. Empty: it does not say. */
+export interface Signed {
+  readonly id: string;
+  readonly time: string;
+}
+
+/** How far the signed time may be from ours, either way, unless the channel says. */
 export const TIMESTAMP_TOLERANCE_SECONDS = 300;
 
-/** Null: a Standard Webhooks secret is not base64. */
-export function signingKey(kind: SigningKey['kind'], headerName: string, secret: string): SigningKey | null {
-  if (kind === 'github') return { kind, headerName, key: Buffer.from(secret) };
-  const base64 = secret.replace(/^whsec_/, '');
-  return /^[A-Za-z0-9+/]{2,}={0,2}$/.test(base64)
-    ? { kind, headerName, key: Buffer.from(base64, 'base64') }
-    : null;
+export function isSigned(kind: string): boolean {
+  return Object.hasOwn(SCHEMES, kind);
+}
+
+/** Null: there is no key, or one that must be base64 is not. */
+export function signingKey(
+  kind: SigningKey['kind'],
+  headerName: string,
+  secret: string,
+  toleranceMs = TIMESTAMP_TOLERANCE_SECONDS * 1000,
+): SigningKey | null {
+  // People choose GitHub's secrets, which may have spaces.
+  const secrets = secret.split(kind === 'github' ? /\r?\n/ : /[\s,]+/).filter((each) => each !== '');
+  const isBase64 = SCHEMES[kind].digest === 'base64';
+  const texts = isBase64 ? secrets.map((each) => each.replace(/^whsec_/, '')) : secrets;
+  if (texts.length === 0 || (isBase64 && texts.some((each) => !/^[A-Za-z0-9+/]{2,}={0,2}$/.test(each))))
+    return null;
+  const keys = texts.map((each) => Buffer.from(each, isBase64 ? 'base64' : 'utf8'));
+  return { kind, headerName, keys, toleranceSeconds: toleranceMs / 1000 };
+}
+
+function signaturesOf({ kind, keys }: SigningKey, { id, time }: Signed, body: Uint8Array): string[] {
+  const { label, digest, prefix }: Scheme = SCHEMES[kind];
+  // Node reads header values as Latin-1, so this gives the bytes that were sent.
+  return keys.map(
+    (key) => label + createHmac('sha256', key).update(prefix(id, time), 'latin1').update(body).digest(digest),
+  );
 }
 
 /** The headers that sign a request. */
-export function signatureHeaders(
-  { kind, headerName, key }: SigningKey,
-  body: Uint8Array,
-  id: string,
-  timestamp = String(Math.floor(Date.now() / 1000)),
-): Record<string, string> {
-  const hmac = createHmac('sha256', key);
-  if (kind === 'github')
-    return { [headerName]: `sha256=${hmac.update(body).digest('hex')}`, 'x-github-delivery': id };
-  // Node reads header values as Latin-1, so this gives the bytes that were sent.
-  const signature = hmac.update(`${id}.${timestamp}.`, 'latin1').update(body).digest('base64');
-  return { [headerName]: `v1,${signature}`, 'webhook-id': id, 'webhook-timestamp': timestamp };
-}
-
-/** Before the body is read. @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED, CREDENTIALS_INVALID */
-export function requireSignature({ kind, headerName }: SigningKey, headers: IncomingHttpHeaders): void {
-  const needed = kind === 'github' ? [headerName] : [headerName, 'webhook-id', 'webhook-timestamp'];
-  const missing = needed.find((name) => textOf(headers, name) === '');
-  if (missing !== undefined)
-    throw new EngineError(
-      'SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED',
-      `the channel needs a signature, and the header ${missing} is missing`,
-    );
-  const ageSeconds = Date.now() / 1000 - Number(textOf(headers, 'webhook-timestamp'));
-  if (kind === 'github' || Math.abs(ageSeconds) <= TIMESTAMP_TOLERANCE_SECONDS) return;
-  throw invalid(
-    `webhook-timestamp must be Unix time in seconds, within ${TIMESTAMP_TOLERANCE_SECONDS} s of the engine's clock`,
+export function signatureHeaders(signing: SigningKey, body: Uint8Array, id: string): Record<string, string> {
+  const { separator, idHeader, time: timeHeader }: Scheme = SCHEMES[signing.kind];
+  const time = String(Math.floor(Date.now() / 1000));
+  const signatures = signaturesOf(signing, { id, time }, body).slice(
+    0,
+    separator === undefined ? 1 : undefined,
   );
-}
-
-/**
- * Returns what the webhook's headers say about the message, under the names that the engine reads.
- * @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_INVALID
- */
-export function verifySignature(
-  signing: SigningKey,
-  headers: IncomingHttpHeaders,
-  body: Uint8Array,
-): Record<string, string> {
-  const { kind, headerName } = signing;
-  const id = textOf(headers, kind === 'github' ? 'x-github-delivery' : 'webhook-id');
-  const expected = Buffer.from(
-    signatureHeaders(signing, body, id, textOf(headers, 'webhook-timestamp'))[headerName] ?? '',
-  );
-  // While a secret is being replaced, a sender signs with both.
-  const given = textOf(headers, headerName)
-    .split(' ')
-    .map((each) => Buffer.from(each));
-  if (!given.some((each) => each.length === expected.length && timingSafeEqual(each, expected)))
-    throw invalid(
-      `the signature in the header ${headerName} is not that of this body with the channel's secret`,
-    );
-  const type = kind === 'github' ? textOf(headers, 'x-github-event') : '';
   return {
-    ...(id === '' ? {} : { 'idempotency-key': id }),
-    ...(type === '' ? {} : { 'message-type': type }),
+    [signing.headerName]: (timeHeader === 't' ? [`t=${time}`, ...signatures] : signatures).join(separator),
+    ...(idHeader !== undefined && { [idHeader]: id }),
+    ...(timeHeader !== undefined && timeHeader !== 't' && { [timeHeader]: time }),
   };
 }
 
-function textOf(headers: IncomingHttpHeaders, name: string): string {
-  const value = headers[name];
-  return typeof value === 'string' ? value : '';
+/** @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED */
+function readSigned(
+  signing: SigningKey,
+  headers: IncomingHttpHeaders,
+): Signed & { readonly given: readonly string[] } {
+  // Svix sends the standard's headers for customers who hide its name.
+  const isUnbranded =
+    signing.kind === 'svix' && !(signing.headerName in headers) && 'webhook-signature' in headers;
+  const {
+    separator,
+    idHeader,
+    time: timeHeader,
+  }: Scheme = SCHEMES[isUnbranded ? 'standard-webhooks' : signing.kind];
+  const read = (name: string | undefined, isNeeded = true): string => {
+    const value = name === undefined ? '' : (headers[name]?.toString() ?? '');
+    if (value !== '' || name === undefined || !isNeeded) return value;
+    throw new EngineError(
+      'SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED',
+      `the channel needs a signature, and the header ${name} is missing`,
+    );
+  };
+  const given = read(isUnbranded ? 'webhook-signature' : signing.headerName)
+    .split(separator ?? ' ')
+    .map((each) => each.trim());
+  const id = read(idHeader, timeHeader !== undefined);
+  const time =
+    timeHeader === 't' ? (given.find((each) => each.startsWith('t='))?.slice(2) ?? '') : read(timeHeader);
+  return { id, time, given };
+}
+
+/** Before the body is read. @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED, CREDENTIALS_INVALID */
+export function requireSignature(signing: SigningKey, headers: IncomingHttpHeaders): void {
+  const { kind, toleranceSeconds } = signing;
+  const ageSeconds = Date.now() / 1000 - Number(readSigned(signing, headers).time || NaN);
+  if (kind === 'github' || Math.abs(ageSeconds) <= toleranceSeconds) return;
+  throw invalid(
+    `the signature's timestamp must be Unix time in seconds, within ${toleranceSeconds} s of the engine's clock`,
+  );
+}
+
+/** @param bodies one of them must have been signed @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_INVALID */
+export function verifySignature(
+  signing: SigningKey,
+  headers: IncomingHttpHeaders,
+  bodies: readonly Uint8Array[],
+): Signed {
+  const signed = readSigned(signing, headers);
+  const expected = bodies
+    .flatMap((body) => signaturesOf(signing, signed, body))
+    .map((each) => Buffer.from(each));
+  const isExpected = (each: Buffer): boolean =>
+    expected.some((own) => own.length === each.length && timingSafeEqual(own, each));
+  if (signed.given.some((each) => isExpected(Buffer.from(each)))) return signed;
+  throw invalid(
+    `the signature in the header ${signing.headerName} is not that of this body with the channel's secret`,
+  );
 }
 
 function invalid(message: string): EngineError {

@@ -2,8 +2,10 @@
  * `auth:` of a channel: how it proves who calls. Secrets are references; nothing under `auth` is ever
  * repeated in a message.
  */
+import { hasBehaviour, type Edition } from '../edition.ts';
 import type { ChannelAuth } from '../model/package-model.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
+import { readDuration } from './read-duration.ts';
 
 const authKeys = ['kind', 'reference', 'name'] as const;
 const authKinds = [
@@ -13,21 +15,33 @@ const authKinds = [
   'github',
   'standard-webhooks',
 ] as const satisfies readonly ChannelAuth['kind'][];
+const newerKinds = ['stripe', 'slack', 'svix'] as const;
+/** Their signatures have a time. */
+const timedKinds: readonly string[] = ['standard-webhooks', ...newerKinds];
 const REFERENCE = /^(?:env|secret):[A-Za-z_][A-Za-z0-9_.-]{0,199}$/;
 /** A header field name (RFC 9110). */
 export const HEADER_NAME = /^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$/;
 
 /** Null when there is none, or when it is wrong, which is noted. */
-export function readAuth(channel: YamlEntry): ChannelAuth | null {
+export function readAuth(channel: YamlEntry, edition?: Edition): ChannelAuth | null {
   const entry = channel.entry('auth', 'auth');
   if (entry === undefined) return null;
-  entry.refuseUnknownKeys(authKeys);
+  const isCurrent = hasBehaviour({ edition }, 'declared-formats');
+  entry.refuseUnknownKeys(isCurrent ? [...authKeys, 'tolerance'] : authKeys);
   for (const key of ['kind', 'reference']) if (!entry.has(key)) entry.missing(key);
-  const kind = entry.choice('kind', authKinds, false);
+  const kind = entry.choice('kind', isCurrent ? [...authKinds, ...newerKinds] : authKinds, false);
   const reference = readReference(entry, 'reference', 'auth');
   if (reference === undefined && entry.has('reference')) return null;
   const name = readName(entry, kind);
-  return kind === undefined || reference === undefined ? null : { kind, reference, name };
+  const toleranceMs = readDuration(entry, 'tolerance', ' of auth', 1, undefined);
+  if (kind === undefined || reference === undefined) return null;
+  if (toleranceMs !== null && !timedKinds.includes(kind))
+    entry.error(
+      'SUTRA.CHANNELS.KEY_NOT_APPLICABLE',
+      `tolerance of auth is for ${timedKinds.join(', ')}`,
+      'tolerance',
+    );
+  return { kind, reference, name, ...(toleranceMs !== null && { toleranceMs }) };
 }
 
 /** Undefined when there is none, or when it is wrong, which is noted. */
@@ -42,7 +56,7 @@ export function readReference(entry: YamlEntry, key: string, owner: string): str
 function readName(entry: YamlEntry, kind: ChannelAuth['kind'] | undefined): string | null {
   const name = entry.text('name');
   if (kind === undefined) return null;
-  if (kind === 'bearer' || kind === 'standard-webhooks') {
+  if (kind === 'bearer' || timedKinds.includes(kind)) {
     if (entry.has('name')) {
       entry.error(
         'SUTRA.CHANNELS.KEY_NOT_APPLICABLE',

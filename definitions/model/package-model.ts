@@ -25,15 +25,25 @@ export interface PackageIdentity {
 }
 
 export type ChannelDirection = 'inbound' | 'outbound' | 'both';
-export type Codec = 'json' | 'xml' | 'yaml' | 'csv' | 'text' | 'bytes';
+export type Codec = 'json' | 'xml' | 'yaml' | 'csv' | 'form' | 'text' | 'bytes';
 
 /** How an HTTP or other transport proves who calls. References only (`env:NAME`), never literals. */
 export interface ChannelAuth {
-  readonly kind: 'bearer' | 'basic' | 'api-key' | 'github' | 'standard-webhooks';
+  readonly kind:
+    | 'bearer'
+    | 'basic'
+    | 'api-key'
+    | 'github'
+    | 'standard-webhooks'
+    | 'stripe'
+    | 'slack'
+    | 'svix';
   /** `env:NAME` or `secret:NAME`. */
   readonly reference: string;
   /** For `api-key` and `github`: the header's name. For `basic`: the user. */
   readonly name: string | null;
+  /** How far the time of a signature may be from ours. */
+  readonly toleranceMs?: number;
 }
 
 /** `task:` of a pull channel. Null fields take the operator's default at parking. */
@@ -77,6 +87,10 @@ export interface ChannelDefinition {
   /** That folder's schemas, if the codec needs them to tell types. */
   readonly schemas?: ReadonlyMap<string, unknown> | undefined;
   readonly csv?: CsvOptions;
+  /** Of text whose content type names none, in both directions. Absent: UTF-8. */
+  readonly charset?: string;
+  /** Which of the messages that arrive are CloudEvents. Absent: those that look like one. */
+  readonly eventMode?: 'binary' | 'structured' | 'wrap' | 'none';
   /** Its messages leave as CloudEvents. */
   readonly cloudEvent?: CloudEventDefinition;
   readonly ackMode: 'on-persist' | 'on-complete';

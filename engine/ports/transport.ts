@@ -141,9 +141,18 @@ export interface ChannelEndpoint {
   readonly ackMode: 'on-persist' | 'on-complete';
   readonly payloadCapBytes: number | null;
   readonly auth: {
-    readonly kind: 'bearer' | 'basic' | 'api-key' | 'github' | 'standard-webhooks';
+    readonly kind:
+      | 'bearer'
+      | 'basic'
+      | 'api-key'
+      | 'github'
+      | 'standard-webhooks'
+      | 'stripe'
+      | 'slack'
+      | 'svix';
     readonly reference: string;
     readonly name: string | null;
+    readonly toleranceMs?: number;
   } | null;
   readonly gate?: ServiceGate;
   /** Its tasks have a fairness key. */

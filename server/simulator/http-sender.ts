@@ -90,7 +90,12 @@ export function credentialsOf(
   { body, headers }: Pick<SendStep, 'body' | 'headers'>,
 ): Readonly<Record<string, string>> {
   if (binding.kind === 'ambiguous') return {};
-  const id = headers['webhook-id'] ?? headers['x-github-delivery'] ?? headers['idempotency-key'] ?? newId();
+  const id =
+    headers['webhook-id'] ??
+    headers['svix-id'] ??
+    headers['x-github-delivery'] ??
+    headers['idempotency-key'] ??
+    newId();
   return credentialHeaders(binding.credentials, body, id);
 }
 

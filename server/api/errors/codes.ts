@@ -130,7 +130,7 @@ export const serverCodes = {
   'SUTRA.HTTP.CONTENT_ENCODING_UNSUPPORTED': {
     httpStatus: 415,
     retry: 'never',
-    meaning: 'The body is compressed; the server takes bodies as they are.',
+    meaning: 'The body is compressed. Only the path of a channel takes that, in gzip, deflate or br.',
     remedy: 'Send the body without Content-Encoding.',
   },
   'SUTRA.HTTP.FIELD_UNKNOWN': {

@@ -46,7 +46,7 @@ function withoutKey(call: Call): HttpIntakeRequest {
     : {
         headers,
         signal: call.signal,
-        readBody: (maxBytes) => call.readBody(maxBytes),
+        readBody: (maxBytes, unpack) => call.readBody(maxBytes, unpack),
         releaseBody: () => call.releaseBody(),
       };
 }

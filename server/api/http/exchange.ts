@@ -1,3 +1,4 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
 /**
  * One request and its response, for hot routes, channels and Express alike.
  *
@@ -8,7 +9,7 @@
  *    belongs to the connection, so a listener must remove itself once it has responded.
  * E3 A response's `undelivered` is called once if the response was not written in full, and otherwise never.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Unpack } from '../../../channels/http/content-encoding.ts';
 import { toPlainJsonContent } from '../../../definitions/values/plain-json.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { problemOf } from '../errors/problem.ts';
@@ -111,8 +112,10 @@ export class Exchange {
   }
 
   /** Resolves when the heap has room to decode the body. `releaseBody` gives the room back. */
-  async readBody(maxBytes: number): Promise<Buffer> {
-    const body = await readBody(this.request, this.response, maxBytes);
+  /** @param unpack without it, a compressed body is refused */
+  async readBody(maxBytes: number, unpack?: Unpack): Promise<Buffer> {
+    let body = await readBody(this.request, this.response, maxBytes, unpack !== undefined);
+    if (unpack !== undefined) body = await unpack(body);
     if (body.length > UNCOUNTED_BODY_BYTES) this.#releaseBody = await admitBody(body.length);
     return body;
   }

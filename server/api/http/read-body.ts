@@ -47,9 +47,10 @@ export async function readBody(
   request: IncomingMessage,
   response: ServerResponse,
   maxBytes: number,
+  mayBePacked = false,
 ): Promise<Buffer> {
   const encoding = request.headers['content-encoding'];
-  if (encoding !== undefined && encoding.trim().toLowerCase() !== 'identity') {
+  if (!mayBePacked && encoding !== undefined && encoding.trim().toLowerCase() !== 'identity') {
     throw new EngineError(
       'SUTRA.HTTP.CONTENT_ENCODING_UNSUPPORTED',
       `content-encoding ${JSON.stringify(encoding.slice(0, 40))} is not supported; send the body as it is`,

@@ -1,6 +1,7 @@
-/** A route is one row of data. The router, the access check, request parsing and OpenAPI all read the same row. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ZodType } from 'zod';
+/** A route is one row of data. The router, the access check, request parsing and OpenAPI all read the same row. */
+import type { Unpack } from '../../../channels/http/content-encoding.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Caller, Guard } from './access.ts';
 import type { Answer } from './answer.ts';
@@ -24,7 +25,7 @@ export interface Call<Params = unknown, Query = unknown, Body = unknown> {
   /** Aborts when the client hangs up, or its credential is revoked, expires or gets other grants. */
   readonly signal: AbortSignal;
   /** For a route without a `body`, whose handler decides whether to read it and how much. */
-  readBody(maxBytes: number): Promise<Buffer>;
+  readBody(maxBytes: number, unpack?: Unpack): Promise<Buffer>;
   /**
    * Drops `body`, and gives its room in the heap to the next request (`body-gate.ts`). A handler calls it before it waits
    * for a worker or for other long work, and must hold no large decoded value from then on.

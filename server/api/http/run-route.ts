@@ -1,5 +1,6 @@
 /** The pipeline that every route of every API runs: authenticate, authorise, parse, handle, format the error. */
 import { EngineError } from '../../../base/engine-error.ts';
+import type { Unpack } from '../../../channels/http/content-encoding.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Authenticate, Principal, Session } from './access.ts';
 import type { Answer } from './answer.ts';
@@ -154,8 +155,8 @@ class ExchangeCall implements Call {
     this.body = reader.parse(decoded);
   }
 
-  readBody(maxBytes: number): Promise<Buffer> {
-    const body = this.#exchange.readBody(maxBytes);
+  readBody(maxBytes: number, unpack?: Unpack): Promise<Buffer> {
+    const body = this.#exchange.readBody(maxBytes, unpack);
     if (this.caller.principal === null) return body;
     return body.then(async (bytes) => {
       if (this.caller.hasEnded) await this.authenticateAgain();

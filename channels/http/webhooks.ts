@@ -1,0 +1,73 @@
+/** What each sender of webhooks says about its message, and what it expects of the answer. */
+import type { IncomingHttpHeaders } from 'node:http';
+import { sha256 } from '../../base/sha256.ts';
+import type { Signed, SigningKey } from './signatures.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+interface Sender {
+  /** It sends again if an answer takes much longer. */
+  readonly holdMs: number;
+  /** It shows the answer to a person, and takes only 200 for success. */
+  readonly showsAnswer?: true;
+  /** The message's id and its type, each the first of its list that is a short text. */
+  readonly factsOf: (body: Fields) => readonly [ids: readonly unknown[], types: readonly unknown[]];
+}
+
+/** Slack waits for 3 seconds. The others' time is a guess. */
+const SENDERS: Readonly<Record<string, Sender>> = {
+  stripe: { holdMs: 8_000, factsOf: ({ id, type }) => [[id], [type]] },
+  svix: { holdMs: 8_000, factsOf: (body) => [[], [body['type'], body['event_type'], body['eventType']]] },
+  slack: {
+    holdMs: 2_500,
+    showsAnswer: true,
+    factsOf: (body) => [
+      [body['event_id'], body['trigger_id']],
+      [fieldsIn(body['event'])['type'], body['command'], body['type']],
+    ],
+  },
+};
+
+export function senderOf(kind: string): Sender | undefined {
+  return SENDERS[kind];
+}
+
+/** Of a request whose signature is verified: the headers that the engine reads, or the text with which Slack checks a URL. */
+export function readWebhook(
+  kind: SigningKey['kind'],
+  signed: Signed,
+  headers: IncomingHttpHeaders,
+  body: Uint8Array,
+): { readonly headers: Readonly<Record<string, string>> } | { readonly challenge: string } {
+  const sender = SENDERS[kind];
+  const fields = sender === undefined ? {} : fieldsOf(Buffer.from(body).toString());
+  const { challenge } = fields;
+  if (kind === 'slack' && fields['type'] === 'url_verification' && typeof challenge === 'string')
+    return { challenge };
+  if (kind === 'slack' && fields['ssl_check'] === '1') return { challenge: '' };
+  const [ids, types] = sender?.factsOf(fields) ?? [[], kind === 'github' ? [headers['x-github-event']] : []];
+  // Without an id, a recorded request must still not count twice.
+  const hash = (): string => `${signed.time} ${sha256(body).toString('hex')}`;
+  const id = signed.id || (ids.find(isShortText) ?? (sender && hash()));
+  const type = types.find(isShortText);
+  return { headers: { ...(id && { 'idempotency-key': id }), ...(type && { 'message-type': type }) } };
+}
+
+function isShortText(value: unknown): value is string {
+  return typeof value === 'string' && /^[^\p{Cc}\p{Surrogate}]{1,255}$/u.test(value);
+}
+
+/** Lenient, because the channel's codec reports what is wrong with a body. */
+function fieldsOf(text: string): Fields {
+  const form = /^\s*\{/.test(text) ? null : new URLSearchParams(text);
+  if (form !== null && !form.has('payload')) return Object.fromEntries(form);
+  try {
+    return fieldsIn(JSON.parse(form?.get('payload') ?? text));
+  } catch {
+    return {};
+  }
+}
+
+function fieldsIn(value: unknown): Fields {
+  return typeof value === 'object' && value !== null ? (value as Fields) : {};
+}
