@@ -19,6 +19,16 @@ export interface BrokerAddress {
   /** Files: how long one must be unchanged before it is taken. */
   readonly settleMs: number;
   readonly hasHeaderFiles: boolean;
+  /** Files: each row of a CSV file is a message. The channel's options for CSV, with the names of its columns. */
+  readonly rows?: {
+    readonly delimiter: string | null;
+    readonly decimal: '.' | ',' | null;
+    readonly hasHeader: boolean;
+    readonly charset: string | null;
+    readonly names: readonly string[];
+  };
+  /** Which messages are CloudEvents. `typed`: a structured one must have its content type. `structured`: all are. */
+  readonly events?: 'none' | 'typed' | 'structured';
   /** References to PEM texts. */
   readonly tls: Readonly<Partial<Record<'ca' | 'cert' | 'key', string>>>;
 }

@@ -1,15 +1,40 @@
 /** The `charset` parameter of a content type: a body is read in it or refused, and one that we write is what it says. */
 import { isUtf8 } from 'node:buffer';
+import type Iconv from 'iconv-lite';
+import { onFirstUse } from '../load-package.ts';
 
 const CHARSET = /(;\s*charset\s*=\s*)"?([^";\s]*)"?/i;
 /** ASCII is a part of UTF-8, and senders that name it often mean that. */
 const UTF8: ReadonlySet<string> = new Set(['utf-8', 'utf8', 'us-ascii', 'ascii', '']);
 const LATIN1: ReadonlySet<string> = new Set(['iso-8859-1', 'latin1', 'windows-1252', 'cp1252']);
 
+/** Node writes few charsets, and does not read those of DOS. */
+const iconv = onFirstUse<typeof Iconv>('iconv-lite');
+
+/** The library also takes these names, which are no charsets or can hide markup. */
+function isInLibrary(charset: string): boolean {
+  return !/^(?:binary|base64|hex)$|utf-?7/.test(charset) && iconv().encodingExists(charset);
+}
+
+/** Whether text can be read and written in it. */
+export function isCharset(label: string): boolean {
+  return /^[\w.:-]+$/.test(label) && isInLibrary(label.toLowerCase());
+}
+
+/** In lower case. Null: it names none. */
+export function namedCharset(contentType: string | null | undefined): string | null {
+  if (contentType?.includes(';') !== true) return null;
+  return CHARSET.exec(contentType)?.[2]?.toLowerCase() || null;
+}
+
+/** Adds the charset, unless the content type names one. */
+export function withCharset(contentType: string, charset: string | null | undefined): string {
+  return charset && namedCharset(contentType) === null ? `${contentType}; charset=${charset}` : contentType;
+}
+
 /** In lower case. Null: UTF-8, declared or not. */
 export function charsetOf(contentType: string | null | undefined): string | null {
-  if (contentType?.includes(';') !== true) return null;
-  const charset = CHARSET.exec(contentType)?.[2]?.toLowerCase() ?? '';
+  const charset = namedCharset(contentType) ?? '';
   return UTF8.has(charset) ? null : charset;
 }
 
@@ -18,19 +43,30 @@ export type Transcoded =
   /** `reason` follows "the body". */
   | { readonly ok: false; readonly isUnknown: boolean; readonly reason: string };
 
-/** The same text in UTF-8. Bytes that are declared so come back unchecked. */
+/** The same text in UTF-8. A byte order mark wins over the content type. Bytes that are declared as UTF-8 come back unchecked. */
 export function toUtf8(bytes: Uint8Array, contentType: string | null | undefined): Transcoded {
-  const charset = charsetOf(contentType);
+  const declared = charsetOf(contentType);
+  const hasUtf16Mark = (bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff);
+  const charset = hasUtf16Mark && declared?.startsWith('utf-32') !== true ? 'utf-16' : declared;
   const hasUtf8Mark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
   if (charset === null || hasUtf8Mark || isMislabelledJson(bytes, contentType ?? '', charset))
     return { ok: true, bytes };
   const shown = JSON.stringify(charset.slice(0, 40));
+  const notInCharset = {
+    ok: false,
+    isUnknown: false,
+    reason: `is not in the charset ${shown} that it declares`,
+  } as const;
   // Without a byte order mark, a first byte of zero shows the order: text begins with an ASCII character.
   const isBigEndian = charset === 'utf-16' && (bytes[0] === 0xfe || bytes[0] === 0);
   let decoder: InstanceType<typeof TextDecoder>;
   try {
     decoder = new TextDecoder(isBigEndian ? 'utf-16be' : charset, { fatal: true });
   } catch {
+    if (isInLibrary(charset)) {
+      const text = iconv().decode(Buffer.from(bytes), charset);
+      return text.includes('\ufffd') ? notInCharset : { ok: true, bytes: Buffer.from(text) };
+    }
     // Such as `binary` or `utf8mb4`. Of other encodings, only the seven-bit ones are commonly valid UTF-8 too.
     if (isUtf8(bytes) && !/utf-?7|2022|^hz|646/.test(charset)) return { ok: true, bytes };
     return { ok: false, isUnknown: true, reason: `has the unknown charset ${shown}; send UTF-8` };
@@ -39,7 +75,7 @@ export function toUtf8(bytes: Uint8Array, contentType: string | null | undefined
     // As a stream: otherwise Node 20 reads windows-1252 as Latin-1, and loses the euro sign.
     return { ok: true, bytes: Buffer.from(decoder.decode(bytes, { stream: true }) + decoder.decode()) };
   } catch {
-    return { ok: false, isUnknown: false, reason: `is not in the charset ${shown} that it declares` };
+    return notInCharset;
   }
 }
 
@@ -49,12 +85,20 @@ function isMislabelledJson(bytes: Uint8Array, contentType: string, charset: stri
   return isDefault && /^[^;]*[/+]json\s*;/i.test(contentType) && isUtf8(bytes) && !bytes.includes(0);
 }
 
-/** In Latin-1 if the content type asks for that and it holds the text. Otherwise in UTF-8, and the content type says so. */
+/** Null: the charset is unknown, or lacks a character of the text. */
+export function encodeIn(text: string, label: string): Buffer | null {
+  const charset = label.toLowerCase();
+  if (charset === 'utf-8' || charset === 'utf8') return Buffer.from(text);
+  if (LATIN1.has(charset) && !/[\u0080-\u009f\u0100-\uffff]/.test(text)) return Buffer.from(text, 'latin1');
+  if (!isInLibrary(charset)) return null;
+  // The library writes a question mark for a character that it lacks.
+  const bytes = iconv().encode(text, charset);
+  return iconv().decode(bytes, charset) === text.replace(/^\ufeff/, '') ? bytes : null;
+}
+
+/** In the charset of the content type if that holds the text. Otherwise in UTF-8, and the content type says so. */
 export function encodeText(text: string, contentType: string): { contentType: string; body: Uint8Array } {
-  const charset = charsetOf(contentType);
-  if (charset === null) return { contentType, body: Buffer.from(text) };
-  if (LATIN1.has(charset) && !/[\u0080-\u009f\u0100-\uffff]/.test(text)) {
-    return { contentType, body: Buffer.from(text, 'latin1') };
-  }
+  const body = encodeIn(text, namedCharset(contentType) ?? 'utf-8');
+  if (body !== null) return { contentType, body };
   return { contentType: contentType.replace(CHARSET, '$1utf-8'), body: Buffer.from(text) };
 }

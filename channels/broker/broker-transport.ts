@@ -163,7 +163,7 @@ export class BrokerTransport implements Transport {
     const { endpoint, link, replies } = outlet;
     const { cloudEvent, broker } = endpoint;
     const { idempotencyKey: id, expectsAnswer } = delivery;
-    const sent = cloudEvent === undefined ? delivery : asCloudEvent(delivery, cloudEvent.mode);
+    const sent = cloudEvent === undefined ? delivery : asCloudEvent(delivery, cloudEvent.mode, this.name);
     const message = outgoing(id, sent, {
       ...(broker.source !== null && { 'reply-to': broker.source, 'correlation-id': id }),
       ...sent.headers,

@@ -119,7 +119,12 @@ export class Consumer {
 
   async #handle(message: IncomingMessage, halt: AbortSignal): Promise<void> {
     const { tenant, module, name: channel } = this.#endpoint;
-    const delivery = { tenant, module, channel, ...contentOf(message) };
+    const delivery = {
+      tenant,
+      module,
+      channel,
+      ...contentOf(message, this.#adapter.name, this.#endpoint.broker),
+    };
     try {
       for (let tries = 1, failures = 0; !halt.aborted; tries += 1) {
         let settlement: Settlement | null;

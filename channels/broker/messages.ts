@@ -1,6 +1,9 @@
 /** Converts between the engine's messages and those of a broker, by the same rules for every broker. */
+import { unescape } from 'node:querystring';
+import type { BrokerAddress } from '../../base/broker-address.ts';
 import { sha256 } from '../../base/sha256.ts';
 import type { InboundDelivery } from '../../engine/ports/transport.ts';
+import { eventHeadersOf, isUntypedEvent, STRUCTURED_TYPE } from '../http/cloud-events.ts';
 import { inboundHeaders } from '../http/headers.ts';
 import { UnsendableError, type IncomingMessage, type OutgoingMessage } from './adapter.ts';
 
@@ -8,7 +11,7 @@ import { UnsendableError, type IncomingMessage, type OutgoingMessage } from './a
 const MAX_SHORT = 255;
 /** Half of what amqplib can encode. */
 export const MAX_HEADER_BYTES = 32_768;
-const HEADER_NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]{1,255}$/;
+const HEADER_NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]{1,255}$/i;
 /** NATS cannot carry line breaks, and an MQTT broker disconnects a client that sends any of these. */
 const UNSENDABLE = /[\p{Cc}\p{Surrogate}\p{Noncharacter_Code_Point}]/u;
 /** These are commands to a broker, or the channel sets them itself. */
@@ -16,15 +19,32 @@ const RESERVED = /^(?:nats-.*|cc|bcc|content-type|idempotency-key)$/;
 
 export function contentOf(
   message: IncomingMessage,
+  transport: string,
+  { events }: Pick<BrokerAddress, 'events'>,
 ): Pick<InboundDelivery, 'headers' | 'contentType' | 'body'> {
   const all = Object.fromEntries(
     message.headers.flatMap(([name, value]) =>
       value === undefined ? [] : [[textOf(name).toLowerCase(), textOf(value)] as const],
     ),
   );
-  const contentType = textOf(message.contentType ?? '') || all['content-type'] || null;
+  if (events !== 'none') Object.assign(all, eventHeadersOf(transport, all));
+  const dataType = events === 'none' ? undefined : all['ce-datacontenttype'];
+  let contentType =
+    textOf(message.contentType ?? '') ||
+    all['content-type'] ||
+    (dataType && textOf(unescape(dataType))) ||
+    null;
+  if (
+    contentType === null &&
+    events === undefined &&
+    !('ce-id' in all) &&
+    isUntypedEvent(transport, message.body)
+  )
+    contentType = STRUCTURED_TYPE;
   // A CloudEvent has an id of its own, which also holds when it is published twice.
-  const isEvent = 'ce-id' in all || contentType?.startsWith('application/cloudevents') === true;
+  const isEvent =
+    events === 'structured' ||
+    (events !== 'none' && ('ce-id' in all || /^application\/cloudevents\+/i.test(contentType ?? '')));
   const id = all['idempotency-key'] || textOf(message.id ?? '') || (isEvent ? '' : (message.storedId ?? ''));
   if (id.trim() === '') delete all['idempotency-key'];
   else all['idempotency-key'] = id.length > MAX_SHORT ? `sha256:${sha256(id).toString('hex')}` : id;
@@ -44,7 +64,8 @@ export function outgoing(
   given: Readonly<Record<string, string>>,
 ): OutgoingMessage {
   const entries = Object.entries(given)
-    .map(([name, value]) => [name.toLowerCase(), value] as const)
+    // AMQP's names have a case, and its binding of CloudEvents has a capital.
+    .map(([name, value]) => [name.toLowerCase().replace(/^cloudevents_/, 'cloudEvents_'), value] as const)
     .filter(([name]) => !RESERVED.test(name));
   let size = 0;
   for (const [name, value] of [...entries, ['content-type', contentType] as const]) {

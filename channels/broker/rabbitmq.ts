@@ -122,7 +122,7 @@ function incoming(channel: ConfirmChannel, message: Message): IncomingMessage {
     contentType: text('contentType'),
     headers: [
       ['message-type', text('type')],
-      ...Object.entries<unknown>(message.properties.headers ?? {}),
+      ...Object.entries<unknown>(message.properties.headers ?? {}).map(withEventTime),
       ['correlation-id', text('correlationId')],
       ['reply-to', text('replyTo')],
       ['routing-key', message.fields.routingKey],
@@ -134,6 +134,12 @@ function incoming(channel: ConfirmChannel, message: Message): IncomingMessage {
       await publish(channel, '', to, reply, false);
     },
   };
+}
+
+/** A CloudEvent may have its times as AMQP's timestamps, which count seconds. */
+function withEventTime([name, value]: readonly [string, unknown]): readonly [string, unknown] {
+  const field = /^cloudEvents[_:]/i.test(name) ? (value as { '!'?: string; value?: number } | null) : null;
+  return [name, field?.['!'] === 'timestamp' ? new Date((field.value ?? NaN) * 1000).toJSON() : value];
 }
 
 function publish(

@@ -1,28 +1,69 @@
 /**
- * Sends a delivery as a CloudEvent. Its `ce-*` headers have the attributes as plain text, and its key is the event's id.
- * Source: CloudEvents 1.0, HTTP protocol binding §3.1 and §3.2, and JSON event format §3.1.
+ * CloudEvents on the wire. Inside the engine, attributes are `ce-*` headers: plain text in a delivery, and as HTTP writes
+ * them in a message that has come in. Source: the protocol bindings of CloudEvents 1.0, and its JSON event format §3.1.
  */
 import { isUtf8 } from 'node:buffer';
 import { charsetOf } from '../../base/http/charset.ts';
 import type { Delivery } from '../../engine/ports/transport.ts';
 
-export function asCloudEvent(delivery: Delivery, mode: 'binary' | 'structured'): Delivery {
+interface Binding {
+  /** Of an attribute's header. The first one is written. */
+  readonly prefixes: readonly [string, ...string[]];
+  readonly isPercentEncoded: boolean;
+  /** `datacontenttype` is a header like the other attributes. */
+  readonly hasTypeAttribute?: true;
+  /** Release 0.2.0 sent HTTP's headers here, and its consumers read those. */
+  readonly hasHttpHeadersToo?: true;
+  /** Older versions of the protocol have no headers, so a structured event may have no content type. */
+  readonly mayBeUntyped?: true;
+}
+
+const HTTP: Binding = { prefixes: ['ce-'], isPercentEncoded: true };
+
+/** By transport. Any other one follows HTTP. */
+const BINDINGS: Readonly<Record<string, Binding>> = {
+  rabbitmq: { prefixes: ['cloudEvents_', 'cloudEvents:'], isPercentEncoded: false, hasHttpHeadersToo: true },
+  nats: { ...HTTP, hasTypeAttribute: true, mayBeUntyped: true },
+  mqtt: { prefixes: [''], isPercentEncoded: false, mayBeUntyped: true },
+  kafka: { prefixes: ['ce_'], isPercentEncoded: false },
+};
+
+export const STRUCTURED_TYPE = 'application/cloudevents+json; charset=utf-8';
+const REQUIRED = ['specversion', 'id', 'source', 'type'];
+
+/** The delivery's key is the event's id. */
+export function asCloudEvent(
+  delivery: Delivery,
+  mode: 'binary' | 'structured',
+  transport = 'http',
+): Delivery {
   const all = Object.entries({
     'ce-id': delivery.idempotencyKey,
     ...delivery.headers,
     'ce-specversion': '1.0',
   });
-  const attributes = all.filter(([name]) => name.startsWith('ce-'));
+  const attributes = all.flatMap(([name, value]) =>
+    name.startsWith('ce-') ? [[name.slice(3), value] as const] : [],
+  );
   const headers = Object.fromEntries(all.filter(([name]) => !name.startsWith('ce-')));
   if (mode === 'binary') {
-    for (const [name, value] of attributes)
-      headers[name] = value.replaceAll(/[^!#$&-~]/gu, (each) => encodeURIComponent(each));
+    const own = BINDINGS[transport] ?? HTTP;
+    if (own.hasTypeAttribute) attributes.push(['datacontenttype', delivery.contentType]);
+    for (const { prefixes, isPercentEncoded } of own.hasHttpHeadersToo ? [HTTP, own] : [own])
+      for (const [name, value] of attributes)
+        headers[prefixes[0] + name] = isPercentEncoded ? percentEncoded(value) : value;
     return { ...delivery, headers };
   }
-  const event = Object.fromEntries(attributes.map(([name, value]) => [name.slice(3), value]));
-  const envelope = JSON.stringify({ ...event, datacontenttype: delivery.contentType });
+  const envelope = JSON.stringify({
+    ...Object.fromEntries(attributes),
+    datacontenttype: delivery.contentType,
+  });
   const body = Buffer.from(`${envelope.slice(0, -1)}${dataMember(delivery)}}`);
-  return { ...delivery, headers, contentType: 'application/cloudevents+json; charset=utf-8', body };
+  return { ...delivery, headers, contentType: STRUCTURED_TYPE, body };
+}
+
+function percentEncoded(value: string): string {
+  return value.toWellFormed().replaceAll(/[^!#$&-~]/gu, (each) => encodeURIComponent(each));
 }
 
 /** JSON goes in as its text, so that every number keeps its digits. */
@@ -34,4 +75,37 @@ function dataMember({ contentType, body }: Delivery): string {
     return `,"data":${bytes.toString()}`;
   if (isText && /^text\/|[/+]xml\b/i.test(contentType)) return `,"data":${JSON.stringify(bytes.toString())}`;
   return `,"data_base64":"${bytes.toString('base64')}"`;
+}
+
+/** The `ce-*` headers of a binary event in its transport's own binding. Empty: it is none. @param headers in lower case */
+export function eventHeadersOf(
+  transport: string,
+  headers: Readonly<Record<string, string>>,
+): Record<string, string> {
+  const { prefixes, isPercentEncoded } = BINDINGS[transport] ?? HTTP;
+  const isUsed = (prefix: string): boolean =>
+    // Without a prefix, `id` and `type` could be anybody's headers.
+    (prefix === '' ? REQUIRED : ['specversion']).every((name) => prefix.toLowerCase() + name in headers);
+  const prefix = isPercentEncoded ? undefined : prefixes.find(isUsed)?.toLowerCase();
+  if (prefix === undefined) return {};
+  const found: Record<string, string> = {};
+  for (const [header, value] of Object.entries(headers)) {
+    const name = header.slice(prefix.length);
+    // The MQTT adapter adds the header `topic`.
+    if (header.startsWith(prefix) && /^[a-z0-9]+$/.test(name) && header !== 'topic')
+      found[`ce-${name}`] = percentEncoded(value);
+  }
+  return found;
+}
+
+/** Whether a body without a content type is a structured event. */
+export function isUntypedEvent(transport: string, body: Uint8Array): boolean {
+  const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
+  if (BINDINGS[transport]?.mayBeUntyped !== true || !bytes.includes('"specversion"')) return false;
+  try {
+    const event = JSON.parse(bytes.toString()) as Readonly<Record<string, unknown>>;
+    return REQUIRED.every((name) => typeof event[name] === 'string');
+  } catch {
+    return false;
+  }
 }

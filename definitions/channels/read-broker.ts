@@ -138,7 +138,10 @@ function checkKeys(
   if (auth !== null && kind.authKinds.length > 0 && !kind.authKinds.includes(auth.kind))
     refuse('auth', `must be of the kind ${kind.authKinds.join(' or ')}`);
   if (cloudEvent?.mode === 'binary' && !kind.hasBinaryEvents)
-    refuse('cloudevents', 'needs mode: structured on this transport');
+    refuse(
+      entry.has('cloudevents') ? 'cloudevents' : 'cloudevents-mode',
+      'needs mode: structured on this transport',
+    );
 }
 
 function readTls(channel: YamlEntry, { schemes }: BrokerKind, bind: string): BrokerAddress['tls'] {

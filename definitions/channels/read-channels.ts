@@ -28,7 +28,7 @@ import { listensAt, resolveBind } from './bind.ts';
 import { readBroker } from './read-broker.ts';
 import { readConnector } from './read-connector.ts';
 import { readDuration } from './read-duration.ts';
-import { readCloudEvent, readCsvOptions } from './read-formats.ts';
+import { brokerFormats, readFormats } from './read-formats.ts';
 import { readServices } from './read-services.ts';
 import { schemaNameOf } from './task-contract.ts';
 import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
@@ -62,6 +62,8 @@ const channelKeys = [
   'codec',
   'schema',
   'csv',
+  'charset',
+  'cloudevents-mode',
   'ack-mode',
   'dedup-key',
   'broadcast',
@@ -71,7 +73,7 @@ const channelKeys = [
 
 /** Transports of the protocol that this build does not contain. */
 const notBuiltInTransports = ['amqp', 'kafka', 'jms', 'stomp', 'redis'];
-const codecs = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv'] as const satisfies readonly Codec[];
+const codecs = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv', 'form'] as const satisfies readonly Codec[];
 /** Formats that people ask for, and for which the engine has no decoder. */
 const notBuiltInCodecs: readonly string[] = ['avro', 'protobuf', 'cbor', 'msgpack'];
 const CODEC_URN = 'urn:sutra:codec:';
@@ -201,8 +203,13 @@ class ChannelReader {
     const defaultAck = transport?.defaultAck ?? 'on-persist';
     const bufferMs = readDuration(entry, 'buffer', '', 1, this.#ceilings?.maxBufferMs);
     const connector = readConnector(entry, bound.bind);
-    const csv = readCsvOptions(entry);
-    const cloudEvent = readCloudEvent(entry, this.#identity);
+    const formats = readFormats(
+      entry,
+      { name: name ?? '', codec, ...bound },
+      transport,
+      this.#identity,
+      this.#edition,
+    );
     const channel = {
       direction: bound.direction,
       bind: bound.bind,
@@ -213,23 +220,25 @@ class ChannelReader {
       isBroadcast: entry.boolean('broadcast') ?? false,
       maxConcurrentInstances: entry.integer('max-concurrent-instances', 1, MAX_INSTANCES) ?? null,
       payloadCapBytes: entry.integer('payload-cap-bytes', 1, MAX_PAYLOAD_CAP_BYTES) ?? null,
-      auth: readAuth(entry),
+      auth: readAuth(entry, this.#edition),
       keepsDeadLetters:
         entry.boolean('dead-letters') ?? (transport?.broker !== undefined && bound.direction !== 'outbound'),
       task: readTaskPolicy(entry, this.#ceilings, this.#edition),
       place: entry.place,
       ...(connector === null ? {} : { connector }),
-      ...(csv && { csv }),
-      ...(cloudEvent && { cloudEvent }),
+      ...formats,
       ...(bufferMs === null ? {} : { bufferMs }),
     } satisfies Omit<ChannelDefinition, 'name' | 'transport'>;
-    if (csv !== undefined && codec !== 'csv')
-      entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', 'csv needs codec: csv', 'csv');
     if (transport !== null) this.#warnOfIdleKeys(transport, channel);
     if (transport !== null) this.#refuseMisplacedKeys(transport, bound.direction);
     const broker = transport?.broker && readBroker(entry, transport.broker, channel, this.#identity);
     if (name === null || transport === null) return null;
-    return { name, transport: transport.name, ...channel, ...(broker && { broker }) };
+    return {
+      name,
+      transport: transport.name,
+      ...channel,
+      ...(broker && { broker: { ...broker, ...brokerFormats(formats, this.#edition) } }),
+    };
   }
 
   #name(): string | null {
@@ -328,7 +337,7 @@ class ChannelReader {
       'dedup-key': (hasWorkers || direction === 'outbound') && "an answer has its request's key",
       'payload-cap-bytes': (hasWorkers && 'only sutra.codec.max-payload-bytes bounds a result') || unread,
       schema: unread,
-      codec: codec !== 'csv' && codec !== 'xml' && codec !== 'json' && unread,
+      codec: !['csv', 'xml', 'json', 'form'].includes(codec ?? '') && unread,
       create: broker?.place === 'topic' && 'a topic needs no creating',
       exchange: isUnbound && 'with create: false the queue is not bound to it',
     };

@@ -52,7 +52,7 @@ export interface BrokerKind {
   /** Each module that listens at a place gets every message. */
   readonly isFanOut: boolean;
   readonly authKinds: readonly string[];
-  /** A CloudEvent's attributes may travel as `ce-*` headers. */
+  /** A CloudEvent's attributes may travel as headers. */
   readonly hasBinaryEvents: boolean;
 }
 
@@ -117,7 +117,7 @@ export const transportKinds: readonly TransportKind[] = [
     replySuffix: '/replies',
     isFanOut: true,
     authKinds: ['basic'],
-    hasBinaryEvents: false,
+    hasBinaryEvents: true,
   }),
   brokerKind('file', ['settle', 'header-files'], {
     schemes: ['file'],

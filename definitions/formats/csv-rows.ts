@@ -16,6 +16,8 @@ export interface CsvRow {
   readonly cells: readonly string[];
   /** How many of them are not empty. */
   readonly filledCount: number;
+  /** The offset after its line end, which is beyond the text if it has none. */
+  readonly end: number;
 }
 
 /** @param text with `\n` as its only line end @throws FormatError */
@@ -37,7 +39,7 @@ export function* csvRows(text: string, delimiter: string, firstLine: number): Ge
         `it has more than ${heapLimits.csvCellCount} cells, the limit for this heap`,
         true,
       );
-    yield { line, cells, filledCount };
+    yield { line, cells, filledCount, end: scan.at };
   }
 }
 
@@ -51,6 +53,10 @@ class CellScan {
     this.#text = text;
     this.#delimiter = delimiter;
     this.line = line;
+  }
+
+  get at(): number {
+    return this.#at;
   }
 
   get isAtEnd(): boolean {

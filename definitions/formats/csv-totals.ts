@@ -1,61 +1,60 @@
 /** Finds a spreadsheet's rows of totals, which would count every amount twice. A label is not enough, for Total is also a company's name. */
-import type { Context } from '../values/value.ts';
 import type { CsvRow } from './csv-rows.ts';
 import { FormatError } from './format-error.ts';
 
 const LABEL = /^(?:(?:grand |sub-?)?totals?|sum|(?:zwischen|gesamt)?summe|gesamt)\b:?/i;
 
-/** Each method is about the row from which the last of the records was made. */
 export class Totals {
-  readonly #records: readonly Context[];
   readonly #width: number;
-  /** By column, over the first `#summedCount` records. */
-  readonly #sums = new Map<string, number>();
-  #summedCount = 0;
+  /** By column: of all rows of data so far, and of those below the last row of totals. */
+  readonly #sums: number[] = [];
+  #sectionSums: number[] = [];
+  #rowCount = 0;
 
-  /** @param records grows while the body is read */
-  constructor(records: readonly Context[], width: number) {
-    this.#records = records;
+  constructor(width: number) {
     this.#width = width;
   }
 
-  /** Anywhere in the body, such as `Subtotal` or `Total May`. @throws FormatError */
-  refuseLabelled(row: CsvRow): void {
+  /** Takes the rows in order. @param values of its cells @returns the refusal, if it is a row of totals */
+  check(row: CsvRow, values: readonly unknown[], isLast: boolean): FormatError | null {
+    const amounts = values.map((value) => (typeof value === 'boolean' ? NaN : Number(value ?? 0)));
+    if (this.#isLabelled(row, amounts) || (isLast && this.#isClosing(row, amounts))) {
+      this.#sectionSums = [];
+      return new FormatError(`line ${row.line} is a row of totals, which would be taken for data; remove it`);
+    }
+    for (const [index, amount] of amounts.entries()) {
+      // One cell that is no number must not hide the total of the others.
+      if (Number.isNaN(amount)) continue;
+      this.#sums[index] = (this.#sums[index] ?? 0) + amount;
+      this.#sectionSums[index] = (this.#sectionSums[index] ?? 0) + amount;
+    }
+    this.#rowCount += 1;
+    return null;
+  }
+
+  /** Anywhere in the body, such as `Subtotal` or `Total May`. */
+  #isLabelled(row: CsvRow, amounts: readonly number[]): boolean {
     const label = labelOf(row);
-    if (!LABEL.test(label)) return;
+    if (!LABEL.test(label)) return false;
     // One row above may have the same amount by chance.
-    const rowsAbove = label.replace(LABEL, '') === '' ? 1 : 2;
-    if (this.#records.length > rowsAbove && this.#sumCount() > 0) throw refusal(row);
+    return this.#rowCount >= (label.replace(LABEL, '') === '' ? 1 : 2) && this.#sumCount(amounts) > 0;
   }
 
-  /** The last row needs less: a bare label and an empty cell, or nothing but sums. @throws FormatError */
-  refuseLast(row: CsvRow): void {
-    const { length } = this.#records;
-    const isLabelled = length > 1 && row.filledCount < this.#width && labelOf(row).replace(LABEL, '') === '';
-    if (isLabelled || (length > 2 && row.cells[0] === '' && this.#sumCount() === row.filledCount))
-      throw refusal(row);
+  /** The last row needs less: a bare label and an empty cell, or nothing but sums. */
+  #isClosing(row: CsvRow, amounts: readonly number[]): boolean {
+    if (this.#rowCount > 0 && row.filledCount < this.#width && labelOf(row).replace(LABEL, '') === '')
+      return true;
+    return this.#rowCount > 1 && row.cells[0] === '' && this.#sumCount(amounts) === row.filledCount;
   }
 
-  /** How many of its cells are the sum of the column above them. */
-  #sumCount(): number {
-    const sumOf = (name: string): number => this.#sums.get(name) ?? 0;
-    for (const record of this.#records.slice(this.#summedCount, -1))
-      for (const [name, value] of Object.entries(record)) this.#sums.set(name, sumOf(name) + amountOf(value));
-    this.#summedCount = this.#records.length - 1;
-    return Object.entries(this.#records.at(-1) ?? {}).filter(
-      ([name, value]) => amountOf(value) !== 0 && Math.abs(sumOf(name) - amountOf(value)) < 0.005,
-    ).length;
+  /** How many of the amounts are the sum of the column above them. */
+  #sumCount(amounts: readonly number[]): number {
+    const isSum = (amount: number, index: number): boolean =>
+      [this.#sums, this.#sectionSums].some((sums) => Math.abs((sums[index] ?? 0) - amount) < 0.005);
+    return amounts.filter((amount, index) => amount !== 0 && isSum(amount, index)).length;
   }
-}
-
-function amountOf(value: unknown): number {
-  return typeof value === 'boolean' ? NaN : Number(value ?? 0);
 }
 
 function labelOf({ cells }: CsvRow): string {
   return cells.find((cell) => cell !== '') ?? '';
-}
-
-function refusal({ line }: CsvRow): FormatError {
-  return new FormatError(`line ${line} is a row of totals, which would be taken for data; remove it`);
 }

@@ -1,4 +1,4 @@
-/** Why a CSV or XML text cannot be read, or a value cannot be written as one. The message names places, never data. */
+/** Why a CSV, XML or form body cannot be read, or a value cannot be written as one. The message names places, never data. */
 export class FormatError extends Error {
   override readonly name = 'FormatError';
   /** It is over a limit, not malformed. */

@@ -1,6 +1,15 @@
-/** Which of the two formats a content type names. Null: neither. */
-export function formatOf(contentType: string | null): 'csv' | 'xml' | null {
+export type MediaFormat = 'csv' | 'xml' | 'form' | 'multipart';
+
+/** Which of the formats of this folder a content type names. Null: none. */
+export function formatOf(contentType: string | null): MediaFormat | null {
   if (contentType === null || contentType === 'application/json') return null;
-  if (/^(?:text|application)\/csv\s*(?:;|$)/i.test(contentType)) return 'csv';
+  if (/^(?:(?:text|application)\/csv|text\/tab-separated-values)\s*(?:;|$)/i.test(contentType)) return 'csv';
+  if (/^application\/x-www-form-urlencoded\s*(?:;|$)/i.test(contentType)) return 'form';
+  if (/^multipart\//i.test(contentType)) return 'multipart';
   return /^[^/;]+\/(?:[^;]+\+)?xml\s*(?:;|$)/i.test(contentType) ? 'xml' : null;
+}
+
+/** The charset in the declaration of an XML text. Null: it names none. */
+export function xmlEncodingOf(start: string): string | null {
+  return /^\s*<\?xml\s[^>]*?encoding\s*=\s*["']([\w.-]+)/.exec(start.slice(0, 200))?.[1] ?? null;
 }

@@ -5,7 +5,7 @@
  * C2 Where two readings are possible, or a row does not fit the header, the body is refused with its line.
  */
 import { quoteText } from '../../base/quote-text.ts';
-import { setProperty, type Context, type Value } from '../values/value.ts';
+import { ownProperty, setProperty, type Context, type Value } from '../values/value.ts';
 import { csvRows, type CsvRow } from './csv-rows.ts';
 import { Totals } from './csv-totals.ts';
 import { FormatError } from './format-error.ts';
@@ -22,6 +22,8 @@ export interface CsvOptions {
   readonly charset: string | null;
   /** The shape of a row. */
   readonly columns: Shape | null;
+  /** Each row of a file is a message. */
+  readonly isPerRow?: true;
 }
 
 export const defaultCsvOptions: CsvOptions = {
@@ -34,43 +36,129 @@ export const defaultCsvOptions: CsvOptions = {
 
 /** Rows that are looked at for the delimiter and the header. A guess. */
 const SAMPLE_ROWS = 50;
-const SAMPLE_CHARACTERS = 262_144;
+export const SAMPLE_CHARACTERS = 262_144;
 const NUMERIC = /^[-+]?\d[\d.,]*$/;
 
-/** @param row the shape of a row @throws FormatError */
-export function readCsv(given: string, options: CsvOptions, row: Shape): readonly Context[] {
-  const lines = given.includes('\r') ? given.split(/\r\n?/).join('\n') : given;
-  // Excel writes and reads this line.
+/** What a content type says wins over the channel. Source of `header`: RFC 4180 §3. */
+export function csvOptionsFor<Options extends Dialect>(
+  options: Options,
+  contentType: string | null,
+): Options {
+  const header = /;\s*header\s*=\s*"?(present|absent)/i.exec(contentType ?? '')?.[1]?.toLowerCase();
+  return {
+    ...options,
+    hasHeader: header === undefined ? options.hasHeader : header === 'present',
+    delimiter: /^text\/tab-separated-values/i.test(contentType ?? '') ? '\t' : options.delimiter,
+  };
+}
+
+export type Dialect = Pick<CsvOptions, 'delimiter' | 'decimal' | 'hasHeader'>;
+
+export interface CsvLayout {
+  readonly delimiter: string;
+  readonly header: CsvRow | null;
+  /** Of the columns, in order. */
+  readonly names: readonly string[];
+  /** Excel's first line `sep=;`, with its line end. Empty: there is none. */
+  readonly hint: string;
+}
+
+export function withLineFeeds(text: string): string {
+  return text.includes('\r') ? text.split(/\r\n?/).join('\n') : text;
+}
+
+/**
+ * @param lines the body or its beginning, with `\n` as its only line end
+ * @param known the names of the declared columns @param required those that the header must have @throws FormatError
+ */
+export function layoutOf(
+  lines: string,
+  dialect: Dialect,
+  known: readonly string[],
+  required: readonly string[],
+  chooseHeader = findHeader,
+): CsvLayout {
   const [hint = '', hinted] = /^"?sep=(.)"?.*\n/.exec(lines) ?? [];
   const text = lines.slice(hint.length);
   const firstLine = hint === '' ? 1 : 2;
-  const delimiter = hinted ?? options.delimiter ?? findDelimiter(text);
-  const header = options.hasHeader ? findHeader(sampleOf(text, delimiter, firstLine), row.names) : null;
-  if (options.hasHeader && header === null) {
+  if (!dialect.hasHeader) {
+    if (known.length === 0)
+      throw new FormatError('it has no header, and the channel names no columns; set csv.columns');
+    const delimiter = hinted ?? dialect.delimiter ?? delimiterForWidth(text, known.length, dialect.decimal);
+    return { delimiter, header: null, names: known, hint };
+  }
+  const delimiter = hinted ?? dialect.delimiter ?? findDelimiter(text, dialect.decimal);
+  const header = chooseHeader(sampleOf(text, delimiter, firstLine), known);
+  if (header === null) {
     // This reports a fault that has ended the sample.
     Array.from(csvRows(text, delimiter, firstLine), () => null);
     throw new FormatError('it is empty, or has no header');
   }
-  const names = header === null ? row.names : namesOf(header, row.names);
-  const missing = options.columns?.names.find((name) => !names.includes(name));
+  const names = namesOf(header, known);
+  const missing = required.find((name) => !names.includes(name));
   if (missing !== undefined) throw new FormatError(`its header has no column ${quoteText(missing)}`);
+  return { delimiter, header, names, hint };
+}
+
+/** Exports that were joined repeat their header, and one may come although none was expected. */
+export function isHeaderAgain({ cells }: CsvRow, { header, names }: CsvLayout): boolean {
+  if (names.length < 2) return false;
+  if (header !== null) return header.cells.every((cell, index) => cell === cells[index]);
+  return names.every((name, index) => name.toLowerCase() === cells[index]?.toLowerCase());
+}
+
+/** @param row the shape of a row @throws FormatError */
+export function readCsv(
+  given: string,
+  options: CsvOptions,
+  row: Shape,
+  chooseHeader = findHeader,
+): readonly Context[] {
+  const lines = withLineFeeds(given);
+  const layout = layoutOf(lines, options, row.names, options.columns?.names ?? [], chooseHeader);
+  const { delimiter, header, names, hint } = layout;
   const decimal = options.decimal ?? (delimiter === ',' ? 'usually-point' : 'unknown');
   const columns = names.map((name) => ({ name, shape: row.property(name) }));
   const records: Context[] = [];
-  const totals = new Totals(records, names.length);
-  let last: CsvRow | null = null;
-  for (const found of csvRows(text, delimiter, firstLine)) {
-    if (found.filledCount === 0 || found.line <= (header?.line ?? 0)) continue;
-    // Exports that were joined repeat their header.
-    const isHeader =
-      names.length > 1 && header?.cells.every((cell, index) => cell === found.cells[index]) === true;
-    if (isHeader) continue;
-    records.push(recordOf(found, columns, decimal, row.names.length > 0));
-    totals.refuseLabelled(found);
-    last = found;
+  const totals = new Totals(names.length);
+  const add = (found: CsvRow, isLast: boolean): void => {
+    const record = recordOf(found, columns, decimal, row.names.length > 0);
+    const refusal = totals.check(
+      found,
+      names.map((name) => ownProperty(record, name)),
+      isLast,
+    );
+    if (refusal !== null) throw refusal;
+    records.push(record);
+  };
+  let held: CsvRow | null = null;
+  for (const found of csvRows(lines.slice(hint.length), delimiter, hint === '' ? 1 : 2)) {
+    if (found.filledCount === 0 || found.line <= (header?.line ?? 0) || isHeaderAgain(found, layout))
+      continue;
+    if (held !== null) add(held, false);
+    held = found;
   }
-  if (last !== null) totals.refuseLast(last);
+  if (held !== null) add(held, true);
   return records;
+}
+
+/** Begins the first line of a row's body, before the reason why its row is refused. */
+export const REFUSAL_MARK = 'refused=';
+
+/** Reads a body that `splitCsv` has made. Its lines are not those of the file, so no message names one. @throws FormatError */
+export function readCsvRow(text: string, options: CsvOptions, row: Shape): Context {
+  if (text.startsWith(REFUSAL_MARK))
+    throw new FormatError(text.slice(REFUSAL_MARK.length, 300).replace(/\n.*/s, ''));
+  let records: readonly Context[];
+  try {
+    records = readCsv(text, options, row, ([first]) => first ?? null);
+  } catch (error) {
+    if (!(error instanceof FormatError)) throw error;
+    throw new FormatError(error.message.replace(/(^| in )line \d+/, '$1the row'), error.isTooLarge);
+  }
+  const [record] = records;
+  if (record !== undefined && records.length === 1) return record;
+  throw new FormatError(`it has ${records.length} rows, and a message of this channel is one row`);
 }
 
 /** The first rows that are not empty. A fault ends the sample; the real scan reports it. */
@@ -86,8 +174,20 @@ function sampleOf(text: string, delimiter: string, firstLine: number): readonly 
   return sample;
 }
 
+/** Without a header, the one that gives the most rows with a cell for each column. */
+function delimiterForWidth(text: string, width: number, decimal: Dialect['decimal']): string {
+  if (width === 1) return decimal === ',' ? ';' : ',';
+  const counts = CSV_DELIMITERS.map(
+    (delimiter) =>
+      sampleOf(text, delimiter, 1).filter(
+        ({ cells }) => cells.length >= width && cells.slice(width).join('') === '',
+      ).length,
+  );
+  return CSV_DELIMITERS[counts.indexOf(Math.max(1, ...counts))] ?? findDelimiter(text, decimal);
+}
+
 /** The one that gives the most rows of one width. A decimal comma gives one less than the delimiter, for the header has none. */
-function findDelimiter(text: string): string {
+function findDelimiter(text: string, decimal: Dialect['decimal']): string {
   const scored = CSV_DELIMITERS.map((delimiter) => {
     const widths = sampleOf(text, delimiter, 1).map(({ cells }) => cells.length);
     const counts = widths.map((width) =>
@@ -104,7 +204,12 @@ function findDelimiter(text: string): string {
   const [best] = scored
     .filter(({ count, isInFirstRow }) => count > 1 || isInFirstRow)
     .toSorted((one, other) => other.count - one.count || other.width - one.width);
-  return best?.delimiter ?? ',';
+  if (decimal !== ',') return best?.delimiter ?? ',';
+  // One column of amounts is not two.
+  const isAmounts =
+    best === undefined ||
+    (best.delimiter === ',' && best.width === 2 && !best.isInFirstRow && !text.includes('"'));
+  return isAmounts ? ';' : best.delimiter;
 }
 
 function findHeader(sample: readonly CsvRow[], known: readonly string[]): CsvRow | null {

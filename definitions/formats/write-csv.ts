@@ -8,6 +8,10 @@ import type { CsvOptions } from './read-csv.ts';
 
 /** A spreadsheet would run such a cell as a formula, even in quotes. An apostrophe before it keeps it text. */
 const FORMULA = /^(?:[\t\r]|\s*[=+\-@＝＋－＠])/;
+/** An amount such as `-1.200,50` is none. A plus needs a fraction, or a spreadsheet would take a phone number for an amount. */
+const AMOUNT =
+  /^(?:-|\+(?=.*[.,]\d+$))(?:\d+(?:[.,'’ \u00a0\u202f]\d{3})*(?:[.,]\d+)?|[.,]\d+)(?:e[-+]?\d+)?$/i;
+const isFormula = (text: string): boolean => FORMULA.test(text) && !(text.length < 100 && AMOUNT.test(text));
 /** Rows with different keys make a table much larger than the value. */
 export const MAX_WRITTEN_CELLS = 2_000_000;
 
@@ -21,8 +25,7 @@ export function writeCsv(value: Value, { delimiter, decimal, hasHeader, columns 
     throw new FormatError(`it has more than ${MAX_COLUMNS} columns or ${MAX_WRITTEN_CELLS} cells`, true);
   const separator = delimiter ?? (decimal === ',' ? ';' : ',');
   const cellOf = (cell: Value, index: number): string => {
-    if (typeof cell === 'string')
-      return quoted(FORMULA.test(cell) ? `'${cell}` : cell, /[",;|\t\r\n]|^\s|\s$/);
+    if (typeof cell === 'string') return quoted(isFormula(cell) ? `'${cell}` : cell, /[",;|\t\r\n]|^\s|\s$/);
     if (isFeelNumber(cell))
       return quoted(toText(cell).replace('.', decimal ?? '.'), separator === ',' ? /,/ : /"/);
     if (cell instanceof Temporal) return cellOf(cell.text, index);
@@ -31,7 +34,7 @@ export function writeCsv(value: Value, { delimiter, decimal, hasHeader, columns 
   };
   const rows = records.map((record) => names.map((name) => ownProperty(record, name) ?? null));
   return [...(hasHeader && names.length > 0 ? [names] : []), ...rows]
-    .map((row) => `${row.map(cellOf).join(separator)}\r\n`)
+    .map((row) => `${row.map(cellOf).join(separator) || '""'}\r\n`)
     .join('');
 }
 

@@ -153,15 +153,15 @@ function isForJobs(channels: PackageModel['channels'], edition: Edition): boolea
   return channels.size > 0 && isOfJobs && hasBehaviour({ edition }, 'packages-for-jobs');
 }
 
-/** CSV and XML are read by their schema, so their channels carry it. */
+/** CSV, XML and forms are read by their schema, so their channels carry it. */
 function withSchemas(
   channels: PackageModel['channels'],
   schemas: PackageModel['schemas'],
 ): PackageModel['channels'] {
   return new Map(
     [...channels].map(([name, channel]) => {
-      const isTyped = channel.codec === 'csv' || channel.codec === 'xml';
-      return [name, isTyped ? { schemas: schemas.get(channel.schemaName ?? ''), ...channel } : channel];
+      const { schemaName } = channel;
+      return [name, schemaName === null ? channel : { schemas: schemas.get(schemaName), ...channel }];
     }),
   );
 }

@@ -3,6 +3,7 @@
  * Source: CloudEvents 1.0, HTTP protocol binding §3.1 (binary) and §3.2 (structured), and JSON event format §3.1.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { newId } from '../../base/new-id.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import { codecFor, decodeBody, type DecodedChannel } from './codec.ts';
@@ -10,13 +11,40 @@ import { codecFor, decodeBody, type DecodedChannel } from './codec.ts';
 export const STRUCTURED_TYPE = 'application/cloudevents+json';
 
 /** The attributes of a binary-mode event. Empty: the message is none. @throws EngineError */
-export function binaryAttributes({ headers, contentType }: InboundDelivery): Context {
+function binaryAttributes({ headers, contentType }: InboundDelivery): Context {
   const event: Record<string, Value> = {};
   for (const name of Object.keys(headers)) {
     if (name.startsWith('ce-')) event[name.slice(3)] = headerText(name, headers[name] ?? '');
   }
   if (contentType !== null && 'specversion' in event) event['datacontenttype'] ??= contentType;
   return event;
+}
+
+/** The attributes of a message that is not a structured event, by its channel's `cloudevents-mode`. @throws EngineError */
+export function attributesOf({ name, eventMode }: DecodedChannel, delivery: InboundDelivery): Context {
+  if (eventMode === 'none') return {};
+  const event = binaryAttributes(delivery);
+  if (eventMode === 'binary') requireAttributes(name, event);
+  if (eventMode !== 'wrap' || 'specversion' in event) return event;
+  const { tenant, module, headers, contentType } = delivery;
+  return {
+    specversion: '1.0',
+    id: headers['idempotency-key'] ?? newId(),
+    source: `/${tenant}/${module}/${encodeURIComponent(name)}`,
+    type: headers['message-type'] ?? name,
+    ...(contentType !== null && { datacontenttype: contentType }),
+    ...event,
+  };
+}
+
+function requireAttributes(channel: string, event: Context): void {
+  const missing = ['specversion', 'id', 'source', 'type'].find(
+    (name) => typeof event[name] !== 'string' || event[name] === '',
+  );
+  if (missing !== undefined)
+    throw invalid(
+      `Channel ${channel} takes only CloudEvents in the mode of its cloudevents-mode, and the attribute ${missing} is missing.`,
+    );
 }
 
 /** A `%` that begins no escape stays, because senders that do not encode are common. */
@@ -37,20 +65,21 @@ export function structuredEvent(
   { contentType, body }: InboundDelivery,
   messageType: string | undefined,
 ): { readonly event: Context; readonly payload: Value } {
-  const envelope = decodeBody({ ...channel, codec: 'json' }, contentType, body);
+  const envelope = decodeBody({ name: channel.name, codec: 'json', schemaName: null }, contentType, body);
   const type = isContext(envelope) ? ownProperty(envelope, 'type') : null;
   if (!isContext(envelope) || typeof type !== 'string')
     throw invalid(
       `The body on channel ${channel.name} is no CloudEvent: it must be a JSON object with id, source, specversion and type.`,
     );
   const { data = null, data_base64: base64 = null, ...event } = envelope;
+  if (channel.eventMode === 'structured') requireAttributes(channel.name, event);
   const dataType = typeof event['datacontenttype'] === 'string' ? event['datacontenttype'] : null;
   const decode = (bytes: Uint8Array, declared: string | null): Value =>
     decodeBody(channel, declared, bytes, messageType ?? type);
   const codec = codecFor(channel, dataType);
   if (data !== null || base64 === null) {
     // JSON holds such data as a string, which has no charset of its own any more.
-    const isText = typeof data === 'string' && (codec === 'csv' || codec === 'xml');
+    const isText = typeof data === 'string' && (codec === 'csv' || codec === 'xml' || codec === 'form');
     return { event, payload: isText ? decode(Buffer.from(`\ufeff${data}`), dataType) : data };
   }
   if (typeof base64 !== 'string' || !/^[A-Za-z0-9+/]*={0,2}$/.test(base64) || base64.length % 4 === 1)

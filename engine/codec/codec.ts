@@ -4,8 +4,12 @@
  * K1 A number is kept exactly or the payload is refused; text that PostgreSQL cannot store (NUL, lone
  *    surrogates) is refused. Nothing is repaired.
  */
+import { isUtf8 } from 'node:buffer';
 import { EngineError } from '../../base/engine-error.ts';
-import { encodeText, toUtf8 } from '../../base/http/charset.ts';
+import { encodeText, toUtf8, withCharset } from '../../base/http/charset.ts';
+import { FormatError } from '../../definitions/formats/format-error.ts';
+import { formatOf } from '../../definitions/formats/media-format.ts';
+import { multipartBody } from '../../definitions/formats/write-body.ts';
 import { schemaFileOf, type ChannelDefinition, type Codec } from '../../definitions/model/package-model.ts';
 import { defaultJsonLimits, parseExactJson } from '../../definitions/values/exact-json.ts';
 import { toPlainJson, toPlainJsonBytes } from '../../definitions/values/plain-json.ts';
@@ -17,7 +21,11 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: false });
 const BODY_LIMITS = { ...defaultJsonLimits, isOnlyCopy: true };
 
 /** What of a channel says how its bodies are read. */
-export type DecodedChannel = Pick<ChannelDefinition, 'name' | 'codec' | 'schemaName' | 'schemas' | 'csv'>;
+export type DecodedChannel = Pick<
+  ChannelDefinition,
+  'name' | 'codec' | 'schemaName' | 'schemas' | 'csv' | 'charset' | 'eventMode'
+> &
+  Partial<Pick<ChannelDefinition, 'auth'>>;
 
 /** The media type without parameters, in lower case. */
 export function mediaType(contentType: string | null): string | null {
@@ -42,13 +50,24 @@ export function codecFor(channel: DecodedChannel, contentType: string | null): C
   return type === 'application/octet-stream' ? 'bytes' : null;
 }
 
-function codecOf(channel: DecodedChannel, contentType: string | null): Codec {
+/** `curl -d` labels everything as a form, also JSON. */
+function isForm(contentType: string | null, body: Uint8Array): boolean {
+  if (mediaType(contentType) === 'multipart/form-data') return true;
+  return (
+    formatOf(contentType) === 'form' &&
+    /^(?!\s*[{["<])[^=]+=/.test(Buffer.from(body.subarray(0, 1_000)).toString('latin1'))
+  );
+}
+
+function codecOf(channel: DecodedChannel, contentType: string | null, body: Uint8Array): Codec {
+  if (channel.codec === null && isForm(contentType, body)) return 'form';
+  if (channel.codec === 'form' && isJsonType(mediaType(contentType))) return 'json';
   const codec = codecFor(channel, contentType);
   if (codec !== null) return codec;
   const type = mediaType(contentType) ?? '';
   throw new EngineError(
     'SUTRA.CODEC.CONTENT_TYPE_UNSUPPORTED',
-    `Channel ${channel.name} has no codec for content type ${type}; send application/json, text/*, application/yaml or application/octet-stream, or set codec: in channels.yaml.`,
+    `Channel ${channel.name} has no codec for content type ${type}; send application/json, a form with fields, text/*, application/yaml or application/octet-stream, or set codec: in channels.yaml.`,
     { attributes: { channel: channel.name, contentType: type } },
   );
 }
@@ -60,13 +79,21 @@ export function decodeBody(
   given: Uint8Array,
   messageType: string | null = null,
 ): Value {
-  const codec = codecOf(channel, contentType);
-  if (codec === 'csv' || codec === 'xml') {
+  const codec = codecOf(channel, contentType, given);
+  if (codec === 'csv' || codec === 'xml' || codec === 'form') {
     const schema = channel.schemas?.get(schemaFileOf(channel.schemas, messageType) ?? '');
-    return decodeTextFormat(codec, channel, schema, contentType, given);
+    const value = decodeTextFormat(codec, channel, schema, contentType, given);
+    return codec === 'form' ? withoutWrapping(channel, value) : value;
   }
   if (codec === 'bytes') return Buffer.from(given).toString('base64');
-  const body = inUtf8(given, contentType, channel.name);
+  // JSON is UTF-8 by its standard, whatever the channel's other bodies are.
+  const isOwnCharset =
+    channel.charset !== undefined && !(codec === 'json' && isUtf8(given) && !given.includes(0));
+  const body = inUtf8(
+    given,
+    isOwnCharset ? withCharset(contentType ?? 'text/plain', channel.charset) : contentType,
+    channel.name,
+  );
   if (codec === 'json') {
     // An empty body carries no payload: the message is the mere fact.
     if (body.length === 0) return null;
@@ -75,6 +102,14 @@ export function decodeBody(
   const text = decodeText(body, channel.name);
   if (codec === 'text') return text;
   return decodeJson(Buffer.from(yamlToJson(text, channel.name)), `the body on channel ${channel.name}`);
+}
+
+/** Slack's interactions, and GitHub's webhooks as forms, are JSON in the one field `payload`. */
+function withoutWrapping({ name, auth }: DecodedChannel, form: Value): Value {
+  if ((auth?.kind !== 'slack' && auth?.kind !== 'github') || !isContext(form)) return form;
+  const { payload, ...others } = form;
+  if (typeof payload !== 'string' || Object.keys(others).length > 0) return form;
+  return decodeJson(Buffer.from(payload), `the field payload on channel ${name}`);
 }
 
 function inUtf8(body: Uint8Array, contentType: string | null, channel: string): Uint8Array {
@@ -119,7 +154,7 @@ function decodeText(body: Uint8Array, channel: string): string {
   return text;
 }
 
-/** What a delivery carries for a value: JSON, or the text itself for a text type. */
+/** What a delivery carries for a value: JSON, the text itself for a text type, or the parts of a multipart form. */
 export function encodeBody(
   contentType: string | null,
   value: Value,
@@ -127,6 +162,14 @@ export function encodeBody(
   if (contentType === null || contentType === 'application/json')
     return { contentType: 'application/json', body: toPlainJsonBytes(value) };
   const type = mediaType(contentType);
+  if (type === 'multipart/form-data' && typeof value !== 'string') {
+    try {
+      return multipartBody(contentType, value);
+    } catch (error) {
+      // The turn has refused such a value, unless its deployment is of release 0.1.0.
+      if (!(error instanceof FormatError)) throw error;
+    }
+  }
   if (type === null || isJsonType(type) || typeof value !== 'string')
     return encodeText(toPlainJson(value), contentType);
   if (type === 'application/octet-stream') return { contentType, body: Buffer.from(value, 'base64') };

@@ -2,7 +2,7 @@
 import type { Value } from '../../definitions/values/value.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
-import { binaryAttributes, STRUCTURED_TYPE, structuredEvent } from './cloud-events.ts';
+import { attributesOf, STRUCTURED_TYPE, structuredEvent } from './cloud-events.ts';
 import { decodeBody, mediaType, type DecodedChannel } from './codec.ts';
 
 /** Never given to a process, whoever sends them. */
@@ -16,11 +16,16 @@ const reservedHeaders: ReadonlySet<string> = new Set([
 export function decodeMessage(channel: DecodedChannel, delivery: InboundDelivery): InboundMessage {
   const headers = cleanHeaders(delivery.headers);
   const named = headers['message-type'];
-  if (mediaType(delivery.contentType) === STRUCTURED_TYPE) {
+  const { eventMode } = channel;
+  const mayBeStructured = eventMode !== 'none' && eventMode !== 'binary';
+  if (
+    eventMode === 'structured' ||
+    (mayBeStructured && mediaType(delivery.contentType) === STRUCTURED_TYPE)
+  ) {
     const { event, payload } = structuredEvent(channel, delivery, named);
     return { payload, headers, event, messageType: named ?? text(event['type']) };
   }
-  const event = binaryAttributes(delivery);
+  const event = attributesOf(channel, delivery);
   const messageType = named ?? text(event['type']);
   return {
     payload: decodeBody(channel, delivery.contentType, delivery.body, messageType),

@@ -42,7 +42,7 @@ const developmentOnly = ['test', 'bench', 'tools'];
 
 /** From the bottom up: a zone imports only zones that come before it. */
 export const importRules: Readonly<Record<string, ZoneRule>> = {
-  base: { ours: [], packages: ['luxon', 'uuid', 'node:'] },
+  base: { ours: [], packages: ['iconv-lite', 'luxon', 'uuid', 'node:'] },
   config: { ours: ['base'], packages: ['yaml', 'node:fs', 'node:path'] },
   definitions: {
     ours: ['base'],
@@ -67,6 +67,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'engine/core': {
     ours: [
       'base/backoff.ts',
+      'base/http/charset.ts',
       'base/invariant-error.ts',
       'base/redact-secrets.ts',
       'base/trace-context.ts',
@@ -87,7 +88,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'engine/codec': {
     ours: ['base', 'definitions', 'engine/ports', 'engine/core'],
-    packages: ['ajv', 'yaml', 'node:vm'],
+    packages: ['ajv', 'yaml', 'node:buffer', 'node:vm'],
   },
   'engine/deployments': { ours: foundation, packages: ['node:'] },
   'engine/turns': { ours: [...foundation, 'engine/codec', 'engine/deployments'], packages: ['node:'] },
@@ -130,7 +131,13 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'channels/http': { ours: transport, packages: ['node:'] },
   // Messages have the same headers and CloudEvents as over HTTP.
   'channels/broker': {
-    ours: [...transport, 'channels/http', 'engine/scheduler/refusal.ts', 'engine/store/broker-sessions.ts'],
+    ours: [
+      ...transport,
+      'channels/http',
+      'definitions/formats',
+      'engine/scheduler/refusal.ts',
+      'engine/store/broker-sessions.ts',
+    ],
     packages: ['amqplib', '@nats-io/transport-node', '@nats-io/jetstream', 'mqtt', 'node:'],
   },
   'channels/local': { ours: transport, packages: ['node:'] },

@@ -16,7 +16,8 @@ describe('a body with a declared charset', () => {
     ['utf-16', 'feff004b00e4', 'Kä'],
     ['utf-16', '004b00e4', 'Kä'],
     ['utf-16le', '4b00e400', 'Kä'],
-    ['cp437', '4b', 'K'],
+    ['cp437', '4b84', 'Kä'],
+    ['utf-8', 'fffe4b00e400', 'Kä'],
     ['binary', '4bc3a4', 'Kä'],
     ['utf8mb4', '4bc3a4', 'Kä'],
   ] as const) {
@@ -39,7 +40,7 @@ describe('a body with a declared charset', () => {
   }
 
   for (const [charset, hex, isUnknown] of [
-    ['cp437', '84', true],
+    ['klingon', '84', true],
     ['utf-7', '2b414f51', true],
     ['utf-16le', '4b', false],
     ['shift_jis', '93', false],
@@ -57,6 +58,11 @@ describe('a body that we write is in the charset that its content type names', (
     ['text/csv', 'ä', 'text/csv', 'c3a4'],
     ['text/csv; charset=ISO-8859-1', 'ä', 'text/csv; charset=ISO-8859-1', 'e4'],
     ['text/csv; charset=ISO-8859-1; header=absent', '€', 'text/csv; charset=utf-8; header=absent', 'e282ac'],
+    ['text/csv; charset=windows-1252', '€', 'text/csv; charset=windows-1252', '80'],
+    ['text/csv; charset=ISO-8859-2', 'ł', 'text/csv; charset=ISO-8859-2', 'b3'],
+    ['text/csv; charset=shift_jis', '日本', 'text/csv; charset=shift_jis', '93fa967b'],
+    ['text/csv; charset=utf-16', 'ä', 'text/csv; charset=utf-16', 'fffee400'],
+    ['text/csv; charset=us-ascii', 'ä', 'text/csv; charset=utf-8', 'c3a4'],
     ['text/csv; charset="shift_jis"', 'ä', 'text/csv; charset=utf-8', 'c3a4'],
   ] as const) {
     it(`${text} as ${asked}`, () => {

@@ -111,6 +111,43 @@ describe('CSV', () => {
     assert.equal(writeCsv({ '+a': 1.5, b: 2 }, { ...defaultCsvOptions, decimal: ',' }), "'+a;b\r\n1,5;2\r\n");
   });
 
+  it('writes amounts as they are, and guards what only begins like one', () => {
+    const cell = (a) =>
+      writeCsv({ a }, { ...defaultCsvOptions, hasHeader: false })
+        .trimEnd()
+        .replaceAll('"', '');
+    for (const amount of ['-12.50', '-1.200,50', '-1 200', '-.5', '-1E+3', '+12,50'])
+      assert.equal(cell(amount), amount);
+    for (const text of ['-1+2', '-A1', '-1-1', '+4930123456', '-2,3+cmd|x', '-1\n=2'])
+      assert.equal(cell(text), `'${text}`);
+  });
+
+  it('loses no row of a body without a header', () => {
+    const absent = 'text/csv; header=absent';
+    assert.deepEqual(read(typed, 'a,1\nb,2', absent), [
+      { name: 'a', amount: 1 },
+      { name: 'b', amount: 2 },
+    ]);
+    assert.throws(() => read(plain, 'a,1\nb,2', absent), /names no columns/);
+    const bare = (columns) =>
+      channelOf(`codec: csv, csv: { header: false, decimal: ',', columns: ${columns} }`);
+    const two = bare('{ net: number, tax: number }');
+    for (const body of ['10,5;2,1', '"10,5","2,1"', '10,5\t2,1', 'Net;Tax\n10,5;2,1'])
+      assert.deepEqual(read(two, body), [{ net: 10.5, tax: 2.1 }]);
+    assert.deepEqual(read(two, 'tax;net\n1;2', 'text/csv; header=present'), [{ tax: 1, net: 2 }]);
+    assert.deepEqual(read(bare('{ net: number }'), '10,5\n2,5'), [{ net: 10.5 }, { net: 2.5 }]);
+    const one = channelOf("codec: csv, csv: { decimal: ',', columns: { net: number } }");
+    assert.deepEqual(read(one, 'net\n10,5\n2,5'), [{ net: 10.5 }, { net: 2.5 }]);
+  });
+
+  it("takes the charset of the content type before the channel's", () => {
+    const latin = channelOf('codec: csv, csv: { charset: windows-1252 }');
+    assert.deepEqual(read(latin, 'a\nö', 'text/csv; charset=utf-8'), [{ a: 'ö' }]);
+    const dos = channelOf('charset: cp850');
+    assert.equal(read(dos, Buffer.from([0x94]), 'text/plain'), 'ö');
+    assert.equal(read(dos, '"ö"', 'application/json'), 'ö');
+  });
+
   it('reads back what it writes', () => {
     const text = fc.string({ unit: fc.constantFrom('x', ',', ';', '"', '\n', ' ', '|', 'ä'), minLength: 1 });
     const rows = fc.array(
@@ -121,6 +158,37 @@ describe('CSV', () => {
       fc.property(rows, (given) => assert.deepEqual(read(typed, writeCsv(given, defaultCsvOptions)), given)),
     );
   });
+});
+
+describe('a form', () => {
+  const TYPE = 'application/x-www-form-urlencoded';
+  const plain = channelOf('codec: form');
+
+  it('is a context of strings, unless a schema says more', () => {
+    assert.equal(
+      toPlainJson(read(plain, 'a=1+%2B%C3%A4&b&c=1&c=2&d[e]=5%&__proto__=x\n')),
+      '{"a":"1 +ä","b":"","c":["1","2"],"d[e]":"5%","__proto__":"x"}',
+    );
+    assert.deepEqual(read(plain, 'a=%80', `${TYPE}; charset=windows-1252`), { a: '€' });
+    const properties = {
+      n: { type: 'number' },
+      m: { type: 'number' },
+      ok: { type: 'boolean' },
+      tags: { type: 'array' },
+    };
+    const typed = channelOf('ack-mode: on-persist', { properties });
+    assert.deepEqual(read(typed, 'n=1.5&m=&ok=on&tags=x', TYPE), { n: 1.5, ok: true, tags: ['x'] });
+    assert.deepEqual(read(typed, '{"n":"a=b"}', TYPE), { n: 'a=b' });
+  });
+
+  for (const [body, message, type] of [
+    ['a=%E4', /field 1 is not UTF-8/],
+    ['a=%00', /NUL/],
+    ['a=1\nb=2', /several lines/],
+    ['a=1&'.repeat(10_001), /more than 10000 fields/],
+    ['--x\r\n', /closing boundary is missing/, 'multipart/form-data; boundary=x'],
+  ])
+    it(`is refused with ${message.source}`, () => assert.throws(() => read(plain, body, type), { message }));
 });
 
 describe('XML', () => {

@@ -22,7 +22,6 @@ import { evaluateOver, headerText, headerValue, kindOf } from './evaluate.ts';
 
 /** Many servers refuse a longer request line. */
 export const MAX_URL_LENGTH = 8_000;
-const FORM = /^application\/x-www-form-urlencoded\b/i;
 
 export type OutgoingMessage = Pick<SendEffect, 'headers' | 'contentType' | 'body'>;
 type Compute = (part: Computed) => Value;
@@ -60,9 +59,7 @@ export function connectorRequest(step: Step, connector: Connector, given: Outgoi
   if (!hasBody) return { headers, contentType: 'text/plain', body: '' };
   const contentType = connector.contentType ?? given.contentType ?? 'application/json';
   const body = connector.body === null ? input : compute(connector.body);
-  if (!FORM.test(contentType)) return { headers, contentType, body };
-  if (!isContext(body)) throw invalid(`the body of a form must be a context, and is a ${kindOf(body)}`);
-  return { headers, contentType, body: encodeFields(Object.entries(body), 'form field') };
+  return { headers, contentType, body };
 }
 
 function urlOf(connector: Connector, compute: Compute): string {
@@ -76,10 +73,7 @@ function urlOf(connector: Connector, compute: Compute): string {
     if (/\/\.{1,2}(?:\/|$)/.test(path)) throw invalid('a segment of the path is "." or ".."');
     url.pathname = url.pathname.replace(/\/$/, '') + path;
   }
-  const query = encodeFields(
-    [...connector.query].map(([name, part]) => [name, compute(part)]),
-    'query parameter',
-  );
+  const query = encodeQuery([...connector.query].map(([name, part]) => [name, compute(part)]));
   if (query !== '') url.search = url.search === '' ? query : `${url.search}&${query}`;
   if (url.href.length <= MAX_URL_LENGTH) return url.href;
   throw invalid(`the URL has ${url.href.length} characters; the limit is ${MAX_URL_LENGTH}`);
@@ -104,11 +98,12 @@ function segmentOf({ text: expression }: CompiledExpression, value: Value): stri
 }
 
 /** Null is left out, and a list repeats its name. */
-function encodeFields(fields: readonly (readonly [string, Value])[], what: string): string {
+function encodeQuery(fields: readonly (readonly [string, Value])[]): string {
   const pairs = fields.flatMap(([name, value]) =>
     (Array.isArray(value) ? (value as readonly Value[]) : [value]).flatMap((item) => {
       const text = headerText(item);
-      if (text === null && item !== null) throw invalid(`the ${what} ${name} holds a ${kindOf(item)}`);
+      if (text === null && item !== null)
+        throw invalid(`the query parameter ${name} holds a ${kindOf(item)}`);
       return text === null ? [] : [`${encode(name)}=${encode(text)}`];
     }),
   );

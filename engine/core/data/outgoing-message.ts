@@ -2,24 +2,22 @@
  * Gives a message the form that its channel and content type ask for. This happens in the turn, so that a value which has
  * no such form fails its element and not the commit.
  */
+import { encodeIn, namedCharset, withCharset } from '../../../base/http/charset.ts';
+import { transportKindOf } from '../../../definitions/channels/transports.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import { FormatError } from '../../../definitions/formats/format-error.ts';
-import { formatOf } from '../../../definitions/formats/media-format.ts';
-import { defaultCsvOptions, type CsvOptions } from '../../../definitions/formats/read-csv.ts';
-import { writeCsv } from '../../../definitions/formats/write-csv.ts';
-import { writeXmlValue } from '../../../definitions/formats/xml-value.ts';
+import { formatOf, xmlEncodingOf } from '../../../definitions/formats/media-format.ts';
+import type { CsvOptions } from '../../../definitions/formats/read-csv.ts';
+import { writeBody } from '../../../definitions/formats/write-body.ts';
 import type { ChannelDefinition, CloudEventDefinition } from '../../../definitions/model/package-model.ts';
-import type { Value } from '../../../definitions/values/value.ts';
+import { isContext, type Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { computeOver, connectorRequest, type OutgoingMessage } from './connector-request.ts';
 import { headerValue } from './evaluate.ts';
 
-const CONTENT_TYPES: Readonly<Record<string, string>> = {
-  csv: 'text/csv; charset=utf-8',
-  xml: 'application/xml; charset=utf-8',
-};
+type Content = Pick<OutgoingMessage, 'contentType' | 'body'>;
 
 /** @param given its content type is null unless the step names one @throws ElementFailure */
 export function outgoingMessage(
@@ -28,33 +26,78 @@ export function outgoingMessage(
   channel: ChannelDefinition | undefined,
   given: OutgoingMessage,
 ): OutgoingMessage {
-  const own = CONTENT_TYPES[channel?.codec ?? ''];
-  let message = own === undefined || given.contentType !== null ? given : { ...given, contentType: own };
+  const own = given.contentType === null && channel !== undefined ? contentTypeOf(channel, given.body) : null;
+  let message = own === null ? given : { ...given, contentType: own };
   if (channel?.cloudEvent !== undefined)
     message = { ...message, headers: eventHeaders(step, channel.cloudEvent, given) };
   if (channel?.connector !== undefined) message = connectorRequest(step, channel.connector, message);
-  const body = writtenBody(scope, message.contentType, message.body, channel?.csv);
-  return body === message.body ? message : { ...message, body };
+  const content = written(scope, message, channel, channel?.csv);
+  return content === message ? message : { ...message, ...content };
 }
 
-/** The text of a CSV or XML body. A string is that text already, and other types are left to the codec. @throws ElementFailure */
-export function writtenBody(
+/** A reply is written as the channel of its request writes, if it names the format. @throws ElementFailure */
+export function replyContent({ before, context }: Step, scope: LiveScope, given: Content): Content {
+  if (given.contentType === null) return given;
+  const channel =
+    before.replyTo === null ? undefined : context.channels?.outgoingOf?.(before.replyTo.channel);
+  const csv = channel?.csv;
+  // The columns are those of the request. A reply with others is another table.
+  const isOfRequest = (row: Value): boolean =>
+    isContext(row) && Object.keys(row).every((name) => csv?.columns?.names.includes(name));
+  const isSameTable = Array.isArray(given.body) ? given.body.every(isOfRequest) : isOfRequest(given.body);
+  return written(
+    scope,
+    given,
+    channel,
+    !csv || isSameTable ? csv : { ...csv, columns: null, hasHeader: true },
+  );
+}
+
+function contentTypeOf({ codec, csv, charset = 'utf-8' }: ChannelDefinition, body: Value): string | null {
+  if (codec === 'csv')
+    return `text/csv; charset=${charset}${csv?.hasHeader === false ? '; header=absent' : ''}`;
+  if (codec === 'xml') return `application/xml; charset=${ownCharset(body) ?? charset}`;
+  return codec === 'form' ? 'application/x-www-form-urlencoded' : null;
+}
+
+/** Of a body that is XML already. */
+function ownCharset(body: Value): string | null {
+  return typeof body === 'string' ? (xmlEncodingOf(body)?.toLowerCase() ?? null) : null;
+}
+
+/** @throws ElementFailure */
+function written(
   { graph }: LiveScope,
-  contentType: string | null,
-  body: Value,
-  csv: CsvOptions = defaultCsvOptions,
-): Value {
-  const format = formatOf(contentType);
-  if (format === null || typeof body === 'string') return body;
-  if (body === null) return '';
+  given: Content,
+  channel: ChannelDefinition | undefined,
+  csv: CsvOptions | undefined,
+): Content {
+  if (given.contentType === null || given.contentType === 'application/json') return given;
+  const format = formatOf(given.contentType);
+  const isText = format === null ? /^text\//i.test(given.contentType) : format !== 'multipart';
+  const declared = format === 'xml' ? ownCharset(given.body) : null;
+  const wanted = declared === 'utf-8' ? null : (declared ?? channel?.charset);
+  const contentType = isText ? withCharset(given.contentType, wanted) : given.contentType;
   try {
-    return format === 'csv' ? writeCsv(body, csv) : writeXmlValue(body);
+    const body = writeBody(contentType, given.body, csv);
+    const charset = namedCharset(contentType);
+    // Elsewhere such text leaves as UTF-8, and says so. A file cannot say so, and a channel's reader expects its charset.
+    const isFixed =
+      channel?.charset !== undefined ||
+      declared !== null ||
+      transportKindOf(channel)?.broker?.place === 'folder';
+    const isChecked =
+      isFixed && charset !== null && charset !== 'utf-8' && hasBehaviour(graph.process, 'declared-formats');
+    if (isChecked && typeof body === 'string' && encodeIn(body, charset) === null)
+      throw new FormatError(`it has a character that ${charset} lacks`);
+    return { contentType, body };
   } catch (error) {
     if (!(error instanceof FormatError)) throw error;
-    if (!hasBehaviour(graph.process, 'strict-formats')) return body;
+    if (!hasBehaviour(graph.process, 'strict-formats')) return given;
+    const name = format === 'csv' || format === 'xml' ? format.toUpperCase() : given.contentType;
     throw new ElementFailure(
       'SUTRA.CORE.BODY_UNWRITABLE',
-      `the body cannot be written as ${format.toUpperCase()}: ${error.message}`,
+      `the body cannot be written as ${name}: ${error.message}`,
     );
   }
 }

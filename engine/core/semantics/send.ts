@@ -5,7 +5,7 @@ import { auditSend } from '../data/audit.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
-import { outgoingMessage, writtenBody } from '../data/outgoing-message.ts';
+import { outgoingMessage, replyContent } from '../data/outgoing-message.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
@@ -114,9 +114,11 @@ export function sendReply(
 ): void {
   const definition = node.reply;
   if (definition === null) return;
-  const { contentType } = definition;
   const headers = evaluateHeaders(step, token, definition.headers);
   const value = definition.body === null ? null : evaluateVariables(step, token, definition.body);
-  const body = writtenBody(token.scope, contentType, value);
+  const { contentType, body } = replyContent(step, token.scope, {
+    contentType: definition.contentType,
+    body: value,
+  });
   step.effects.push({ kind: 'reply', elementId: token.elementId, contentType, headers, body });
 }

@@ -190,7 +190,8 @@ export const coreCodes = {
   'SUTRA.CORE.BODY_UNWRITABLE': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'The body of a message or reply has no form in CSV or XML, which its content type names.',
+    meaning:
+      'The body of a message or reply cannot be written in the format or charset that its content type or channel names.',
     remedy: 'The instance is kept at the element, and nothing was sent. Correct the variables and retry it.',
   },
   'SUTRA.CORE.HTTP_REQUEST_INVALID': {

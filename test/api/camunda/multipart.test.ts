@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { EngineError } from '../../../base/engine-error.ts';
-import { readMultipart, textOf, type FormPart } from '../../../server/api/camunda/shared/multipart.ts';
+import { readMultipart, textOf, type FormPart } from '../../../base/http/multipart.ts';
 
 const FORM = 'multipart/form-data; boundary=b';
 

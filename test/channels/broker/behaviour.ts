@@ -308,6 +308,42 @@ function brokerRules(stage: Stage): void {
     );
   });
 
+  // Source: the protocol bindings of CloudEvents 1.0.
+  const [prefix, subject] = {
+    rabbitmq: ['cloudEvents_', 'Köln 5%25'],
+    mqtt: ['', 'Köln 5%25'],
+    kafka: ['ce_', 'Köln 5%25'],
+  }[end.name] ?? ['ce-', 'K%C3%B6ln%205%2525'];
+  if (end.name !== 'file')
+    it("sends and receives binary CloudEvents by its protocol's binding", async () => {
+      const from = { ...end.channel('bound-in', 'inbound'), 'dedup-key': '=event.id + event.subject' };
+      const to = {
+        ...end.channel('bound-out', 'outbound'),
+        cloudevents: { type: 'relayed', subject: 'Köln 5%25' },
+      };
+      const steps = [{ start: 'in', type: 'placed' }, { send: 'out' }];
+      await stage.engine.deploy(filesOf('bound', { in: from, out: to }, steps));
+      await stage.until('bound', 'up');
+      const out = await stage.listen('bound-out');
+      const event = Object.entries({ specversion: '1.0', source: '/shop', type: 'placed', subject });
+      const spellings = end.name === 'rabbitmq' ? [prefix, 'cloudEvents:'] : [prefix];
+      for (const [index, each] of spellings.entries()) {
+        const headers = [...event, ['id', `E-${index}`]].map(([name, value]) => [each + name, value]);
+        await stage.send('bound', { n: 1 }, undefined, Object.fromEntries(headers));
+      }
+      const untyped = { ...Object.fromEntries(event), subject: 'Köln 5%25', id: 'U', data: { n: 1 } };
+      const isUntyped = end.name === 'nats' || end.name === 'mqtt';
+      if (isUntyped) await stage.send('bound', untyped);
+      await eventually(() => out.length === spellings.length + Number(isUntyped));
+      const keys = await stage.rows("SELECT dedup_key FROM inbox WHERE module = 'bound'");
+      for (const { dedup_key: key } of keys) assert.match(key, /^(?:E-\d|U)Köln 5%25$/);
+      for (const { id, headers, body } of out) {
+        assert.deepEqual(body, { payload: { n: 1 } });
+        const attributes = ['specversion', 'id', 'type', 'subject'].map((name) => headers[prefix + name]);
+        assert.deepEqual(attributes, ['1.0', id, 'relayed', subject]);
+      }
+    });
+
   it('uses TLS with a client certificate', async () => {
     const secure = { bind: end.secureBind(), tls: { ca: 'env:CA', cert: 'env:CERT', key: 'env:KEY' } };
     const out = await stage.relay('tls', secure, secure);

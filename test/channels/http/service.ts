@@ -8,6 +8,7 @@ export async function startService() {
     void request.toArray().then((chunks) => {
       const { method, url, headers } = request;
       service.seen.push({ method, url, headers, body: Buffer.concat(chunks).toString() });
+      service.lastBytes = Buffer.concat(chunks);
       const [status = 204, body = '', more = {}] = service.script.shift() ?? [];
       response.writeHead(status, { 'content-type': 'application/json', ...more }).end(body);
     });

@@ -61,7 +61,15 @@ it('names the one mistake of a channel', () => {
     [{ ...mqtt, topic: 'a/#/b' }, /VALUE_INVALID topic/],
     [{ ...mqtt, tls: { ca: '-----BEGIN' } }, /SECRET_LITERAL/],
     [{ ...mqtt, tls: { cert: 'env:A' } }, /KEY_MISSING .*key/],
-    [{ ...mqtt, direction: 'outbound', topic: 'a', cloudevents: { type: 'a' } }, /mode: structured/],
+    [
+      { transport: 'file', bind: 'file:///a', direction: 'outbound', cloudevents: { type: 'a' } },
+      /mode: structured/,
+    ],
+    [
+      { ...mqtt, direction: 'inbound', topic: 'a', codec: 'csv', csv: { 'per-row': true } },
+      /inbound file channel/,
+    ],
+    [{ ...mqtt, direction: 'inbound', topic: 'a', charset: 'base64' }, /no charset/],
     [{ ...file, bind: 'file://host/share' }, /BIND_INVALID/],
     [{ ...file, bind: 'file:///a%2f..%2fb' }, /BIND_INVALID/],
     [{ ...file, direction: 'both', 'reply-to': '../up' }, /subfolder/],

@@ -1,12 +1,12 @@
 /** Route definitions of the Camunda APIs. Their schemas wrap each API's tolerant field reader, and OpenAPI omits them. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
+import { readMultipart, type FormPart } from '../../../../base/http/multipart.ts';
 import { noContent, type Answer } from '../../http/answer.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Protocol } from '../../http/protocol.ts';
 import type { BodyReader, Call, Method, Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import { readMultipart, type FormPart } from './multipart.ts';
 
 /** Handlers check them: a malformed id is an unknown one to Camunda's clients. */
 export type PathParams = Readonly<Record<string, string>>;

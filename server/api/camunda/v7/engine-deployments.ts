@@ -1,3 +1,4 @@
+import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
 /** `deployment`: uploads, and what is deployed. */
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
@@ -12,7 +13,6 @@ import type { Services } from '../../services.ts';
 import { formParts, notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { deployUpload, type DeployedUpload } from '../shared/deploy-upload.ts';
 import { allDeployments, liveDefinitions } from '../shared/live-definitions.ts';
-import { textOf, type FormPart } from '../shared/multipart.ts';
 import type { UploadedFile } from '../shared/package-of-files.ts';
 import { requestInvalid, type CamundaFields } from './camunda-request.ts';
 import { decisionViews, definitionView, type DefinitionView } from './definition-view.ts';

@@ -1,3 +1,4 @@
+import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
 /**
  * The variable routes of live instances, under `process-instance/{id}` and `execution/{id}`. An instance has exactly one
  * execution here, whatever scopes it contains.
@@ -12,7 +13,6 @@ import { bytesAnswer, jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { formParts, notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
 import type { InstanceReading } from '../shared/instance-reading.ts';
-import { textOf, type FormPart } from '../shared/multipart.ts';
 import {
   anyJson,
   bodyFields,

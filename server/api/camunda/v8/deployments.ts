@@ -1,5 +1,6 @@
 /** `POST /v2/deployments`: the uploaded models become a package. */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
@@ -8,7 +9,6 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { formParts, type CamundaCall } from '../shared/camunda-route.ts';
 import { deployUpload, differencesOf } from '../shared/deploy-upload.ts';
-import { textOf, type FormPart } from '../shared/multipart.ts';
 import { packagePathOf, type UploadedFile, type PackageRequest } from '../shared/package-of-files.ts';
 import { definitionsIn, versionNumberOf } from './definitions.ts';
 import { definitionKeyOf, deploymentKeyOf } from './keys.ts';

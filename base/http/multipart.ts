@@ -10,9 +10,9 @@
  * Some forms that RFC 7578 deprecates are accepted because clients send them: `\"` in names (as well as raw UTF-8),
  * `filename*` when there is no `filename`, and a `Content-Transfer-Encoding` that changes nothing.
  */
-import { EngineError } from '../../../../base/engine-error.ts';
-import { toUtf8 } from '../../../../base/http/charset.ts';
-import { quoteText } from '../../../../base/quote-text.ts';
+import { EngineError } from '../engine-error.ts';
+import { quoteText } from '../quote-text.ts';
+import { toUtf8 } from './charset.ts';
 
 export interface FormPart {
   readonly name: string;
