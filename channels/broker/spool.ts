@@ -9,12 +9,14 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { constants, type Stats } from 'node:fs';
-import { lstat, mkdir, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { lstat, mkdir, open, readdir, rename, rm, rmdir, writeFile, type FileHandle } from 'node:fs/promises';
 import { extname, join, sep } from 'node:path';
 import { decodeFileText } from '../../base/file-text.ts';
 import { newId } from '../../base/new-id.ts';
 import { sha256 } from '../../base/sha256.ts';
+import { FormatError } from '../../definitions/formats/format-error.ts';
 import { codeOf, type Connection, type IncomingMessage, type Receive, type Settlement } from './adapter.ts';
+import { PROGRESS_FILE, receiveRows } from './file-rows.ts';
 import { pause, reasonOf } from './link.ts';
 import { MAX_HEADER_BYTES } from './messages.ts';
 
@@ -77,7 +79,8 @@ export class Spool {
     const entries = await readdir(this.#folder, { withFileTypes: true, encoding: 'buffer' });
     for (const id of (await readdir(taken).catch(ifGone)) ?? []) {
       const claim = join(taken, id);
-      if (id.startsWith('.') || this.#held.has(claim) || ageOf(claim) < TAKE_OVER_MS) continue;
+      if (id.startsWith('.') || this.#held.has(claim) || ageOf(await this.#lookOfClaim(claim)) < TAKE_OVER_MS)
+        continue;
       if (await this.#hasRoom()) this.#hold(claim);
     }
     // A client on Windows may upload a name that is not UTF-8. Only its bytes find the file.
@@ -100,9 +103,17 @@ export class Spool {
     return hasTaken;
   }
 
+  /** It changes while a replica takes the rows of its file. */
+  async #lookOfClaim(claim: string): Promise<string> {
+    const stats = this.#connection.address.rows && (await lstat(join(claim, PROGRESS_FILE)).catch(ifGone));
+    return stats === undefined ? claim : lookOf(claim, stats);
+  }
+
   /** Waits for room. False: the connection has ended. */
   async #hasRoom(): Promise<boolean> {
-    while (this.#held.size >= this.#connection.address.prefetch) await Promise.race(this.#held.values());
+    const { rows, prefetch } = this.#connection.address;
+    // The rows of one file fill the room.
+    while (this.#held.size >= (rows === undefined ? prefetch : 1)) await Promise.race(this.#held.values());
     return !this.#connection.ended.aborted;
   }
 
@@ -128,9 +139,10 @@ export class Spool {
   }
 
   async #take(claim: string): Promise<void> {
-    const name = (await readdir(claim)).find((each) => each !== CLAIMED_HEADERS);
+    const name = (await readdir(claim)).find((each) => !each.startsWith('.'));
     if (name === undefined) {
-      await rm(join(claim, CLAIMED_HEADERS), { force: true });
+      for (const own of await readdir(claim))
+        if (own.startsWith('.')) await rm(join(claim, own), { force: true });
       // Not recursive: another replica may be about to move a file in.
       return rmdir(claim).catch(() => {});
     }
@@ -141,9 +153,20 @@ export class Spool {
     try {
       // The headers first: they are removed last, so a body that can still be read proves that none were missed.
       headers = this.#connection.address.hasHeaderFiles ? await this.#headersOf(claim, name) : [];
+      const { rows: options } = this.#connection.address;
+      if (options !== undefined) {
+        const isDone = await withFile(join(claim, name), (handle) =>
+          receiveRows({ claim, name, handle, headers, options }, this.#connection, this.#receive),
+        );
+        if (isDone) await settle({ kind: 'accepted' });
+        return;
+      }
+      if (await exists(join(claim, PROGRESS_FILE)))
+        throw new UnreadableError('some of its rows were taken one by one, before the channel was changed');
       body = await readBounded(join(claim, name), this.#maxBytes);
     } catch (error) {
-      if (!(error instanceof UnreadableError) && codeOf(error) !== 'EACCES') throw error;
+      if (!(error instanceof UnreadableError || error instanceof FormatError) && codeOf(error) !== 'EACCES')
+        throw error;
       return settle({ kind: 'rejected', reason: reasonOf(error) });
     }
     const isTyped = headers.some(([header]) => /^content-type$/i.test(header));
@@ -206,14 +229,16 @@ function ifGone(error: unknown): undefined {
   return undefined;
 }
 
-async function readBounded(path: string, maxBytes: number): Promise<Buffer> {
-  if (!(await lstat(path)).isFile()) throw new UnreadableError('it is not a regular file');
-  const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  try {
+function readBounded(path: string, maxBytes: number): Promise<Buffer> {
+  return withFile(path, async (file) => {
     const { size } = await file.stat();
     if (size > maxBytes) throw new UnreadableError(`it has ${size} bytes; the limit is ${maxBytes}`);
-    return await file.readFile();
-  } finally {
-    await file.close();
-  }
+    return file.readFile();
+  });
+}
+
+async function withFile<Result>(path: string, use: (file: FileHandle) => Promise<Result>): Promise<Result> {
+  if (!(await lstat(path)).isFile()) throw new UnreadableError('it is not a regular file');
+  const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  return use(file).finally(() => file.close());
 }

@@ -5,6 +5,7 @@ import { maxHeaderSize } from 'node:http';
 import { test } from 'node:test';
 import * as encryption from '../../base/encryption-keys.ts';
 import { heapLimitsOf } from '../../base/heap-limits.ts';
+import * as multipart from '../../base/http/multipart.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import { MAX_TRACESTATE_CHARACTERS } from '../../base/trace-context.ts';
 import { MAX_KEPT_BYTES, MAX_MESSAGE_ATTEMPTS } from '../../channels/broker/consumer.ts';
@@ -27,7 +28,10 @@ import * as feel from '../../definitions/feel/check-text.ts';
 import { MAX_PATTERN_LENGTH } from '../../definitions/feel/pattern.ts';
 import * as flow from '../../definitions/flows/read/read-flow.ts';
 import { MAX_COLUMNS } from '../../definitions/formats/csv-rows.ts';
+import { MAX_FORM_FIELDS } from '../../definitions/formats/read-form.ts';
+import { MAX_ROW_BYTES } from '../../definitions/formats/split-csv.ts';
 import { MAX_WRITTEN_CELLS } from '../../definitions/formats/write-csv.ts';
+import { MAX_WRITTEN_FORM_BYTES } from '../../definitions/formats/write-form.ts';
 import { MAX_XML_BODY_DEPTH } from '../../definitions/formats/xml-value.ts';
 import { MAX_FORM_BYTES } from '../../definitions/forms/parse-form.ts';
 import { MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../../definitions/model/backoff.ts';
@@ -59,7 +63,6 @@ import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
 import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
 import { MAX_FAIR_TASKS } from '../../engine/store/tasks/fair-claim.ts';
 import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engine/tasks/failure-text.ts';
-import * as multipart from '../../server/api/camunda/shared/multipart.ts';
 import { MAX_COUNTED_TASKS, MAX_TASKS_PER_PAGE } from '../../server/api/camunda/v8/user-tasks.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
@@ -97,7 +100,10 @@ const values: Record<string, string> = {
   'Columns of a CSV body': count(MAX_COLUMNS),
   'Cells that are written': count(MAX_WRITTEN_CELLS),
   'Nesting of an XML body': count(MAX_XML_BODY_DEPTH),
-  'Age of a Standard Webhooks': `${TIMESTAMP_TOLERANCE_SECONDS} s`,
+  'Fields of a URL-encoded form': count(MAX_FORM_FIELDS),
+  'Size of a form that is written': size(MAX_WRITTEN_FORM_BYTES),
+  'Size of a row': size(MAX_ROW_BYTES),
+  "Age of a webhook's signature": `${TIMESTAMP_TOLERANCE_SECONDS} s`,
   "Characters of a user task's": count(userTask.MAX_TITLE_LENGTH, userTask.MAX_DESCRIPTION_LENGTH),
   'Candidate users or groups': count(userTask.MAX_CANDIDATES, userTask.MAX_USER_NAME_LENGTH),
   'Rows of a list in a submitted form': count(MAX_FORM_ROWS, MAX_FIELD_ERRORS),
