@@ -1,6 +1,8 @@
 /** A migration and a completion of the same instance at the same moment: whichever comes first, both end well. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { OPEN_AUDIT_ENTRY } from '../../engine/store/audit/entries.ts';
+import { READ_OWNERS } from '../../engine/store/audit/owners.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { allDatabases } from '../support/database.ts';
 import { TestEngine, type Answer, type TaskAnswer } from '../support/engine.ts';
@@ -34,11 +36,10 @@ for (const target of allDatabases()) {
       database = await target.open();
       // A command waits for its audit entry, and would so never reach its queue while a test holds the only connection.
       const run = database.run.bind(database);
+      const ofAudit = [READ_OWNERS, OPEN_AUDIT_ENTRY];
       database.run = (statement, values) => {
         const rows = run(statement, values);
-        return target.name === 'embedded' && statement.name === 'open_audit_entry'
-          ? Promise.resolve([])
-          : rows;
+        return target.name === 'embedded' && ofAudit.includes(statement) ? Promise.resolve([]) : rows;
       };
       engine = await TestEngine.start({ database });
       from = await engine.deploy(old);

@@ -21,7 +21,7 @@ export async function contentsOf(database: Database): Promise<Readonly<Record<st
   const tables = await database.run<{ name: string }>(
     {
       name: '',
-      text: `SELECT tablename::text AS name FROM pg_tables WHERE schemaname = 'public' AND tablename NOT IN ('audit_entry', 'ceiling_use', 'poller', 'replica') ORDER BY 1`,
+      text: `SELECT tablename::text AS name FROM pg_tables WHERE schemaname = 'public' AND tablename NOT IN ('audit_entry', 'audit_link', 'ceiling_use', 'poller', 'replica') ORDER BY 1`,
     },
     [],
   );
