@@ -3,6 +3,7 @@ import { parseEncryptionKeys } from '../base/encryption-keys.ts';
 import { isLoopback } from '../base/http/loopback.ts';
 import { formatDuration } from '../base/iso8601.ts';
 import type { SettingKey, SettingValues } from './schema.ts';
+import { repeatedTenant } from './tenant-limits.ts';
 import { moreIssuers } from './to-settings.ts';
 
 /** A rule over two keys, or over the content of a secret. `fault` says what is wrong with the values, or null when they agree. */
@@ -112,6 +113,23 @@ export const contradictions: readonly Contradiction[] = [
       );
       return typeof twice === 'string' ? `sutra.auth.oidc.more-issuers names ${twice} a second time` : null;
     },
+  },
+  ...(['messages-per-minute', 'live-instances', 'waiting-fetches'] as const).map((name): Contradiction => {
+    const key = `sutra.tenants.max-${name}` as const;
+    return {
+      keys: [key],
+      fault: (values) => {
+        const reason = repeatedTenant(values[key]);
+        return reason === null ? null : `${key} ${reason}`;
+      },
+    };
+  }),
+  {
+    keys: ['sutra.tenants.max-waiting-fetches', 'sutra.auth.mode'],
+    fault: (values) =>
+      values['sutra.auth.mode'] === 'off' && values['sutra.tenants.max-waiting-fetches']?.[0] !== undefined
+        ? 'sutra.tenants.max-waiting-fetches is set while sutra.auth.mode is off: only its principal says whose a fetch is'
+        : null,
   },
 ];
 

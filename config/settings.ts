@@ -2,6 +2,7 @@ import type { CredentialHandle } from './credential-handles.ts';
 import type { Issuer } from './issuers.ts';
 import type { GroupGrant } from './roles.ts';
 import type { LogLevel } from './rows/log.ts';
+import type { TenantLimit } from './tenant-limits.ts';
 
 /** The checked, frozen settings. One field a key of `schema.ts`; durations are milliseconds. */
 export interface Settings {
@@ -82,6 +83,12 @@ export interface Settings {
   /** Ceilings on messages that come before an instance waits for them. */
   readonly buffer: { readonly maxDurationMs: number; readonly maxCount: number; readonly maxPerKey: number };
   readonly intake: { readonly maxInFlight: number; readonly maxWaitMs: number };
+  /** Absent or null: no tenant has such a limit. */
+  readonly tenants?: {
+    readonly messagesPerMinute: TenantLimit | null;
+    readonly liveInstances: TenantLimit | null;
+    readonly waitingFetches: TenantLimit | null;
+  };
   /** What expressions may cost; as `CostLimits` of definitions/feel. */
   readonly feel: {
     readonly turnUnits: number;

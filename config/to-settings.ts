@@ -6,6 +6,7 @@ import { LOG_LEVELS } from './rows/log.ts';
 import { DAY_MS } from './rows/row.ts';
 import type { SettingValues } from './schema.ts';
 import type { GivenSettings, OidcSettings, Settings } from './settings.ts';
+import { parseTenantLimit } from './tenant-limits.ts';
 
 export function toSettings(values: SettingValues, ownReferences: readonly string[]): Settings {
   return deepFreeze({
@@ -53,6 +54,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
       maxInFlight: values['sutra.intake.max-in-flight'],
       maxWaitMs: values['sutra.intake.max-wait'],
     },
+    tenants: tenantLimits(values),
     feel: costLimits(values),
     limits: { isStrict: values['sutra.limits.strict'] },
     codec: { maxPayloadBytes: values['sutra.codec.max-payload-bytes'] },
@@ -145,6 +147,14 @@ function oidcSettings(values: SettingValues): OidcSettings | null {
     moreAudiences: values['sutra.auth.oidc.more-audiences'] ?? [],
     audienceClaim: values['sutra.auth.oidc.audience-claim'],
     moreIssuers: moreIssuers(values),
+  };
+}
+
+function tenantLimits(values: SettingValues): NonNullable<Settings['tenants']> {
+  return {
+    messagesPerMinute: parseTenantLimit(values['sutra.tenants.max-messages-per-minute']),
+    liveInstances: parseTenantLimit(values['sutra.tenants.max-live-instances']),
+    waitingFetches: parseTenantLimit(values['sutra.tenants.max-waiting-fetches']),
   };
 }
 

@@ -22,6 +22,7 @@ import { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { AddJob } from '../engine/intake/dead-letters.ts';
 import { Intake, type IntakeOptions } from '../engine/intake/intake.ts';
 import { StartCommands, type StartCommandOptions } from '../engine/intake/start-commands.ts';
+import { FetchPlaces } from '../engine/intake/tenants/fetch-places.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
@@ -144,7 +145,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     database,
     identity: createIdentity(deps, registry),
     policies: new ServiceCommands({ database, registry, log }),
-    ...workerServices(deps, pull),
+    ...workerServices(deps, pull, meter),
     ...intakeServices(intake, { database, registry, wakeSignals: () => signals.wake() }, addJob),
     operations: { wake: () => operations.wake() },
     ...runServices(deps, { registry, deployer, intake, pull, scheduleLoop }),
@@ -311,32 +312,44 @@ function proxiedFetch(secrets: SecretSource): typeof fetch {
 
 function intakeServices(
   intake: Intake,
-  starts: Omit<StartCommandOptions, 'starts'>,
+  starts: Omit<StartCommandOptions, 'starts' | 'rate'>,
   addJob: AddJob,
-): Pick<Services, 'instances' | 'starts' | 'deadLetters' | 'buffer' | 'inbound'> {
+): Pick<Services, 'instances' | 'starts' | 'deadLetters' | 'buffer' | 'inbound' | 'rate'> {
   return {
     instances: intake.commands,
-    starts: new StartCommands({ starts: intake.starts, ...starts }),
+    starts: new StartCommands({ starts: intake.starts, rate: intake.rate, ...starts }),
     deadLetters: {
       replay: (id, correction, actor) => intake.deadLetters.replay(id, correction, actor, addJob),
       discard: (id) => intake.deadLetters.discard(id),
     },
     buffer: intake.buffer,
     inbound: intake,
+    rate: intake.rate,
   };
 }
 
 function workerServices(
   { settings, secrets, log, host }: EngineDeps,
   { tasks, workers, presence, backlog, streams, dispatcher, ceilingUse }: PullTransport,
+  meter: Meter,
 ): Pick<
   Services,
-  'tasks' | 'workers' | 'presence' | 'backlog' | 'streams' | 'credentials' | 'ceilingUse' | 'lastReload'
+  | 'tasks'
+  | 'workers'
+  | 'presence'
+  | 'backlog'
+  | 'streams'
+  | 'credentials'
+  | 'ceilingUse'
+  | 'lastReload'
+  | 'fetchPlaces'
 > {
   const handles = settings.credentials?.handles ?? [];
   const credentials = new CredentialLeases({ tasks, dispatcher, handles, secrets, log });
   const lastReload = (): Reload | null => host?.live.lastReload ?? null;
-  return { tasks, workers, presence, backlog, streams, credentials, ceilingUse, lastReload };
+  const limit = settings.tenants?.waitingFetches;
+  const fetchPlaces = limit ? new FetchPlaces(limit, meter) : null;
+  return { tasks, workers, presence, backlog, streams, credentials, ceilingUse, lastReload, fetchPlaces };
 }
 
 function directSinks(transports: readonly Transport[]): DirectSinks {

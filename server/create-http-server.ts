@@ -11,12 +11,13 @@ import type { Services } from './api/services.ts';
 export function createHttpServer(services: Services, timeouts: Partial<HttpTimeouts> = {}): HttpServer {
   const { settings, identity, log, metrics } = services;
   // A replica that stops answers all at once.
-  const heldRefusals = new HeldRefusals({
-    maxWaitMs: () => (services.isReady() ? settings.intake.maxWaitMs : 0),
-  });
-  metrics.meter.gauge('sutra_http_refusals_held', () => heldRefusals.count);
+  const maxWaitMs = (): number => (services.isReady() ? settings.intake.maxWaitMs : 0);
+  const heldRefusals = new HeldRefusals({ maxWaitMs });
+  const tenantRefusals = new HeldRefusals({ maxWaitMs, busyShare: () => 1 });
+  metrics.meter.gauge('sutra_http_refusals_held', () => heldRefusals.count + tenantRefusals.count);
   const router = new Router({
     heldRefusals,
+    tenantRefusals,
     routes: routeTable(services),
     channels: services.httpChannel,
     authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),

@@ -9,6 +9,7 @@ import { EngineError } from '../base/engine-error.ts';
 import { InvariantError } from '../base/invariant-error.ts';
 import { parseExactJson } from '../definitions/values/exact-json.ts';
 import type { ReplayedLetter, SentJob } from '../engine/intake/dead-letters.ts';
+import { takeWithinRate } from '../engine/intake/sent-messages.ts';
 import type { StepRequest } from '../engine/runs/runs.ts';
 import { deleteSent, type SentRow } from '../engine/store/send-queue.ts';
 import type { SentOutcome, SentPort } from '../engine/turns/ports.ts';
@@ -34,15 +35,23 @@ export class SentJobs implements SentPort {
   readonly #route: RestRoute;
 
   constructor(services: Services) {
-    const route = runRoutes(services).find(({ operationId }) => operationId === 'enqueueStep');
+    // `take` counts the jobs itself, in their order.
+    const route = runRoutes({ ...services, rate: null }).find(
+      ({ operationId }) => operationId === 'enqueueStep',
+    );
     if (route === undefined) throw new InvariantError('no route adds a step');
     this.#services = services;
     this.#route = route;
   }
 
-  async take(rows: readonly SentRow[]): Promise<readonly SentOutcome[]> {
+  take(rows: readonly SentRow[]): Promise<readonly SentOutcome[]> {
+    const [tenant, together] = [rows[0]?.tenant ?? '', rows.slice(0, MAX_TOGETHER)];
+    return takeWithinRate(this.#services.rate, tenant, together, (admitted) => this.#take(admitted));
+  }
+
+  async #take(rows: readonly SentRow[]): Promise<readonly SentOutcome[]> {
     const jobs: CheckedJob[] = [];
-    for (const row of rows.slice(0, MAX_TOGETHER)) {
+    for (const row of rows) {
       try {
         jobs.push(await this.#check(row));
       } catch (error) {

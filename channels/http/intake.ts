@@ -162,7 +162,7 @@ export class BoundHttpIntake implements Source {
     const inbound = this.#inbound;
     if (inbound === null)
       throw new EngineError('SUTRA.SHUTTING_DOWN', 'this replica is stopping; send the request again');
-    inbound.admit();
+    inbound.admit(endpoint.tenant);
     const capBytes = Math.min(endpoint.payloadCapBytes ?? Infinity, this.#options.maxPayloadBytes);
     const encoding = request.headers['content-encoding'];
     let packed: Uint8Array | undefined;

@@ -1,5 +1,13 @@
 /** Limits on the work that requests and expressions may cause. */
+import { isTenantLimitEntry, TENANT_LIMIT_FORM } from '../tenant-limits.ts';
 import { TIMER_MAX_MS, type SettingRows } from './row.ts';
+
+const forEachTenant = {
+  kind: 'list',
+  entry: TENANT_LIMIT_FORM,
+  isEntry: isTenantLimitEntry,
+  default: null,
+} as const;
 
 export const limitRows = {
   'sutra.limits.strict': {
@@ -25,6 +33,20 @@ export const limitRows = {
     maxMs: TIMER_MAX_MS,
     meaning:
       'A message that would wait longer than this for its place in a commit is refused: 429 with Retry-After.',
+  },
+  'sutra.tenants.max-messages-per-minute': {
+    ...forEachTenant,
+    meaning:
+      'The most messages, starts, signals and jobs that a tenant may send in a minute, to all replicas together. Over it: 429 with Retry-After.',
+  },
+  'sutra.tenants.max-live-instances': {
+    ...forEachTenant,
+    meaning: 'The most running and failed instances of a tenant. A further start from outside gets 429.',
+  },
+  'sutra.tenants.max-waiting-fetches': {
+    ...forEachTenant,
+    meaning:
+      "The most fetches and streams that a tenant's workers may have open on each replica. It needs `sutra.auth.mode: required`.",
   },
   'sutra.feel.max-turn-cost': {
     kind: 'integer',

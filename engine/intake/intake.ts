@@ -67,6 +67,8 @@ import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
 import { SentMessages } from './sent-messages.ts';
 import { TaskCalls } from './task-calls.ts';
+import { LiveInstances } from './tenants/live-instances.ts';
+import { MessageRate } from './tenants/message-rate.ts';
 
 export interface IntakeOptions {
   readonly database: Database;
@@ -121,6 +123,9 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly buffer: MessageBuffer;
   readonly sent: SentMessages;
   readonly outboxRowOf: OutboxRowOf;
+  /** Null: no tenant has such a limit. */
+  readonly rate: MessageRate | null;
+  readonly #submit: SubmitTurn;
   readonly #options: IntakeOptions;
   readonly #queue: TurnQueue;
   readonly #watch: InstanceWatch;
@@ -161,12 +166,29 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       log: options.log,
     };
     this.#queue = this.#createQueue(batchOptions);
-    const submit: SubmitTurn = (request) => this.#queue.submit(request);
+    const perMinute = options.settings.tenants?.messagesPerMinute;
+    this.rate = perMinute ? new MessageRate(perMinute, options) : null;
+    const submit = (this.#submit = this.#createSubmit());
     this.commands = new InstanceCommands(submit);
     this.tasks = new TaskCalls({ submit, timerDue: () => options.timerDue?.(), ...batchOptions });
     this.starts = new ProcessStarts(submit, options.settings.feel);
-    const { database, deployments, settings, meter, log } = options;
-    this.deadLetters = new DeadLetters({
+    this.deadLetters = this.#createDeadLetters(submit);
+    this.buffer = this.#createBuffer(submit);
+    this.sent = this.#createSent(submit);
+    this.#observe(options.meter);
+  }
+
+  #createSubmit(): SubmitTurn {
+    const submit: SubmitTurn = (request) => this.#queue.submit(request);
+    const limit = this.#options.settings.tenants?.liveInstances;
+    if (!limit) return submit;
+    const instances = new LiveInstances(limit, this.#options);
+    return (request) => instances.submit(request, submit);
+  }
+
+  #createDeadLetters(submit: SubmitTurn): DeadLetters {
+    const { database, deployments, settings, meter, log } = this.#options;
+    return new DeadLetters({
       // A replay is refused, not buffered: the person who asked for it gets the answer.
       requestOf: (delivery) => this.#prepare(this.#routeOf(delivery), delivery, false).request,
       live: () => deployments.live(),
@@ -177,9 +199,6 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       meter,
       log,
     });
-    this.buffer = this.#createBuffer(submit);
-    this.sent = this.#createSent(submit);
-    this.#observe(meter);
   }
 
   #createQueue(batchOptions: BatchOptions): TurnQueue {
@@ -224,29 +243,38 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       deployments: this.#options.deployments,
       requestOf: (delivery) => this.#prepare(this.#routeOf(delivery), delivery, true).request,
       buffered: (answer) => this.buffer.kept(answer),
+      rate: this.rate,
       submit,
     });
   }
 
-  start(): Promise<void> {
-    return this.#queue.start();
+  async start(): Promise<void> {
+    await this.rate?.start();
+    await this.#queue.start();
   }
 
   /** Refuses what comes, answers held requests as still running, and lets accepted turns commit. */
   async stop(): Promise<void> {
     this.#watch.stop();
     await this.#queue.stop();
+    await this.rate?.stop();
   }
 
   /**
    * Whether a message would be taken now: for transports, before they read it.
-   * @throws EngineError SUTRA.INTAKE.CAPACITY, SUTRA.INTAKE.STOPPING
+   * @throws EngineError SUTRA.INTAKE.CAPACITY, SUTRA.INTAKE.STOPPING, SUTRA.TENANT.RATE_EXCEEDED
    */
-  admit(): void {
+  admit(tenant: string): void {
+    this.rate?.check(tenant);
     this.#queue.admitNew();
   }
 
   deliver(delivery: InboundDelivery): Promise<InboundOutcome | BufferedOutcome> {
+    if (this.rate === null) return this.#deliver(delivery, true);
+    return this.rate.around(delivery.tenant, () => this.#deliver(delivery, true));
+  }
+
+  deliverOrBuffer(delivery: InboundDelivery): Promise<InboundOutcome | BufferedOutcome> {
     return this.#deliver(delivery, true);
   }
 
@@ -259,10 +287,10 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   async #deliver(delivery: InboundDelivery, mayBuffer: boolean): Promise<InboundOutcome | BufferedOutcome> {
     const route = this.#routeOf(delivery);
     // Decoding is the dearer part of a refusal.
-    this.admit();
+    this.#queue.admitNew();
     try {
       const { request, ackMode } = this.#prepare(route, delivery, mayBuffer);
-      const answer = await this.#queue.submit(request);
+      const answer = await this.#submit(request);
       return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, ackMode);
     } catch (refusal) {
       throw await this.deadLetters.keep(route, delivery, refusal);
@@ -280,8 +308,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     keepMs: number,
     checked: readonly string[],
   ): Promise<InboundOutcome | BufferedOutcome> {
-    this.admit();
-    const answer = await this.#queue.submit(
+    this.#queue.admitNew();
+    const answer = await this.#submit(
       publicationRequest(this.#publicationDeps(), withChecked(delivery, checked), keepMs, null),
     );
     return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, 'on-persist');
@@ -289,7 +317,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   async deliverTo(instanceId: string, delivery: InboundDelivery, callId?: number): Promise<InboundOutcome> {
     const route = this.#routeOf(delivery);
-    this.admit();
+    this.#queue.admitNew();
     const { tenant, module, channel } = route;
     const message = withKey(this.#decode(route, delivery), null);
     const stimulus = {

@@ -1,16 +1,19 @@
 /** Makes turns of the messages in the send queue, so that they share commits and still take effect in their order. */
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
+import { isLackOfRoom } from '../scheduler/refusal.ts';
 import { moduleKeyOf, type SentRow } from '../store/send-queue.ts';
 import type { SentOutcome, SentPort } from '../turns/ports.ts';
 import { settledTurn } from '../turns/turn-answers.ts';
 import type { BufferedAnswer, SubmitTurn, TurnRequest } from '../turns/turn.ts';
+import type { MessageRate } from './tenants/message-rate.ts';
 
 export interface SentMessagesOptions {
   readonly deployments: Pick<DeploymentRegistry, 'sync'>;
   /** As a message of a channel becomes a turn. @throws EngineError of the refusal. */
   readonly requestOf: (delivery: InboundDelivery) => TurnRequest;
   readonly submit: SubmitTurn;
+  readonly rate: MessageRate | null;
   readonly buffered: (answer: BufferedAnswer) => void;
 }
 
@@ -28,7 +31,9 @@ export class SentMessages implements SentPort {
     } catch (error) {
       return [{ error }];
     }
-    const outcomes = await Promise.all(requests.map((request) => this.#submit(request)));
+    const outcomes = await takeWithinRate(this.#options.rate, rows[0]?.tenant ?? '', requests, (admitted) =>
+      Promise.all(admitted.map((request) => this.#submit(request))),
+    );
     // A message that was refused behind others may have needed their commit.
     const firstTaken = outcomes.findIndex((outcome) => typeof outcome === 'string');
     return outcomes.map((outcome, index) =>
@@ -79,6 +84,31 @@ export class SentMessages implements SentPort {
     }
     return requests;
   }
+}
+
+/**
+ * Gives `take` as many leading rows as the tenant's rate admits, so that none overtakes another. A row that stays in the
+ * queue, or that another replica has taken, is not counted.
+ */
+export async function takeWithinRate<Row>(
+  rate: MessageRate | null,
+  tenant: string,
+  rows: readonly Row[],
+  take: (admitted: readonly Row[]) => Promise<readonly SentOutcome[]>,
+): Promise<readonly SentOutcome[]> {
+  if (rate === null) return take(rows);
+  let count = 0;
+  try {
+    for (; count < rows.length; count += 1) rate.take(tenant);
+  } catch (error) {
+    if (count === 0) return [{ error }];
+  }
+  const outcomes = await take(rows.slice(0, count));
+  for (let index = 0; index < count; index += 1) {
+    const outcome = outcomes[index] ?? 'busy';
+    if (typeof outcome === 'string' ? outcome !== 'done' : isLackOfRoom(outcome.error)) rate.giveBack(tenant);
+  }
+  return outcomes;
 }
 
 /** A batch does not see the aliases that it registers, so a message that goes by one must not share it with a start. */

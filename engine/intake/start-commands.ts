@@ -16,12 +16,14 @@ import {
 import { isInScope, wholeTenants, type Scope } from '../ports/scope.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { ProcessStarts, Requester, StartedByConditions, StartedProcess } from './process-starts.ts';
+import type { MessageRate } from './tenants/message-rate.ts';
 import { throwSignal, type ThrownFromOutside } from './throw-signal.ts';
 
 export interface StartCommandOptions {
   readonly database: Database;
   readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer'>;
   readonly starts: Pick<ProcessStarts, 'startProcess' | 'startByConditions'>;
+  readonly rate: MessageRate | null;
   /** Called after a commit that put signals on their way. */
   readonly wakeSignals: () => void;
 }
@@ -46,7 +48,9 @@ export class StartCommands {
       ({ state, model }) => state === 'active' && model.processes.has(request.processId),
     );
     if (!isKnown || request.module !== null) registry.refuseNewer(request.tenant, request.module, scope);
-    return starts.startProcess(processToStart(deployments, request), variables, idempotencyKey, requester);
+    const process = processToStart(deployments, request);
+    this.#options.rate?.take(process.tenant);
+    return starts.startProcess(process, variables, idempotencyKey, requester);
   }
 
   async startByConditions(
@@ -63,6 +67,7 @@ export class StartCommands {
     // The request can only be meant for modules that the caller's grants leave out.
     if (conditional.length === 0 && conditionalStartsOf(this.#live(null), whose).length > 0)
       requireWholeTenant(scope, whose);
+    this.#options.rate?.take(whose);
     return this.#options.starts.startByConditions(whose, conditional, variables, idempotencyKey, trace);
   }
 
@@ -77,6 +82,7 @@ export class StartCommands {
     const whose = this.#tenantOf(tenant, scope);
     if (whose === null) return { instances: 0, starts: 0, isDuplicate: false };
     requireWholeTenant(scope, whose);
+    this.#options.rate?.take(whose);
     const signal = { tenant: whose, name, payload, idempotencyKey, ...(trace && { trace }) };
     const thrown = await throwSignal(this.#options.database, signal);
     if (!thrown.isDuplicate && thrown.instances + thrown.starts > 0) this.#options.wakeSignals();

@@ -234,6 +234,8 @@ export interface InboundPort {
 }
 
 export interface AddressedInboundPort extends InboundPort {
+  /** As `deliver`, but like all methods here it does not count against the tenant's rate: one request may make many calls. */
+  deliverOrBuffer(delivery: InboundDelivery): Promise<InboundOutcome | BufferedOutcome>;
   /** As `deliver`, but a message that no instance waits for is refused even if its channel has a buffer. */
   deliverNow(delivery: InboundDelivery): Promise<InboundOutcome>;
   /**
@@ -269,7 +271,7 @@ export interface Source {
 
 export interface AdmittingInboundPort extends InboundPort {
   /** Asked before a body is read. @throws EngineError when a message would not be taken now */
-  admit(): void;
+  admit(tenant: string): void;
 }
 
 /** Started before the intake and the relay, and stopped after them. */

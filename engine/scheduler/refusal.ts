@@ -21,12 +21,14 @@ const pressedCodes: ReadonlySet<string> = new Set<keyof typeof intakeCodes>([
   'SUTRA.INTAKE.CAPACITY',
   'SUTRA.INTAKE.STOPPING',
   'SUTRA.INTAKE.INSTANCE_BUSY',
+  'SUTRA.TENANT.RATE_EXCEEDED',
 ]);
 
 /** A limit has no room for the message. It passes when other work ends, so a message that has no sender to ask waits. */
 export const ROOM_CODES: ReadonlySet<string> = new Set([
   'SUTRA.INBOUND.CHANNEL_FULL',
   'SUTRA.INBOUND.BUFFER_FULL',
+  'SUTRA.TENANT.INSTANCES_FULL',
 ]);
 
 /** Documented as safe to repeat, whoever throws them. */
@@ -45,6 +47,12 @@ export function refusalKind(error: unknown): RefusalKind {
 
 export function isOutage(error: unknown): boolean {
   return refusalKind(error) === 'outage';
+}
+
+/** The refusal says nothing about the message itself, which has to come again. */
+export function isLackOfRoom(error: unknown): boolean {
+  const kind = refusalKind(error);
+  return kind === 'outage' || kind === 'pressed' || ROOM_CODES.has(errorLabel(error));
 }
 
 /** What may be said of an unexpected error: its code or its class, since its message may quote data. */

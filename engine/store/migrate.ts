@@ -58,6 +58,7 @@ import * as ceilingUse from './migrations/0032-ceiling-use.ts';
 import * as schedules from './migrations/0033-schedules.ts';
 import * as calledInstances from './migrations/0034-called-instances.ts';
 import * as auditChain from './migrations/0035-audit-chain.ts';
+import * as tenantRate from './migrations/0036-tenant-rate.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -103,6 +104,7 @@ export const migrations: readonly Migration[] = [
   schedules,
   calledInstances,
   auditChain,
+  tenantRate,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

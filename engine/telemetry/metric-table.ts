@@ -81,6 +81,11 @@ export const metricTable = {
     help: 'Turns refused with SUTRA.INTAKE.CAPACITY, by kind (new: messages; continuing: completions, timers, commands) and by the limit that was reached.',
     labels: ['kind', 'reason'],
   },
+  sutra_tenant_refusals_total: {
+    kind: 'counter',
+    help: "Refusals at a tenant's limit: messages-per-minute, live-instances or waiting-fetches. A message that waits counts at each try.",
+    labels: ['limit'],
+  },
   sutra_requests_held: {
     kind: 'gauge',
     help: 'Requests that wait for their instance to reply, end or fail.',

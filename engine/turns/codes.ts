@@ -112,6 +112,28 @@ export const intakeCodes = {
       'As many messages as sutra.intake.max-in-flight allows are under way, or this one would have waited longer than sutra.intake.max-wait; attributes.ceiling says which. It was not taken.',
     remedy: 'Send again after Retry-After. If it lasts, the database or the hardware is the limit.',
   },
+  'SUTRA.TENANT.RATE_EXCEEDED': {
+    httpStatus: 429,
+    retry: 'safe',
+    meaning:
+      'The tenant sends faster than sutra.tenants.max-messages-per-minute allows. The message, start, signal or job was not taken.',
+    remedy: "Send it again after Retry-After, or have the tenant's limit raised.",
+  },
+  'SUTRA.TENANT.INSTANCES_FULL': {
+    httpStatus: 429,
+    retry: 'safe',
+    meaning:
+      'The tenant has as many live instances as sutra.tenants.max-live-instances allows. Nothing was started.',
+    remedy: 'Send it again later. A failed instance holds its place until it is repaired or cancelled.',
+  },
+  'SUTRA.TENANT.FETCHES_FULL': {
+    httpStatus: 429,
+    retry: 'safe',
+    meaning:
+      "The tenant's workers have as many fetches and streams on this replica as sutra.tenants.max-waiting-fetches allows.",
+    remedy:
+      "Workers try again after Retry-After. Let one process fetch for many handlers, or have the tenant's limit raised.",
+  },
   'SUTRA.INTAKE.STOPPING': {
     httpStatus: 503,
     retry: 'safe',

@@ -27,6 +27,8 @@ export interface StartTarget {
   readonly stimulus: Extract<Stimulus, { kind: 'start' }>;
   /** It starts only while fewer instances hold this alias. */
   readonly limit?: { readonly key: AliasKey; readonly maxCount: number };
+  /** Its tenant has no room: the turn gets this error if it comes to the start. */
+  readonly refusal?: EngineError;
 }
 
 /** Give the stimulus to an instance that exists. */

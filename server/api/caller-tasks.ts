@@ -28,7 +28,7 @@ import type { Services } from './services.ts';
 
 export type TaskDeps = Pick<
   Services,
-  'tasks' | 'workers' | 'credentials' | 'database' | 'settings' | 'ceilingUse'
+  'tasks' | 'workers' | 'credentials' | 'database' | 'settings' | 'ceilingUse' | 'fetchPlaces'
 >;
 
 type Method = 'complete' | 'completeMany' | 'raiseError' | 'fail' | 'failMany';
@@ -53,8 +53,20 @@ export class CallerTasks {
     this.#scope = scope;
   }
 
-  /** @throws EngineError SUTRA.AUTH.FORBIDDEN for a channel without a grant */
+  /** @throws EngineError SUTRA.AUTH.FORBIDDEN for a channel without a grant, SUTRA.TENANT.FETCHES_FULL */
   fetch(demand: Omit<FetchDemand, 'access'>, signal: AbortSignal): ReturnType<TaskService['fetch']> {
+    const free = this.takePlace();
+    if (free === undefined) return this.fetchInPlace(demand, signal);
+    return (async () => this.fetchInPlace(demand, signal))().finally(free);
+  }
+
+  /** One of the tenant's places for fetches. Returns the function that frees it. @throws EngineError SUTRA.TENANT.FETCHES_FULL */
+  takePlace(): (() => void) | undefined {
+    return this.#deps.fetchPlaces?.take(this.#scope);
+  }
+
+  /** For a stream, which holds one place for all its fetches. */
+  fetchInPlace(demand: Omit<FetchDemand, 'access'>, signal: AbortSignal): ReturnType<TaskService['fetch']> {
     const startedAt = performance.now();
     return this.#fetch(demand, signal).then((fetched) => {
       this.#deps.ceilingUse.fetched(this.#scope, demand, performance.now() - startedAt);

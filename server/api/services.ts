@@ -18,6 +18,8 @@ import type { DeadLetters } from '../../engine/intake/dead-letters.ts';
 import type { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { StartCommands } from '../../engine/intake/start-commands.ts';
+import type { FetchPlaces } from '../../engine/intake/tenants/fetch-places.ts';
+import type { MessageRate } from '../../engine/intake/tenants/message-rate.ts';
 import type { Siblings } from '../../engine/ports/siblings.ts';
 import type { AddressedInboundPort, Transport } from '../../engine/ports/transport.ts';
 import type { Relay } from '../../engine/relay/relay.ts';
@@ -59,8 +61,11 @@ export interface Services {
   readonly deadLetters: Pick<DeadLetters, 'replay' | 'discard'>;
   readonly buffer: Pick<MessageBuffer, 'discard'>;
   readonly httpChannel: HttpIntake;
-  /** Messages that no HTTP channel brings: those of the Camunda APIs. Call `httpChannel.checkSender` first. */
-  readonly inbound: AddressedInboundPort;
+  /** Messages that no HTTP channel brings: those of the Camunda APIs. Call `httpChannel.checkSender` and `rate.take` first. */
+  readonly inbound: Omit<AddressedInboundPort, 'deliver'>;
+  /** These two are null if no tenant has such a limit. */
+  readonly rate: MessageRate | null;
+  readonly fetchPlaces: FetchPlaces | null;
   readonly transports: readonly Pick<Transport, 'name' | 'health' | 'connections'>[];
   readonly metrics: Metrics;
   /** Undefined: this process is alone behind its port. */

@@ -112,6 +112,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'engine/tasks',
       'engine/commit',
       'engine/scheduler/refusal.ts',
+      'engine/scheduler/wake-loop.ts',
     ],
     packages: ['node:'],
   },

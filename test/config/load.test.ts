@@ -105,7 +105,8 @@ describe('settings from their sources', () => {
       log: { level: 'info' },
       mqtt: { replicaName: null },
       encryption: { keys: null },
-      audit: { retentionMs: 400 * 86_400_000 },
+      audit: { retentionMs: 400 * 86_400_000, hasReads: false },
+      tenants: { messagesPerMinute: null, liveInstances: null, waitingFetches: null },
       compat: {
         camunda7: false,
         camunda8: false,

@@ -144,6 +144,8 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       discard: () => Promise.reject(unexpected('discard')),
     },
     httpChannel: noChannels,
+    rate: null,
+    fetchPlaces: null,
     inbound: {
       deliver: () => Promise.reject(unexpected('deliver')),
       deliverTo: () => Promise.reject(unexpected('deliverTo')),

@@ -262,8 +262,7 @@ class ApplyPass implements TurnSteps {
       const { result, choice } = advanced;
       const conflict = this.#uniqueConflict(work, result);
       if (conflict === null) {
-        const limit = target.kind === 'start' ? target.limit : undefined;
-        const error = limit && this.#places?.take(limit, result.snapshot.aliases.length === 0);
+        const error = target.kind === 'start' ? this.#takePlace(target, result.snapshot) : null;
         if (error) return { kind: 'refused', error };
         const obstacles = this.records.accept(work.origin.tenant, result.effects);
         if (obstacles.length > 0) return this.#advance.lack(obstacles);
@@ -274,6 +273,11 @@ class ApplyPass implements TurnSteps {
       if (isRefusable(target.stimulus)) return this.#onConflict(target, conflict, turn);
       taken = new Set(taken).add(aliasKeyText(conflict.effect));
     }
+  }
+
+  /** Returns the refusal if the tenant or the channel has no room for the instance. */
+  #takePlace({ refusal, limit }: StartTarget, { aliases }: Snapshot): EngineError | null {
+    return refusal ?? (limit && this.#places?.take(limit, aliases.length === 0)) ?? null;
   }
 
   /** The sender's module must be the instance's, or that of a process that it has called. */

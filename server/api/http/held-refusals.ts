@@ -25,6 +25,12 @@ const SPARE_BELOW_SHARE = 0.5;
 const REQUEST_BYTES = 6_000;
 const UNREAD_BODY_BYTES = 131_072;
 
+const TENANT_LIMIT_CODES: ReadonlySet<string> = new Set([
+  'SUTRA.TENANT.RATE_EXCEEDED',
+  'SUTRA.TENANT.INSTANCES_FULL',
+  'SUTRA.TENANT.FETCHES_FULL',
+]);
+
 export interface HeldRefusalsOptions {
   /** `sutra.intake.max-wait`: an operator who wants quick refusals lowers it. 0 holds nothing. */
   readonly maxWaitMs: () => number;
@@ -44,6 +50,10 @@ interface Held {
 
 export function isOverload(error: unknown): boolean {
   return error instanceof EngineError && error.code === 'SUTRA.INTAKE.CAPACITY';
+}
+
+export function isOverTenantLimit(error: unknown): boolean {
+  return error instanceof EngineError && TENANT_LIMIT_CODES.has(error.code);
 }
 
 export class HeldRefusals {

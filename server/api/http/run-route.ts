@@ -5,7 +5,7 @@ import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Authenticate, Principal, Session } from './access.ts';
 import type { Answer } from './answer.ts';
 import type { Exchange } from './exchange.ts';
-import { isOverload, type HeldRefusals } from './held-refusals.ts';
+import { isOverload, isOverTenantLimit, type HeldRefusals } from './held-refusals.ts';
 import { isJsonObject, parseWith, type FieldError } from './parse-request.ts';
 import type { BodyReader, Call, Route } from './route.ts';
 import { WORKER_HEADERS } from './security-headers.ts';
@@ -32,12 +32,14 @@ export interface Pipeline {
   /** Gets each error before it is answered, and writes a refusal of access into the audit log. Never rejects. */
   readonly denied: (denial: Denial, error: unknown) => Promise<void>;
   readonly heldRefusals: HeldRefusals;
+  /** Those at a tenant's limit, which are held even if the thread has time to spare: it is the other tenants'. */
+  readonly tenantRefusals: HeldRefusals;
   readonly maxPayloadBytes: number;
 }
 
 /** Never rejects: whatever is thrown becomes the answer. */
 export async function runRoute(
-  { authenticate, handle, refused, denied, heldRefusals, maxPayloadBytes }: Pipeline,
+  { authenticate, handle, refused, denied, heldRefusals, tenantRefusals, maxPayloadBytes }: Pipeline,
   route: Route,
   params: Readonly<Record<string, unknown>>,
   exchange: Exchange,
@@ -65,9 +67,12 @@ export async function runRoute(
     if (call !== undefined) refused(call, call.workerId, error);
     const principal = session?.principal ?? null;
     await denied({ ...denialOf(exchange, route.path), params, principal, call }, error);
-    if (isOverload(error) && isForSenders(route)) {
+    const isTenants = isOverTenantLimit(error);
+    if (isTenants || (isOverload(error) && isForSenders(route))) {
       call?.releaseBody();
-      await heldRefusals.hold(Number(exchange.request.headers['content-length']));
+      await (isTenants ? tenantRefusals : heldRefusals).hold(
+        Number(exchange.request.headers['content-length']),
+      );
     }
     await exchange.fail(error);
   } finally {

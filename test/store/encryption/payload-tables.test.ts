@@ -16,6 +16,7 @@ const READABLE = {
   buffer_check: 'lookup_key',
   buffered_message: 'lookup_keys correlation_keys may_start received_by',
   ceiling_use: 'caller',
+  called_instance: 'business_key',
   contract: 'digest document',
   data_record: 'store key',
   dead_letter: 'message_key signal_name',

@@ -137,6 +137,8 @@ async function deliverAll(
   ];
   for (const { tenant, module } of receivers)
     services.httpChannel.checkSender({ tenant, module, channel: wanted.channel }, headers);
+  // Once, before the first delivery, so that a message for all is not refused half way.
+  for (const tenant of new Set(receivers.map((receiver) => receiver.tenant))) services.rate?.take(tenant);
   if (wanted.isForAll) {
     if (wanted.areVariablesWanted) checkAnswerSize(waits, starts.length, wanted.variables);
     const results: Result[] = [];

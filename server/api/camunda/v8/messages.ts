@@ -70,7 +70,7 @@ async function publish(services: Services, call: CamundaCall<RequestBody>): Prom
   const { maxDurationMs } = services.settings.buffer;
   // Too long a time is no reason to refuse a message that an instance can take now.
   const isTooLong = timeToLiveMs > maxDurationMs;
-  const outcomes = await deliver(services, message, isTooLong ? 0 : timeToLiveMs, 'deliver');
+  const outcomes = await deliver(services, message, isTooLong ? 0 : timeToLiveMs, 'deliverOrBuffer');
   if (outcomes.length === 0 && isTooLong) {
     const ceiling = `sutra.buffer.max-duration allows ${formatDuration(maxDurationMs)}`;
     throw body.refusal('timeToLive', `is ${timeToLiveMs} ms, but ${ceiling}`, {
@@ -121,11 +121,12 @@ async function deliver(
   services: Services,
   { tenant, channel, headers, body, requestHeaders }: Message,
   keepMs: number,
-  toChannel: 'deliver' | 'deliverNow',
+  toChannel: 'deliverOrBuffer' | 'deliverNow',
 ): Promise<readonly Outcome[]> {
   const delivery = { tenant, channel, headers, body, contentType: 'application/json' };
   const { modules, others, isCaught } = await receiversOf(services, tenant, channel);
   for (const module of modules) services.httpChannel.checkSender({ tenant, module, channel }, requestHeaders);
+  services.rate?.take(tenant);
   const results: (Outcome | string)[] = [];
   const isTaken = (): boolean => results.some((result) => typeof result !== 'string');
   for (const module of others)

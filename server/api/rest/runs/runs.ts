@@ -28,7 +28,7 @@ import { name } from '../tasks/task-requests.ts';
 import { moduleFields, moduleOf, withoutChannels } from './run-fields.ts';
 import { headerKeyOf, stepRequest } from './step-fields.ts';
 
-type Deps = Pick<Services, 'database' | 'runs' | 'tasks'>;
+type Deps = Pick<Services, 'database' | 'runs' | 'tasks' | 'rate'>;
 
 /** Of each step in a run's view, and of one step alone. */
 const LISTED_EXECUTIONS = 10;
@@ -72,10 +72,12 @@ const createRoute = defineRoute({
     200: jsonDoc('The module has a run with this idempotency key; nothing was created.', 'CreatedRun'),
     201: jsonDoc('Created.', 'CreatedRun'),
   },
-  codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
-  handle: async ({ body, headers, scope }, { runs }) => {
+  codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.RATE_EXCEEDED', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+  handle: async ({ body, headers, scope }, { runs, rate }) => {
     const place = moduleOf(body, scope);
     requirePlace(withoutChannels(scope), place);
+    // Its steps are counted. A job over the limit is refused here already, and leaves no empty run.
+    rate?.check(place.tenant);
     const idempotencyKey =
       body.idempotencyKey ?? headerKeyOf(headers, (key) => runKeyViolation(body.name, key));
     const { run, isDuplicate } = await runs.create({ ...body, ...place, idempotencyKey });
@@ -238,11 +240,13 @@ function enqueueRoute(deps: Deps): RestRoute {
       'SUTRA.RUN.CHANNEL_INVALID',
       'SUTRA.RUN.TOO_MANY_CHANNELS',
       'SUTRA.INTAKE.CAPACITY',
+      'SUTRA.TENANT.RATE_EXCEEDED',
       'SUTRA.STORE.OLD_REPLICA_RUNNING',
     ],
     handle: async ({ params: { id }, body: step, headers, scope }) => {
       const run = await runIn(deps, scope, id);
       requirePlace(scope, { tenant: run.tenant, module: run.module, channel: step.channel });
+      deps.rate?.take(run.tenant);
       const { isDuplicate, ...added } = await deps.runs.enqueue(run, {
         trace: traceOf(headers),
         ...step,

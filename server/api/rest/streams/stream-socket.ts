@@ -170,9 +170,11 @@ export class StreamSocket implements Movable {
     const admit = (): ReturnType<CallerTasks['admit']> => this.#tasks.admit(workerId, terms.channels);
     const admitted = await admit();
     if (this.#isMoving || this.#isRefusing || this.#socket.destroyed) return;
+    const free = this.#tasks.takePlace();
+    void this.#closed.then(free, free);
     clearTimeout(this.#deadline);
     const peer: StreamPeer = {
-      fetch: async (demand, signal) => (await this.#tasks.fetch(demand, signal)).tasks,
+      fetch: async (demand, signal) => (await this.#tasks.fetchInPlace(demand, signal)).tasks,
       cancel: (lock, refusal) => this.#cancel(lock, refusal),
       // A registration may have been revoked while its worker was idle.
       query: ({ id: queryId, name, request }) =>

@@ -56,6 +56,7 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
     codes: [
       'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
       'SUTRA.EXTERNAL_TASK.CAPACITY',
+      'SUTRA.TENANT.FETCHES_FULL',
       ...REGISTRATION_CODES,
       'SUTRA.WORKER.CHANNEL_UNDECLARED',
       'SUTRA.WORKER.EFFECT_MISMATCH',
