@@ -11,6 +11,7 @@
 import { readFileSync } from 'node:fs';
 import { parseDatabaseUrl } from '../base/database-url.ts';
 import { parseDestinationPattern } from '../base/destination-pattern.ts';
+import { referencesOf, type ChannelAuth } from '../base/http/channel-auth.ts';
 import { allowList, parseReferencePattern, type Owner } from './allow-list.ts';
 import type { SecretResult, SecretSource } from './secrets.ts';
 import type { Settings } from './settings.ts';
@@ -78,6 +79,20 @@ export function packageAccess(settings: Settings, source: SecretSource): Package
   };
 }
 
+/** The secret of a channel's `auth`. `others` are those of its further references that are set; a sender may use any. */
+export function authSecret(
+  access: PackageAccess,
+  owner: Owner,
+  auth: ChannelAuth,
+  isOnlyCompared = false,
+): PackageSecret & { readonly others?: readonly string[] } {
+  const results = referencesOf(auth).map((reference) => access.secret(owner, reference, isOnlyCompared));
+  const forbidden = results.find((each) => !each.ok && each.isForbidden);
+  const [secret = auth.fallback, ...others] = results.flatMap((each) => (each.ok ? each.secret : []));
+  if (forbidden === undefined && secret !== undefined) return { ok: true, secret, others };
+  return forbidden ?? results[0] ?? { ok: false, isForbidden: false, message: 'auth names no secret' };
+}
+
 function ownSecrets(settings: Settings, source: SecretSource, references: readonly string[]): string[] {
   const url = settings.datasource.url ?? '';
   const database = parseDatabaseUrl(url);
@@ -125,7 +140,9 @@ function contentOf(file: string | undefined): string {
   }
 }
 
-function overlap(one: string, other: string): boolean {
-  const [short, long] = one.length < other.length ? [one, other] : [other, one];
+function overlap(own: string, other: string): boolean {
+  // A broker may run on the database's host.
+  if (/^postgres(?:ql)?:\/\/(?:.*@)?([^?]*)/s.exec(own)?.[1]?.includes(other) === true) return false;
+  const [short, long] = own.length < other.length ? [own, other] : [other, own];
   return short.length < MIN_PART_LENGTH ? short === long : long.includes(short);
 }

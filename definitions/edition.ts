@@ -179,7 +179,7 @@ export const behaviours = {
   },
   'original-format': {
     since: 3,
-    now: '`engine: {minContract: 1}` in `package.yaml` selects the meanings of the original package format, and its spellings are read.',
+    now: '`engine: {minContract: 1}` in `package.yaml` selects the meanings of the original package format, and its spellings are read. A broker channel without a `direction` is inbound.',
     before: 'They are refused.',
   },
   'worker-retry': {

@@ -125,7 +125,8 @@ export function assembleParts(deps: EngineDeps): Parts {
   meter.gauge('sutra_database_statements', () => database.statementCount());
 
   const paths = new ChannelPaths(() => services);
-  const registry = createRegistry(deps, paths, () => transports);
+  const access = simulation?.access ?? packageAccess(settings, deps.secrets);
+  const registry = createRegistry(deps, access, paths, () => transports);
   const committed = (written: Written): void => wakeAfter(written, loops, pull.dispatcher);
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
   const timerDue = (): void => loops.timerLoop.noticeDue(0);
@@ -133,7 +134,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const replicaId = randomUUID();
   const pullParts = { calls: intake.tasks, serviceList: registry.services, replicaId };
   const pull = createPullTransport({ ...intakeParts, ...pullParts });
-  const { access, http, transports } = createTransports(deps, intake, pull, meter);
+  const { http, transports } = createTransports(deps, access, intake, pull, meter);
   const sinks = directSinks(transports);
   const loops = createLoops(deps, { intake, registry, transports, tasks: pull.tasks }, meter);
   const { relay, startTimerLoop, signals } = loops;
@@ -185,20 +186,19 @@ function createIdentity(
 
 function createTransports(
   deps: EngineDeps,
+  access: PackageAccess,
   inbound: Intake,
   pull: PullTransport,
   meter: Meter,
 ): {
-  readonly access: PackageAccess;
   readonly http: HttpTransport;
   readonly transports: readonly Transport[];
 } {
   const { settings, database, log, simulation } = deps;
-  const access = simulation?.access ?? packageAccess(settings, deps.secrets);
   const http = httpTransport(deps, access, meter);
   const brokers =
     simulation?.brokers ?? brokerTransports(settings, { inbound, access, database, meter, log });
-  return { access, http, transports: [http.transport, pull.transport, createLocalTransport(), ...brokers] };
+  return { http, transports: [http.transport, pull.transport, createLocalTransport(), ...brokers] };
 }
 
 function createIntake(
@@ -359,7 +359,8 @@ function directSinks(transports: readonly Transport[]): DirectSinks {
 }
 
 function createRegistry(
-  { settings, functions, database, log, host }: EngineDeps,
+  { settings, functions, database, log, host, simulation }: EngineDeps,
+  access: PackageAccess,
   paths: ChannelPaths,
   transports: () => readonly Transport[],
 ): DeploymentRegistry {
@@ -370,6 +371,7 @@ function createRegistry(
     database,
     pollIntervalMs: settings.deployments.pollIntervalMs,
     log,
+    readVariable: simulation ? undefined : (owner, name) => access.secret(owner, `env:${name}`),
     prepare: (deployments) => ceilings.check(deployments),
     changed: (deployments, services) => {
       bindTransports(transports(), deployments, registeredNames, services);

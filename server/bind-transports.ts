@@ -34,7 +34,19 @@ function endpointsOf(
     .map((channel) => [channel, sharingOf(deployment.model, channel, services)] as const)
     .map(
       ([
-        { name, direction, bind, ackMode, payloadCapBytes, auth, task, connector, cloudEvent, broker },
+        {
+          name,
+          direction,
+          bind,
+          ackMode,
+          payloadCapBytes,
+          auth,
+          task,
+          connector,
+          cloudEvent,
+          broker,
+          ...rest
+        },
         sharing,
       ]) => ({
         name,
@@ -43,6 +55,9 @@ function endpointsOf(
         ackMode,
         payloadCapBytes,
         auth,
+        answersAtWait: rest.answersAtWait,
+        keyHeader: rest.keyHeader,
+        unresolved: rest.unresolved,
         ...(task === null ? {} : { task: workerRulesOf(task) }),
         ...sharing,
         ...base,

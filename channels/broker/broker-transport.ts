@@ -176,6 +176,6 @@ export class BrokerTransport implements Transport {
   }
 }
 
-function declarationOf({ tenant, module, name, bind, auth, broker }: BrokerEndpoint): string {
-  return JSON.stringify([tenant, module, name, bind, auth, broker]);
+function declarationOf({ tenant, module, name, bind, auth, broker, unresolved }: BrokerEndpoint): string {
+  return JSON.stringify([tenant, module, name, bind, auth, broker, unresolved]);
 }

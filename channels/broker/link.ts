@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import { within } from '../../base/within.ts';
-import type { PackageAccess } from '../../config/package-access.ts';
+import { authSecret, type PackageAccess, type PackageSecret } from '../../config/package-access.ts';
 import type { ChannelEndpoint, ConnectionStatus } from '../../engine/ports/transport.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
 import { codeOf, UnsendableError, type BrokerAdapter, type Connection } from './adapter.ts';
@@ -132,16 +132,18 @@ export class Link<Session> {
   async #open(life: Pick<Connection, 'ended' | 'closed' | 'lost' | 'differs' | 'onClose'>): Promise<Session> {
     const { adapter, endpoint, access, open } = this.#options;
     const { auth, broker: address } = endpoint;
+    if (endpoint.unresolved !== undefined) throw new Error(endpoint.unresolved);
     const url = new URL(endpoint.bind);
     const refusal = access.destinationRefusal(endpoint, url);
     if (refusal !== null) throw new UnsendableError(refusal);
-    const secretOf = (reference: string): string => {
-      const found = access.secret(endpoint, reference);
+    const secretOf = (found: PackageSecret): string => {
       if (found.ok) return found.secret;
       throw found.isForbidden ? new UnsendableError(found.message) : new Error(found.message);
     };
-    const login = auth && { user: auth.name, secret: secretOf(auth.reference) };
-    const tls = Object.fromEntries(Object.entries(address.tls).map(([key, each]) => [key, secretOf(each)]));
+    const login = auth && { user: auth.name, secret: secretOf(authSecret(access, endpoint, auth)) };
+    const tls = Object.fromEntries(
+      Object.entries(address.tls).map(([key, each]) => [key, secretOf(access.secret(endpoint, each))]),
+    );
     const missing = await missingClient(adapter);
     if (missing !== null) throw new Error(missing);
     life.ended.throwIfAborted();

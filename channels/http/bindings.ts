@@ -1,4 +1,5 @@
 /** Which channel a path or a delivery belongs to, computed once for each set of live deployments. */
+import { isBelow } from '../../base/destination-pattern.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
@@ -88,6 +89,23 @@ export function bindPeers(endpoints: readonly ChannelEndpoint[]): ReadonlyMap<st
     peers.set(peerKey(endpoint.deploymentId, endpoint.name), { url, endpoint });
   }
   return peers;
+}
+
+/**
+ * The URL of one request. A connector's delivery has its own, made from `base`. If the environment has changed the
+ * bind since then, the request follows it.
+ */
+export function targetOf({ url: bind }: Peer, target: string | undefined, base: string | undefined): URL {
+  const url = new URL(target ?? bind);
+  const old = new URL(base ?? bind);
+  if (old.href === bind.href || url.origin !== old.origin || !isBelow(url.pathname, old.pathname)) return url;
+  const moved = new URL(bind);
+  const below = url.pathname.slice(old.pathname.replace(/\/$/, '').length);
+  if (url.pathname !== old.pathname) moved.pathname = bind.pathname.replace(/\/$/, '') + below;
+  const hasOldQuery = old.search === '' || `${url.search}&`.startsWith(`${old.search}&`);
+  const own = url.search.slice(old.search.length + 1);
+  moved.search = hasOldQuery ? [bind.search.slice(1), own].filter(Boolean).join('&') : url.search;
+  return moved;
 }
 
 export function peerKey(deploymentId: string, channel: string): string {

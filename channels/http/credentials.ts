@@ -2,7 +2,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
-import type { PackageAccess } from '../../config/package-access.ts';
+import { authSecret, type PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
 import { isSigned, signatureHeaders, signingKey, type SigningKey } from './signatures.ts';
 
@@ -37,24 +37,30 @@ export type Credentials =
       readonly headerName: string;
       /** The whole value of the header as it is on the wire: UTF-8, one character a byte. */
       readonly headerValue: string;
+      /** Further values that a sender may use. */
+      readonly others?: readonly string[];
     };
 
 export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAccess): Credentials {
-  const { auth } = endpoint;
+  const { auth, unresolved } = endpoint;
+  if (unresolved !== undefined)
+    return { kind: 'unresolved', headerName: 'authorization', isForbidden: false, reason: unresolved };
   if (auth === null) return { kind: 'none', headerName: null };
   const headerName = ((auth.kind === 'basic' ? null : auth.name) ?? HEADERS[auth.kind]).toLowerCase();
-  const found = access.secret(endpoint, auth.reference, endpoint.direction === 'inbound');
+  const found = authSecret(access, endpoint, auth, endpoint.direction === 'inbound');
   if (!found.ok)
     return { kind: 'unresolved', headerName, isForbidden: found.isForbidden, reason: found.message };
-  const { secret } = found;
+  const { secret, others = [] } = found;
   // A signing secret may have a line for each key.
   if (secret === '' || /\p{Cc}/u.test(isSigned(auth.kind) ? secret.replaceAll(/\r?\n/g, '') : secret)) {
     const reason = `${auth.reference} is empty or has a control character`;
     return { kind: 'unresolved', headerName, isForbidden: false, reason };
   }
   switch (auth.kind) {
-    case 'bearer':
-      return { kind: 'bearer', headerName, headerValue: wireText(`Bearer ${secret}`) };
+    case 'bearer': {
+      const valueOf = (token: string): string => wireText(`Bearer ${token}`);
+      return { kind: 'bearer', headerName, headerValue: valueOf(secret), others: others.map(valueOf) };
+    }
     case 'basic': {
       const encoded = Buffer.from(`${auth.name ?? ''}:${secret}`, 'utf8').toString('base64');
       return { kind: 'basic', headerName, headerValue: `Basic ${encoded}` };
@@ -98,7 +104,7 @@ export function checkCredentials(credentials: Credentials, headers: IncomingHttp
   if (credentials.kind === 'unresolved') {
     throw new EngineError(
       'SUTRA.HTTP_CHANNEL.AUTH_UNRESOLVED',
-      'the channel declares auth, but the secret that it refers to is not set or not allowed',
+      'a secret or variable that the channel refers to is not set or not allowed',
     );
   }
   if ('keys' in credentials)
@@ -115,7 +121,9 @@ export function checkCredentials(credentials: Credentials, headers: IncomingHttp
       { attributes },
     );
   }
-  if (!equalsInConstantTime(normalised(given, credentials.kind), credentials.headerValue)) {
+  const isGiven = (expected: string): boolean =>
+    equalsInConstantTime(normalised(given, credentials.kind), expected);
+  if (!isGiven(credentials.headerValue) && credentials.others?.some(isGiven) !== true) {
     throw new EngineError(
       'SUTRA.HTTP_CHANNEL.CREDENTIALS_INVALID',
       `the ${credentials.kind} credentials in the header ${credentials.headerName} are not those of the channel`,

@@ -29,7 +29,7 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
 
 function reportUnresolved(endpoint: ChannelEndpoint, options: HttpTransportOptions): void {
   const credentials = resolveCredentials(endpoint, options.access);
-  if (credentials.kind !== 'unresolved') return;
+  if (credentials.kind !== 'unresolved' || endpoint.unresolved !== undefined) return;
   options.log.error('http-channel.secret-unresolved', {
     deploymentId: endpoint.deploymentId,
     channel: endpoint.name,

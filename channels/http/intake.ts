@@ -133,8 +133,9 @@ export class BoundHttpIntake implements Source {
     else if (outcome.ackMode === 'on-persist') answer = persisted(outcome);
     else {
       request.releaseBody?.();
-      const holdMs = Math.min(this.#options.maxHoldMs, sender?.holdMs ?? Infinity);
-      answer = settledAnswer(outcome, await outcome.settled(holdMs, request.signal));
+      const isAtWait = binding.kind === 'channel' && binding.endpoint.answersAtWait === true;
+      const holdMs = isAtWait ? 0 : Math.min(this.#options.maxHoldMs, sender?.holdMs ?? Infinity);
+      answer = settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
     }
     if (sender?.showsAnswer !== true || answer.kind !== 'json') return answer;
     return plainAnswer('', {
@@ -213,7 +214,11 @@ function persisted(outcome: InboundOutcome): HttpIntakeAnswer {
   return { kind: 'json', status: 202, value: { instanceId, duplicate: isDuplicate }, headers: {} };
 }
 
-function settledAnswer(outcome: InboundOutcome, settled: InstanceOutcome): HttpIntakeAnswer {
+function settledAnswer(
+  outcome: InboundOutcome,
+  settled: InstanceOutcome,
+  runningStatus: number,
+): HttpIntakeAnswer {
   const { instanceId, isDuplicate } = outcome;
   const marks: Record<string, string> = isDuplicate ? { 'sutra-duplicate': 'true' } : {};
   switch (settled.kind) {
@@ -245,7 +250,7 @@ function settledAnswer(outcome: InboundOutcome, settled: InstanceOutcome): HttpI
       const statusUrl = `/sutra/instances/${instanceId}`;
       return {
         kind: 'json',
-        status: 202,
+        status: runningStatus,
         value: { instanceId, status: 'running', statusUrl, duplicate: isDuplicate },
         headers: { ...marks, location: statusUrl },
       };

@@ -11,7 +11,7 @@ import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
-import { bindPeers, peerKey, type Peer } from './bindings.ts';
+import { bindPeers, peerKey, targetOf, type Peer } from './bindings.ts';
 import { asCloudEvent } from './cloud-events.ts';
 import { credentialHeaders, resolveCredentials, type Credentials } from './credentials.ts';
 import { answerHeaders, HeaderUnsendableError, outboundHeaders } from './headers.ts';
@@ -52,9 +52,11 @@ export class HttpSink implements NetworkSink {
       return retry(`channel ${delivery.channel} has no URL bound by a live deployment here`);
     }
     const { access } = this.#options;
-    const { connector, cloudEvent } = peer.endpoint;
-    const { ':method': method = 'POST', ':url': target = peer.url, ...headers } = delivery.headers;
-    const url = new URL(target);
+    const { connector, cloudEvent, keyHeader, unresolved } = peer.endpoint;
+    if (unresolved !== undefined) return retry(unresolved);
+    const { ':method': method = 'POST', ':url': target, ':base': base, ...own } = delivery.headers;
+    const headers = keyHeader === undefined ? own : { ...own, [keyHeader]: delivery.idempotencyKey };
+    const url = targetOf(peer, target, base);
     const isOtherHost = url.origin !== peer.url.origin;
     if (isOtherHost && connector?.isAnyHost !== true)
       return refused("the URL is not under the channel's bind");

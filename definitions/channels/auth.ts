@@ -6,6 +6,7 @@ import { hasBehaviour, type Edition } from '../edition.ts';
 import type { ChannelAuth } from '../model/package-model.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
+import { VARIABLE } from './variables.ts';
 
 const authKeys = ['kind', 'reference', 'name'] as const;
 const authKinds = [
@@ -26,6 +27,7 @@ export const HEADER_NAME = /^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$/;
 export function readAuth(channel: YamlEntry, edition?: Edition): ChannelAuth | null {
   const entry = channel.entry('auth', 'auth');
   if (entry === undefined) return null;
+  if (entry.has('scheme') && hasBehaviour({ edition }, 'original-format')) return readScheme(entry);
   const isCurrent = hasBehaviour({ edition }, 'declared-formats');
   entry.refuseUnknownKeys(isCurrent ? [...authKeys, 'tolerance'] : authKeys);
   for (const key of ['kind', 'reference']) if (!entry.has(key)) entry.missing(key);
@@ -48,9 +50,64 @@ export function readAuth(channel: YamlEntry, edition?: Edition): ChannelAuth | n
 export function readReference(entry: YamlEntry, key: string, owner: string): string | undefined {
   const reference = entry.text(key);
   if (reference === undefined || REFERENCE.test(reference)) return reference;
+  refuseLiteral(entry, key, owner);
+  return undefined;
+}
+
+/** The spelling of the original package format: `{scheme: apikey, apikey: {value, header}}` or `{scheme: bearer, bearer: {token}}`. */
+function readScheme(auth: YamlEntry): ChannelAuth | null {
+  const scheme = auth.choice('scheme', ['apikey', 'bearer'] as const, false);
+  if (scheme === undefined) return null;
+  auth.refuseUnknownKeys(['scheme', scheme]);
+  if (!auth.has(scheme)) auth.missing(scheme);
+  const entry = auth.entry(scheme, scheme);
+  if (entry === undefined) return null;
+  const key = scheme === 'apikey' ? 'value' : 'token';
+  entry.refuseUnknownKeys(scheme === 'apikey' ? [key, 'header'] : [key]);
+  if (!entry.has(key)) entry.missing(key);
+  if (scheme === 'bearer') {
+    const references =
+      entry
+        .text(key)
+        ?.split(',')
+        .map((each) => asReference(each.trim())) ?? [];
+    if (!references.every((each) => REFERENCE.test(each))) refuseLiteral(entry, key, scheme);
+    return { kind: 'bearer', reference: references.join(','), name: null };
+  }
+  const name = entry.text('header') ?? 'X-API-Key';
+  if (!HEADER_NAME.test(name))
+    entry.error('SUTRA.CHANNELS.VALUE_INVALID', 'header of apikey must be a header name', 'header');
+  const secret = readWrittenSecret(entry, key);
+  return secret === undefined ? null : { kind: 'api-key', name, ...secret };
+}
+
+/** A secret as the original format writes it: a reference, `${NAME}`, `${NAME:default}`, or the secret itself. */
+export function readWrittenSecret(
+  entry: YamlEntry,
+  key: string,
+): Pick<ChannelAuth, 'reference' | 'fallback'> | undefined {
+  const text = entry.text(key);
+  if (text === undefined) return undefined;
+  if (REFERENCE.test(asReference(text))) return { reference: asReference(text) };
+  const [whole, name, fallback = ''] = [...text.matchAll(VARIABLE)][0] ?? [];
+  const secret =
+    whole === text ? { reference: `env:${name ?? ''}`, fallback } : { reference: '', fallback: text };
+  // Taken for the secret itself, a mistyped reference or one to a vault would let in whoever guesses it.
+  if (/^$|^[a-z][a-z\d-]*:|\$\{/i.test(secret.fallback)) refuseLiteral(entry, key, entry.what);
+  else {
+    const message = `${key} of ${entry.what} is a secret that every reader of the package sees; write env:NAME or secret:NAME`;
+    entry.file.note('warning', 'SUTRA.CHANNELS.SECRET_LITERAL', message, entry.at(key));
+  }
+  return secret;
+}
+
+function asReference(text: string): string {
+  return text.replace(/^\$\{(\w+)\}$/, 'env:$1');
+}
+
+function refuseLiteral(entry: YamlEntry, key: string, owner: string): void {
   const message = `${key} of ${owner} must be env:NAME or secret:NAME; a secret itself is never written here`;
   entry.error('SUTRA.CHANNELS.SECRET_LITERAL', message, key);
-  return undefined;
 }
 
 function readName(entry: YamlEntry, kind: ChannelAuth['kind'] | undefined): string | null {

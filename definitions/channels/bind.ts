@@ -24,6 +24,8 @@ export interface WrittenBind {
   readonly name: string;
   readonly bind: string | undefined;
   readonly direction: ChannelDirection | undefined;
+  /** Its default path has no labels. */
+  readonly isOriginalFormat?: boolean | undefined;
 }
 
 /** Unreserved characters and percent escapes (RFC 3986), so that paths compare as written. */
@@ -77,12 +79,10 @@ function resolveInternal(written: WrittenBind, identity: PackageIdentity): BindR
   return { ok: true, bind: derived, direction };
 }
 
-function resolveBroker({ transport, bind, direction }: WrittenBind): BindResult {
+function resolveBroker({ transport, bind, direction = 'inbound' }: WrittenBind): BindResult {
   const { schemes = [], example = '', place } = transport.broker ?? {};
   if (bind === undefined)
     return refuse('missing', `a ${transport.name} channel needs a bind such as ${example}`);
-  if (direction === undefined)
-    return refuse('missing', `a ${transport.name} channel needs a direction: inbound, outbound or both`);
   const fault = urlFault(bind);
   if (fault !== null) return refuse('bind', fault);
   const { protocol, host, pathname } = new URL(bind);
@@ -103,7 +103,8 @@ function resolveHttp(written: WrittenBind, identity: PackageIdentity): BindResul
   if (bind === undefined) {
     if (direction === 'outbound')
       return refuse('missing', 'an outbound http channel needs a URL as its bind');
-    const path = ['channels', identity.tenant, identity.module, encodeURIComponent(name)].join('/');
+    const labels = written.isOriginalFormat === true ? [] : [identity.tenant, identity.module];
+    const path = ['channels', ...labels, encodeURIComponent(name)].join('/');
     return { ok: true, bind: `POST /${path}`, direction: 'inbound' };
   }
   const isAddress = /^https?:/i.test(bind);

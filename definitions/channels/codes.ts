@@ -94,6 +94,16 @@ export const channelsCodes = {
     meaning: 'A dedup-key reads something other than the message.',
     remedy: 'Use only header, payload and event in the expression.',
   },
+  'SUTRA.CHANNELS.VARIABLE_UNSET': {
+    ...refused,
+    meaning: 'A channel uses an environment variable that the engine does not have, and gives no default.',
+    remedy: 'Set the variable for every replica and restart them, or write a default.',
+  },
+  'SUTRA.CHANNELS.VARIABLE_NOT_READ': {
+    ...refused,
+    meaning: 'Text in channels.yaml looks like an environment variable, but is used as it stands.',
+    remedy: 'List the name under environment in package.yaml, and use it only in addresses and names.',
+  },
   'SUTRA.CHANNELS.SECRET_LITERAL': {
     ...refused,
     meaning: 'A secret is written into channels.yaml.',

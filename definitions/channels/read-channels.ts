@@ -9,7 +9,7 @@
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { nearest } from '../../base/nearest.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import type { Edition } from '../edition.ts';
+import { hasBehaviour, type Edition } from '../edition.ts';
 import type { ChannelExpression } from '../expression-check/expression-use.ts';
 import { messageNames } from '../expression-check/payload-types.ts';
 import type { CompiledExpression } from '../feel.ts';
@@ -23,7 +23,7 @@ import type {
   ServiceSeed,
 } from '../model/package-model.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
-import { readAuth } from './auth.ts';
+import { HEADER_NAME, readAuth } from './auth.ts';
 import { listensAt, resolveBind } from './bind.ts';
 import { readBroker } from './read-broker.ts';
 import { readConnector } from './read-connector.ts';
@@ -33,6 +33,7 @@ import { readServices } from './read-services.ts';
 import { schemaNameOf } from './task-contract.ts';
 import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
 import { transportKeys, transportKindOf, transportKinds, type TransportKind } from './transports.ts';
+import { replaceVariables, type PackageRules } from './variables.ts';
 
 export type { TaskCeilings } from './task-policy.ts';
 
@@ -66,6 +67,7 @@ const channelKeys = [
   'cloudevents-mode',
   'ack-mode',
   'dedup-key',
+  'idempotency-key-header',
   'broadcast',
   'payload-cap-bytes',
   ...transportKeys,
@@ -76,6 +78,8 @@ const notBuiltInTransports = ['amqp', 'kafka', 'jms', 'stomp', 'redis'];
 const codecs = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv', 'form'] as const satisfies readonly Codec[];
 /** Formats that people ask for, and for which the engine has no decoder. */
 const notBuiltInCodecs: readonly string[] = ['avro', 'protobuf', 'cbor', 'msgpack'];
+/** They frame a request or carry its credentials. */
+const RESERVED_HEADER = /^(?:content-.*|host|connection|transfer-encoding|authorization|cookie)$/i;
 const CODEC_URN = 'urn:sutra:codec:';
 
 export const MAX_CHANNELS = 1_000;
@@ -89,6 +93,7 @@ export function readChannels(
   identity: PackageIdentity,
   ceilings: TaskCeilings | null = null,
   edition?: Edition,
+  rules: PackageRules = {},
 ): ChannelsReading {
   const yaml = new YamlFile(file, yamlCodes);
   const channels = new Map<string, ChannelDefinition>();
@@ -109,7 +114,9 @@ export function readChannels(
   }
   const expressions: ChannelExpression[] = [];
   for (const entry of entries) {
-    const channel = new ChannelReader(entry, identity, ceilings, edition).read();
+    const before = yaml.findings.length;
+    const { names: variables, hasStandIn } = replaceVariables(entry, rules);
+    const channel = new ChannelReader(entry, identity, ceilings, edition, rules).read();
     if (channel === null) {
       isComplete = false;
       continue;
@@ -119,8 +126,10 @@ export function readChannels(
       entry.error('SUTRA.CHANNELS.NAME_DUPLICATE', message, 'name');
       continue;
     }
-    refuseSharedBind(entry, channel, channels);
-    channels.set(channel.name, channel);
+    if (!hasStandIn) refuseSharedBind(entry, channel, channels);
+    const fault = yaml.findings.slice(before).find(({ severity }) => severity === 'error');
+    const unresolved = fault && { unresolved: fault.message.replace(/\.$/, '') };
+    channels.set(channel.name, variables.length === 0 ? channel : { ...channel, variables, ...unresolved });
     expressions.push(...expressionsOf(entry, channel));
   }
   const services = readServices(root, isComplete ? channels : null, ceilings?.maxRetries, edition);
@@ -179,13 +188,16 @@ class ChannelReader {
   readonly #identity: PackageIdentity;
   readonly #ceilings: TaskCeilings | null;
   readonly #edition: Edition | undefined;
+  readonly #rules: PackageRules;
 
   constructor(
     entry: YamlEntry,
     identity: PackageIdentity,
     ceilings: TaskCeilings | null,
     edition: Edition | undefined,
+    rules: PackageRules,
   ) {
+    this.#rules = rules;
     this.#entry = entry;
     this.#identity = identity;
     this.#ceilings = ceilings;
@@ -216,7 +228,9 @@ class ChannelReader {
       codec,
       schemaName: this.#schemaName(schemaName),
       ackMode: entry.choice('ack-mode', ['on-persist', 'on-complete'] as const) ?? defaultAck,
+      ...(this.#rules.isOriginalFormat === true && { answersAtWait: true as const }),
       dedupKey: this.#dedupKey(),
+      ...this.#keyHeader(),
       isBroadcast: entry.boolean('broadcast') ?? false,
       maxConcurrentInstances: entry.integer('max-concurrent-instances', 1, MAX_INSTANCES) ?? null,
       payloadCapBytes: entry.integer('payload-cap-bytes', 1, MAX_PAYLOAD_CAP_BYTES) ?? null,
@@ -276,7 +290,14 @@ class ChannelReader {
     const bind = entry.text('bind');
     const unknown = { bind: '', direction: direction ?? 'both' } as const;
     if (name === null || transport === null || (entry.has('bind') && bind === undefined)) return unknown;
-    const result = resolveBind({ transport, name, bind, direction }, this.#identity);
+    const { isOriginalFormat } = this.#rules;
+    if (
+      transport.broker &&
+      !entry.has('direction') &&
+      !hasBehaviour({ edition: this.#edition }, 'original-format')
+    )
+      entry.missing('direction');
+    const result = resolveBind({ transport, name, bind, direction, isOriginalFormat }, this.#identity);
     if (result.ok) return result;
     if (result.fault === 'direction') {
       entry.error('SUTRA.CHANNELS.DIRECTION_INVALID', result.message, 'direction');
@@ -335,6 +356,10 @@ class ChannelReader {
         ackMode === 'on-complete' &&
         'no sender waits for an answer here',
       'dedup-key': (hasWorkers || direction === 'outbound') && "an answer has its request's key",
+      'idempotency-key-header':
+        (hasWorkers && "an answer has its request's key") ||
+        unread ||
+        (direction !== 'outbound' && entry.has('dedup-key') && 'dedup-key replaces it'),
       'payload-cap-bytes': (hasWorkers && 'only sutra.codec.max-payload-bytes bounds a result') || unread,
       schema: unread,
       codec: !['csv', 'xml', 'json', 'form'].includes(codec ?? '') && unread,
@@ -346,6 +371,17 @@ class ChannelReader {
       const message = `${key} has no effect on this ${name} channel: ${reason}; remove it`;
       entry.file.note('warning', 'SUTRA.CHANNELS.KEY_NOT_EXECUTED', message, entry.at(key));
     }
+  }
+
+  #keyHeader(): Pick<ChannelDefinition, 'keyHeader'> {
+    const key = 'idempotency-key-header';
+    const name = this.#entry.text(key);
+    if (name === undefined) return {};
+    if (!hasBehaviour({ edition: this.#edition }, 'original-format'))
+      this.#entry.error(yamlCodes.keyUnknown, `${key} needs release 0.3.0`, key);
+    else if (!HEADER_NAME.test(name) || RESERVED_HEADER.test(name))
+      this.#entry.error(yamlCodes.valueInvalid, `${key} must be a header name such as X-Request-Id`, key);
+    return { keyHeader: name.toLowerCase() };
   }
 
   #dedupKey(): CompiledExpression | null {

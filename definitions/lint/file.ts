@@ -84,7 +84,9 @@ function lintDecisions(file: PackageFile, beside: readonly PackageFile[]): reado
 const unknownIdentity: PackageIdentity = { tenant: 'unknown', module: 'unknown', version: 'unknown' };
 
 function lintChannels(file: PackageFile): readonly Finding[] {
-  const { channels, expressions, findings } = readChannels(file, unknownIdentity);
+  const { channels, expressions, findings } = readChannels(file, unknownIdentity, null, undefined, {
+    environment: 'any',
+  });
   // An address that is written has the labels in it.
   const ofFile = findings.filter(({ code }) => code !== 'SUTRA.CHANNELS.BIND_INVALID');
   return [...ofFile, ...runAtOnce(checkUses({ ...nothingElse, channels, channelExpressions: expressions }))];

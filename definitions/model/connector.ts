@@ -34,6 +34,8 @@ export interface Connector {
 /** A delivery carries its method and URL among its headers, under names that no model can give a header. */
 export const METHOD_HEADER = ':method';
 export const URL_HEADER = ':url';
+/** The bind from which the URL was made, if the channel has variables. */
+export const BASE_HEADER = ':base';
 
 /** These say "not now", so a rule for `4xx` does not cover them. */
 const PASSING: ReadonlySet<number> = new Set([408, 425, 429]);

@@ -1,5 +1,6 @@
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { Place } from '../../base/engine-error.ts';
+import type { ChannelAuth } from '../../base/http/channel-auth.ts';
 import type { DecisionDirectory } from '../dmn/decision-directory.ts';
 /**
  * A checked package: everything that one deployment brings, compiled and immutable.
@@ -16,6 +17,7 @@ import type { TaskContract } from './task-contract.ts';
 import type { Forms } from './user-task.ts';
 import { ANY_JOB_TYPE, ANY_MESSAGE } from './vendor-model.ts';
 
+export type { ChannelAuth } from '../../base/http/channel-auth.ts';
 export type { PackageFile } from '../package-file.ts';
 
 export interface PackageIdentity {
@@ -26,25 +28,6 @@ export interface PackageIdentity {
 
 export type ChannelDirection = 'inbound' | 'outbound' | 'both';
 export type Codec = 'json' | 'xml' | 'yaml' | 'csv' | 'form' | 'text' | 'bytes';
-
-/** How an HTTP or other transport proves who calls. References only (`env:NAME`), never literals. */
-export interface ChannelAuth {
-  readonly kind:
-    | 'bearer'
-    | 'basic'
-    | 'api-key'
-    | 'github'
-    | 'standard-webhooks'
-    | 'stripe'
-    | 'slack'
-    | 'svix';
-  /** `env:NAME` or `secret:NAME`. */
-  readonly reference: string;
-  /** For `api-key` and `github`: the header's name. For `basic`: the user. */
-  readonly name: string | null;
-  /** How far the time of a signature may be from ours. */
-  readonly toleranceMs?: number;
-}
 
 /** `task:` of a pull channel. Null fields take the operator's default at parking. */
 export interface TaskPolicy {
@@ -94,7 +77,11 @@ export interface ChannelDefinition {
   /** Its messages leave as CloudEvents. */
   readonly cloudEvent?: CloudEventDefinition;
   readonly ackMode: 'on-persist' | 'on-complete';
+  /** With `on-complete`, an HTTP request is answered when its instance first waits, as the original format says. */
+  readonly answersAtWait?: true;
   readonly dedupKey: CompiledExpression | null;
+  /** Another header for the idempotency key, in lower case. */
+  readonly keyHeader?: string;
   readonly isBroadcast: boolean;
   readonly maxConcurrentInstances: number | null;
   readonly payloadCapBytes: number | null;
@@ -110,6 +97,10 @@ export interface ChannelDefinition {
   readonly connector?: Connector;
   /** Of a channel on a broker or a folder. */
   readonly broker?: BrokerAddress;
+  /** The environment variables in its addresses and names. Absent: none. */
+  readonly variables?: readonly string[];
+  /** Why this replica cannot use the channel: such a variable has no value here, or a wrong one. */
+  readonly unresolved?: string;
   readonly place: Place;
 }
 

@@ -2,14 +2,16 @@
 import { isScalar, isSeq } from 'yaml';
 import type { YamlEntry } from '../yaml/reader.ts';
 
-const VARIABLE_NAME = /^[A-Za-z_]\w{0,199}$/;
+/** The engine's settings are not for packages. */
+const VARIABLE_NAME = /^(?!SUTRA_)[A-Za-z_]\w{0,199}$/;
 
 export function readEnvironmentNames(root: YamlEntry | null): ReadonlySet<string> {
   const names = new Set<string>();
   const list = root?.node('environment');
   if (root === null || list === undefined) return names;
   const { file } = root;
-  const rule = 'environment must be a list of the names of variables, such as [BROKER_HOST]';
+  const rule =
+    'environment must be a list of the names of variables, such as [BROKER_HOST]; none may begin with SUTRA_';
   if (!isSeq(list)) root.error(file.codes.valueInvalid, rule, 'environment');
   for (const item of isSeq(list) ? list.items : []) {
     if (isScalar(item) && typeof item.value === 'string' && VARIABLE_NAME.test(item.value))

@@ -82,9 +82,8 @@ export function* packageSteps(
   const findings: Finding[] = [...layout.findings, ...labels.findings];
 
   const assumed = labels.identity ?? unknownIdentity;
-  const { channels: declared, ...reading } =
-    layout.channels === null ? noChannels : readChannels(layout.channels, assumed, options.ceilings, edition);
-  findings.push(...(labels.identity === null ? reading.findings.filter(isNotOfBind) : reading.findings));
+  const { channels: declared, ...reading } = channelsOf(layout.channels, labels, options.ceilings, edition);
+  findings.push(...reading.findings);
 
   const schemas = yield* readSchemas(layout.schemas);
   findings.push(...schemas.findings);
@@ -131,6 +130,17 @@ export function* packageSteps(
     files: allFiles,
   };
   return { model: Object.freeze(model), findings };
+}
+
+function channelsOf(
+  file: PackageFile | null,
+  labels: IdentityReading,
+  ceilings: TaskCeilings | undefined,
+  edition: Edition,
+): ChannelsReading {
+  if (file === null) return noChannels;
+  const reading = readChannels(file, labels.identity ?? unknownIdentity, ceilings, edition, labels);
+  return labels.identity === null ? { ...reading, findings: reading.findings.filter(isNotOfBind) } : reading;
 }
 
 /** What the model keeps of `package.yaml` besides the labels. */

@@ -60,7 +60,7 @@ export function dedupKeyOf(
     }
     return checkKey(textOf(value, channel.name), `The dedup key \`${expression.text}\``);
   }
-  const header = idempotencyKeyOf(message.headers['idempotency-key']);
+  const header = headerKeyOf(channel, message.headers);
   if (header !== null) return header;
   const { source, id } = message.event;
   if (typeof id === 'string') {
@@ -83,12 +83,22 @@ export function withKey(
   return { payload, headers, event, messageType, dedupKey: text === null ? null : { text, expression } };
 }
 
+/** The key in the channel's own header, else in `Idempotency-Key`. @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */
+export function headerKeyOf(
+  { keyHeader }: ChannelDefinition,
+  headers: InboundMessage['headers'],
+): string | null {
+  return keyHeader !== undefined && Object.hasOwn(headers, keyHeader)
+    ? idempotencyKeyOf(headers[keyHeader], keyHeader)
+    : idempotencyKeyOf(headers['idempotency-key']);
+}
+
 /** The key of an `Idempotency-Key` header. @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */
-export function idempotencyKeyOf(header: string | undefined): string | null {
+export function idempotencyKeyOf(header: string | undefined, name = 'Idempotency-Key'): string | null {
   if (header === undefined) return null;
   // A header arrives with one character for each byte. Its length counts in characters, as that of a key in JSON does.
   const isBytes = header.length > maxKeyLength && !/[\u0100-\uffff]/.test(header);
-  checkKey(isBytes ? Buffer.from(header, 'latin1').toString() : header, 'The Idempotency-Key header');
+  checkKey(isBytes ? Buffer.from(header, 'latin1').toString() : header, `The ${name} header`);
   return header;
 }
 

@@ -1,5 +1,6 @@
-/** Refuses a package that names a secret or a destination which the operator has not allowed. */
 import { EngineError, type Finding } from '../../base/engine-error.ts';
+/** Refuses a package that names a secret or a destination which the operator has not allowed. */
+import { referencesOf } from '../../base/http/channel-auth.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
@@ -17,11 +18,12 @@ export function checkAccess({ identity, channels }: PackageModel, access: Packag
         place: channel.place,
       });
     };
-    for (const reference of referencesOf(channel)) {
+    for (const reference of referencesIn(channel)) {
       const found = access.secret(identity, reference);
       if (!found.ok && found.isForbidden) refuse('SUTRA.DEPLOYMENT.SECRET_FORBIDDEN', found.message);
     }
-    const isElsewhere = transportKindOf(channel)?.isRemote === true && URL.canParse(channel.bind);
+    const isKnown = channel.unresolved === undefined && URL.canParse(channel.bind);
+    const isElsewhere = transportKindOf(channel)?.isRemote === true && isKnown;
     const reason = isElsewhere ? access.destinationRefusal(identity, new URL(channel.bind)) : null;
     if (reason !== null) refuse('SUTRA.DEPLOYMENT.DESTINATION_FORBIDDEN', reason);
   }
@@ -30,6 +32,10 @@ export function checkAccess({ identity, channels }: PackageModel, access: Packag
   throw new EngineError(first.code, first.message, { attributes: { findings }, place: first.place });
 }
 
-function referencesOf({ auth, broker }: ChannelDefinition): readonly string[] {
-  return [...(auth === null ? [] : [auth.reference]), ...Object.values(broker?.tls ?? {})];
+function referencesIn({ auth, broker, variables = [] }: ChannelDefinition): readonly string[] {
+  return [
+    ...(auth === null ? [] : referencesOf(auth)),
+    ...Object.values(broker?.tls ?? {}),
+    ...variables.map((name) => `env:${name}`),
+  ];
 }

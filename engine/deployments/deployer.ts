@@ -12,6 +12,7 @@ import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import { listensAt } from '../../definitions/channels/bind.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';
+import { VARIABLE_UNSET } from '../../definitions/channels/variables.ts';
 import { formatOf, type Edition } from '../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
@@ -90,12 +91,14 @@ export class Deployer {
     scope: Scope = null,
   ): Promise<Deployed> {
     const { database } = this.#options;
-    const { model, findings, edition } = await this.#compile(files, folderName);
-    if (model === null) throw invalid(findings);
-    requirePlace(scope, model.identity);
+    const { model: compiled, findings, edition } = await this.#compile(files, folderName);
+    if (compiled === null) throw invalid(findings);
+    requirePlace(scope, compiled.identity);
+    const { model, faults } = this.#options.registry.withEnvironment(compiled);
     await this.#checkTransports(model);
     this.#checkFunctions(model);
     checkAccess(model, this.#options.access);
+    const unset = toleratedFaults(model, faults);
     this.#checkBinds(model, scope);
     const triggersAt = startTriggersOf(model);
     const stored = {
@@ -105,7 +108,7 @@ export class Deployer {
       edition: Math.trunc(edition),
       searchable: model.searchable,
     };
-    const warnings = [...findings, ...this.#options.pathWarnings(model)];
+    const warnings = [...findings, ...unset, ...this.#options.pathWarnings(model)];
     const alongside: Alongside = async (connection) => {
       // An older replica would read the package by its own rules, or not at all.
       await requireFormat(connection, formatOf(edition), 'a new package');
@@ -220,6 +223,7 @@ export class Deployer {
     for (const channel of model.channels.values()) {
       const kind = transportKindOf(channel);
       if (!kind?.isRemote || kind.broker?.isFanOut || channel.direction === 'outbound') continue;
+      if (channel.unresolved !== undefined) continue;
       for (const live of this.#options.registry.live()) {
         const { tenant, module } = live.model.identity;
         if (tenant === model.identity.tenant && module === model.identity.module) continue;
@@ -236,6 +240,12 @@ export class Deployer {
       }
     }
   }
+}
+
+/** In the original format, a channel that cannot connect stops only itself. @throws EngineError SUTRA.DEPLOYMENT.INVALID */
+function toleratedFaults({ isOriginalFormat }: PackageModel, faults: readonly Finding[]): readonly Finding[] {
+  if (faults.some(({ code }) => isOriginalFormat !== true || code !== VARIABLE_UNSET)) throw invalid(faults);
+  return faults.map((fault) => ({ ...fault, severity: 'warning' }));
 }
 
 function invalid(findings: readonly Finding[]): EngineError {

@@ -18,6 +18,7 @@ import { runInSlices, type Steps } from '../../base/steps.ts';
 import { GENERATED_EDITION } from '../../definitions/edition.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { packageSteps, type CompileOptions } from '../../definitions/package/package.ts';
+import { withEnvironment, type ReadVariable } from '../../definitions/package/with-environment.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -41,6 +42,7 @@ export interface RegistryOptions {
   readonly database: Database;
   readonly pollIntervalMs: number;
   readonly log: Log;
+  readonly readVariable?: ReadVariable | undefined;
   /** Runs before a changed set is published. If it throws, the next poll tries again. */
   readonly prepare?: (deployments: readonly LiveDeployment[]) => Promise<void>;
   /** Also called when the settings of a service have changed. */
@@ -185,13 +187,24 @@ export class DeploymentRegistry implements Service {
       this.#options.log.error('deployment-unreadable', { deploymentId, findings: findings.slice(0, 5) });
       return null;
     }
-    this.#models.set(deploymentId, model);
-    return model;
+    const here = this.withEnvironment(model).model;
+    this.keep(here);
+    return here;
+  }
+
+  /** The model with the values that its channels have on this replica. */
+  withEnvironment(model: PackageModel): ReturnType<typeof withEnvironment> {
+    return withEnvironment(model, this.#options.readVariable);
   }
 
   /** A model that was compiled here and is stored now: it need not be read and compiled again. */
   keep(model: PackageModel): void {
-    if (!this.#models.has(model.deploymentId)) this.#models.set(model.deploymentId, model);
+    const { deploymentId, channels } = model;
+    if (this.#models.has(deploymentId)) return;
+    this.#models.set(deploymentId, model);
+    for (const { name: channel, unresolved: reason } of channels.values())
+      if (reason !== undefined)
+        this.#options.log.error('channel-unresolved', { deploymentId, channel, reason });
   }
 
   /** Reads the live set and publishes it when it changed. Calls while one runs cause one more. */

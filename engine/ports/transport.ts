@@ -8,6 +8,7 @@
  *    see the same delivery again, with the same idempotency key.
  */
 import type { BrokerAddress } from '../../base/broker-address.ts';
+import type { ChannelAuth } from '../../base/http/channel-auth.ts';
 import type { Service } from './service.ts';
 import type { StatementRunner } from './statement-runner.ts';
 
@@ -140,20 +141,11 @@ export interface ChannelEndpoint {
   readonly bind: string;
   readonly ackMode: 'on-persist' | 'on-complete';
   readonly payloadCapBytes: number | null;
-  readonly auth: {
-    readonly kind:
-      | 'bearer'
-      | 'basic'
-      | 'api-key'
-      | 'github'
-      | 'standard-webhooks'
-      | 'stripe'
-      | 'slack'
-      | 'svix';
-    readonly reference: string;
-    readonly name: string | null;
-    readonly toleranceMs?: number;
-  } | null;
+  readonly auth: ChannelAuth | null;
+  readonly answersAtWait?: true | undefined;
+  readonly keyHeader?: string | undefined;
+  /** Why the channel must not be used: its addresses are not known on this replica. */
+  readonly unresolved?: string | undefined;
   readonly gate?: ServiceGate;
   /** Its tasks have a fairness key. */
   readonly isFair?: true;

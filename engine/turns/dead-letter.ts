@@ -4,7 +4,7 @@ import { newId } from '../../base/new-id.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { decodeMessage } from '../codec/decode.ts';
-import { dedupKeyOf, idempotencyKeyOf } from '../codec/dedup.ts';
+import { dedupKeyOf, headerKeyOf, idempotencyKeyOf } from '../codec/dedup.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import type { DeadLetterWrite } from '../store/dead-letters.ts';
@@ -96,7 +96,7 @@ export function keyOfRefused(
     const message = decodeMessage(route.channel, delivery);
     return dedupKeyOf(route.channel, startsOf(route, message)[0]?.source ?? null, message, budget);
   });
-  return known ?? orNull(() => idempotencyKeyOf(delivery.headers['idempotency-key'])) ?? eventKeyOf(delivery);
+  return known ?? orNull(() => headerKeyOf(route.channel, delivery.headers)) ?? eventKeyOf(delivery);
 }
 
 /** Of a CloudEvent in binary mode, as its dedup key is made. */

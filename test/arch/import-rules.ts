@@ -52,7 +52,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       ...['ajv', 'ajv-formats', 'node:buffer', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
     ],
   },
-  'engine/ports': { ours: ['base/broker-address.ts'], packages: [] },
+  'engine/ports': { ours: ['base/broker-address.ts', 'base/http/channel-auth.ts'], packages: [] },
   'engine/telemetry': {
     ours: ['base'],
     packages: [

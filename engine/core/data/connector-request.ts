@@ -8,12 +8,14 @@
 import { isUnder } from '../../../definitions/channels/bind.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import {
+  BASE_HEADER,
   HTTP_METHODS,
   METHOD_HEADER,
   URL_HEADER,
   type Computed,
   type Connector,
 } from '../../../definitions/model/connector.ts';
+import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import { isContext, ownProperty, type Value } from '../../../definitions/values/value.ts';
 import type { SendEffect } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -36,7 +38,14 @@ export function computeOver(step: Step, input: Value): Compute {
 }
 
 /** @param given what the step would send to a plain channel @throws ElementFailure */
-export function connectorRequest(step: Step, connector: Connector, given: OutgoingMessage): OutgoingMessage {
+export function connectorRequest(
+  step: Step,
+  connector: Connector,
+  given: OutgoingMessage,
+  { variables, unresolved }: Pick<ChannelDefinition, 'variables' | 'unresolved'>,
+): OutgoingMessage {
+  // Its stand-ins would be stored with the request.
+  if (unresolved !== undefined) throw invalid(unresolved);
   const input = given.body;
   const compute = computeOver(step, input);
   const named = compute(connector.method);
@@ -53,6 +62,7 @@ export function connectorRequest(step: Step, connector: Connector, given: Outgoi
   const headers = {
     [METHOD_HEADER]: method,
     [URL_HEADER]: urlOf(connector, compute),
+    ...(variables && { [BASE_HEADER]: connector.base }),
     ...Object.fromEntries(all),
   };
   const hasBody = method !== 'GET' && method !== 'HEAD' && (method !== 'DELETE' || connector.body !== null);

@@ -30,7 +30,7 @@ export function outgoingMessage(
   let message = own === null ? given : { ...given, contentType: own };
   if (channel?.cloudEvent !== undefined)
     message = { ...message, headers: eventHeaders(step, channel.cloudEvent, given) };
-  if (channel?.connector !== undefined) message = connectorRequest(step, channel.connector, message);
+  if (channel?.connector !== undefined) message = connectorRequest(step, channel.connector, message, channel);
   const content = written(scope, message, channel, channel?.csv);
   return content === message ? message : { ...message, ...content };
 }

@@ -33,7 +33,6 @@ it('reads a channel of each transport, and gives replies a place of their own', 
 
 it('names the one mistake of a channel', () => {
   const cases = [
-    [{ ...rabbitmq, direction: undefined }, /KEY_MISSING .*needs a direction/],
     [{ ...rabbitmq, bind: undefined }, /KEY_MISSING .*amqp:\/\/host/],
     [
       { ...rabbitmq, bind: 'amqp://me:secret@mq' },
