@@ -9,6 +9,7 @@ interface DbOptions {
   readonly json?: boolean;
   readonly maxWait?: number;
   readonly decrypt?: boolean;
+  readonly dryRun?: boolean;
   readonly raiseFormat?: boolean;
 }
 
@@ -33,11 +34,19 @@ export function dbCommand(): Command {
     )
     .option('--decrypt', 'store them without encryption instead; the first entry must be none')
     .action(runRekey);
+  const setAside = subcommand('set-aside')
+    .description(
+      'Go on without encryption keys that are lost: move the rows that need them to the table set_aside.',
+    )
+    .argument('<key-id...>', 'the lost keys, as sutra db status names them')
+    .option('--dry-run', 'change nothing; only count the rows')
+    .action(runSetAside);
   return new Command('db')
     .description("Check, migrate or encrypt the engine's database, without starting the engine.")
     .addCommand(status)
     .addCommand(migrate)
-    .addCommand(rekey);
+    .addCommand(rekey)
+    .addCommand(setAside);
 }
 
 function subcommand(name: string): Command {
@@ -66,6 +75,21 @@ async function runRekey(options: DbOptions): Promise<void> {
     onProgress: progressPrinter(),
   });
   process.stdout.write(`${options.json === true ? JSON.stringify(report, null, 2) : formatRekey(report)}\n`);
+}
+
+async function runSetAside(lostIds: readonly string[], options: DbOptions): Promise<void> {
+  const settings = settingsOf(options);
+  const { setRowsAside } = await import('../server/database-admin.ts');
+  const isDryRun = options.dryRun === true;
+  const rowCounts = await setRowsAside(settings, { lostIds, isDryRun });
+  const lines = [
+    ...Object.entries(rowCounts).map(([table, count]) => `${table.padEnd(18)}${count}`),
+    isDryRun
+      ? 'Nothing was changed. Without --dry-run, these rows are set aside.'
+      : `These rows are set aside. Replicas no longer need ${lostIds.join(', ')}.`,
+  ];
+  const text = options.json === true ? JSON.stringify({ isDryRun, rowCounts }, null, 2) : lines.join('\n');
+  process.stdout.write(`${text}\n`);
 }
 
 function settingsOf({ config }: DbOptions): Settings {

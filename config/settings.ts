@@ -74,7 +74,11 @@ export interface Settings {
     };
   };
   readonly inbox: { readonly retentionMs: number };
-  readonly instance: { readonly retentionMs: number; readonly retentionSweepIntervalMs: number };
+  readonly instance: {
+    readonly retentionMs: number;
+    readonly retentionSweepIntervalMs: number;
+    readonly maxRetentionMs?: number;
+  };
   /** Absent: runs are kept for ever. */
   readonly run?: { readonly retentionMs: number; readonly idleRetentionMs: number };
   /** `retentionMs` is never less than that of instances. */
@@ -124,6 +128,7 @@ export interface Settings {
     readonly environment?: string;
     readonly runsCodeAsTasks?: boolean;
     readonly ignoresListeners?: boolean;
+    readonly usesTimeToLive?: boolean;
   };
 }
 

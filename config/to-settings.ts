@@ -38,6 +38,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
     inbox: { retentionMs: values['sutra.inbox.retention'] },
     instance: {
       retentionMs: values['sutra.instance.retention'],
+      maxRetentionMs: values['sutra.instance.max-retention'],
       retentionSweepIntervalMs: values['sutra.instance.retention-sweep-interval'],
     },
     history: {
@@ -98,6 +99,7 @@ function compatSettings(values: SettingValues): Settings['compat'] {
     environment: values['sutra.environment'],
     runsCodeAsTasks: values['sutra.compat.code-as-tasks'],
     ignoresListeners: values['sutra.compat.ignore-listeners'],
+    usesTimeToLive: values['sutra.compat.history-time-to-live'],
   };
 }
 

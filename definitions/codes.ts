@@ -126,6 +126,12 @@ export const definitionsCodes = {
     meaning: 'A value in package.yaml has the wrong type.',
     remedy: 'Write a value as the finding describes it; put a version in quotes.',
   },
+  'SUTRA.PACKAGE.RETENTION_OVER_CEILING': {
+    ...refused,
+    meaning: 'The retention or the historyTimeToLive of a process is longer than the operator allows.',
+    remedy:
+      'Give the process a shorter one under retention in package.yaml, or raise sutra.instance.max-retention.',
+  },
   'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE': {
     ...refused,
     meaning: 'A path under searchable leads through a sensitive variable. No search finds a hidden value.',

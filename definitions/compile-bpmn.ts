@@ -23,7 +23,7 @@ import type { RequiredVariables } from './bpmn/required-variables.ts';
 import { eventSubProcessesOf, scopeStartOf } from './bpmn/scope-start.ts';
 import { withSharedParts } from './bpmn/shared-parts.ts';
 import { semanticsOf } from './bpmn/vendor-semantics.ts';
-import { versionTagOf } from './dialects/called-versions.ts';
+import { processSetting, versionTagOf } from './dialects/called-versions.ts';
 import { withCamunda7Facts } from './dialects/camunda7/facts.ts';
 import type { ChannelRequest } from './dialects/dialect-context.ts';
 import { feelDialectOf } from './dialects/feel-dialect.ts';
@@ -192,11 +192,13 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
   yield* checkGraph(context, process, graph, nodes);
   const variables = readScopeVariables(context, process);
   const versionTag = versionTagOf(process);
+  const historyTimeToLive = processSetting(process, 'historyTimeToLive');
   return Object.freeze({
     id: graph.processId,
     name: nameOf(process),
     edition: context.edition,
     ...(versionTag === null ? {} : { versionTag }),
+    ...(historyTimeToLive === null ? {} : { historyTimeToLive }),
     place: Object.freeze(placeOf(context, process)),
     nodes,
     flows,

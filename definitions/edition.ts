@@ -172,6 +172,16 @@ export const behaviours = {
     now: '`searchable` in `package.yaml` names the paths into variables whose values are indexed.',
     before: 'It is refused.',
   },
+  'subject-keys': {
+    since: 3,
+    now: '`subjectKey` of `q:variable`, and `subject-key` in a flow, index instances by a value that names a person.',
+    before: 'They are refused.',
+  },
+  'process-retention': {
+    since: 3,
+    now: '`retention` and `history-time-to-live` in `package.yaml` say how long the ended instances of each process are kept.',
+    before: 'They are refused.',
+  },
   environment: {
     since: 3,
     now: '`${NAME}` in addresses and names of `channels.yaml` reads a variable that `package.yaml` lists under `environment`.',

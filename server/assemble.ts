@@ -314,7 +314,7 @@ function intakeServices(
   intake: Intake,
   starts: Omit<StartCommandOptions, 'starts' | 'rate'>,
   addJob: AddJob,
-): Pick<Services, 'instances' | 'starts' | 'deadLetters' | 'buffer' | 'inbound' | 'rate'> {
+): Pick<Services, 'instances' | 'starts' | 'deadLetters' | 'buffer' | 'erasure' | 'inbound' | 'rate'> {
   return {
     instances: intake.commands,
     starts: new StartCommands({ starts: intake.starts, rate: intake.rate, ...starts }),
@@ -323,6 +323,7 @@ function intakeServices(
       discard: (id) => intake.deadLetters.discard(id),
     },
     buffer: intake.buffer,
+    erasure: intake.erasure,
     inbound: intake,
     rate: intake.rate,
   };

@@ -3,9 +3,11 @@ import { keyIdOf } from '../base/encryption-keys.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { Settings } from '../config/settings.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
+import type { Database } from '../engine/store/driver/database.ts';
 import { NEWEST_FORMAT } from '../engine/store/driver/session-settings.ts';
 import { readKeyState } from '../engine/store/encryption/key-state.ts';
 import { rekey, type RekeyOptions, type RekeyReport } from '../engine/store/encryption/rekey.ts';
+import { setAside, type SetAsideOptions } from '../engine/store/encryption/set-aside.ts';
 import { listBackfills, type PendingBackfill } from '../engine/store/format/backfills.ts';
 import { readFormat, requireFormat } from '../engine/store/format/format.ts';
 import { listOldReplicas } from '../engine/store/format/old-releases.ts';
@@ -98,10 +100,28 @@ export type { RekeyProgress, RekeyReport } from '../engine/store/encryption/reke
  * Brings every stored payload under the first encryption key of the settings.
  * @throws EngineError with the server's own reason
  */
-export async function rekeyDatabase(
-  { datasource, dataDir, encryption, log: logging }: Settings,
+export function rekeyDatabase(
+  settings: Settings,
   options: Pick<RekeyOptions, 'isDecrypting' | 'onProgress'>,
 ): Promise<RekeyReport> {
+  return withKeys(settings, (database, given) => rekey(database, { ...given, ...options }));
+}
+
+/**
+ * Sets the rows aside that need a lost key, and returns their number by table.
+ * @throws EngineError with the server's own reason
+ */
+export function setRowsAside(
+  settings: Settings,
+  options: Pick<SetAsideOptions, 'lostIds' | 'isDryRun'>,
+): Promise<Readonly<Record<string, number>>> {
+  return withKeys(settings, (database, given) => setAside(database, { ...given, ...options }));
+}
+
+async function withKeys<Result>(
+  { datasource, dataDir, encryption, log: logging }: Settings,
+  work: (database: Database, given: Pick<RekeyOptions, 'keys' | 'log'>) => Promise<Result>,
+): Promise<Result> {
   const log = withLevel(createLog(), logging?.level);
   const database = await openDatabase({ dataDir, log, ...datasource });
   try {
@@ -112,7 +132,7 @@ export async function rekeyDatabase(
         'no engine has used this database, so it has nothing to encrypt',
       );
     await migrate(database, { log });
-    return await rekey(database, { keys: encryption?.keys ?? null, log, ...options });
+    return await work(database, { keys: encryption?.keys ?? null, log });
   } catch (error) {
     throw withServerReason(error);
   } finally {

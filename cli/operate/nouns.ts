@@ -23,6 +23,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
       migrate: 'migrate',
       cancel: 'cancel',
       block: 'block',
+      erase: null,
     },
   },
   operation: {

@@ -17,6 +17,14 @@ export const retentionRows = {
     maxMs: SPAN_MAX_MS,
     meaning: 'How long a finished instance is kept. PT0S deletes it at completion.',
   },
+  'sutra.instance.max-retention': {
+    kind: 'duration',
+    default: 'P365D',
+    minMs: 0,
+    maxMs: SPAN_MAX_MS,
+    meaning:
+      'The longest [retention that a package may give a process](erasure.md#retention-for-each-process).',
+  },
   'sutra.instance.retention-sweep-interval': {
     kind: 'duration',
     default: 'PT1H',

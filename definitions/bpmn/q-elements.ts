@@ -233,6 +233,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       source: later('text'),
       transient: optional('boolean'),
       sensitive: optional('boolean'),
+      subjectKey: optional('boolean'),
     },
   },
   retry: {

@@ -24,6 +24,8 @@ export interface TaskCeilings {
   readonly maxRetryTimeoutMs: number;
   /** `sutra.buffer.max-duration`. */
   readonly maxBufferMs?: number;
+  /** `sutra.instance.max-retention`. */
+  readonly maxRetentionMs?: number | undefined;
 }
 
 const taskKeys = [

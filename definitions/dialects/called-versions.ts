@@ -17,14 +17,20 @@ type BindingAttributes = Readonly<Record<string, Written | null>>;
 /** The version tag of a process. Null: it has none. */
 export function versionTagOf(process: XmlElement): string | null {
   const element = zeebeElement(process, 'versionTag');
-  const tag =
-    element === null
-      ? process.attributes.find(
-          ({ namespace, localName }) => localName === 'versionTag' && camunda7.namespaces.includes(namespace),
-        )?.value
-      : attributeOf(element, 'value');
-  const text = tag?.trim() ?? '';
-  return text === '' ? null : text;
+  return element === null
+    ? processSetting(process, 'versionTag')
+    : attributeOf(element, 'value')?.trim() || null;
+}
+
+/** An attribute that Camunda 7 has on a process. Null: it is absent or empty. */
+export function processSetting(
+  { attributes }: XmlElement,
+  name: 'versionTag' | 'historyTimeToLive',
+): string | null {
+  const found = attributes.find(
+    ({ namespace, localName }) => localName === name && camunda7.namespaces.includes(namespace),
+  );
+  return found?.value.trim() || null;
 }
 
 /** @param prefix what the attributes of the task begin with */

@@ -44,6 +44,8 @@ export interface Translation {
 export interface TranslateOptions {
   readonly unboundTasks?: UnboundTasks;
   readonly listeners?: Listeners;
+  /** `historyTimeToLive` of a process is its retention. */
+  readonly usesTimeToLive?: boolean;
   /** Default: the current one. */
   readonly edition?: Edition;
 }

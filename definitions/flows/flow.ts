@@ -35,6 +35,7 @@ export interface FlowVariable {
   readonly type: Written | null;
   readonly isSensitive: boolean;
   readonly isTransient: boolean;
+  readonly isSubjectKey?: boolean;
 }
 
 /** `name: =expression`. */

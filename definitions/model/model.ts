@@ -36,6 +36,8 @@ export interface ProcessDefinition {
   readonly edition?: Edition;
   /** Its file was made for Camunda 7 or one of its forks. */
   readonly isCamunda7?: true;
+  /** `camunda:historyTimeToLive` as it is written. The package's `retention` says whether it counts. */
+  readonly historyTimeToLive?: string;
   /** `camunda:properties` by the id of their element. */
   readonly extensionProperties?: ReadonlyMap<string, Readonly<Record<string, string | null>>>;
   readonly place: Place;
@@ -86,6 +88,8 @@ export interface VariableDeclaration {
   /** Never shown by the operate routes, never in history. */
   readonly isSensitive: boolean;
   readonly isTransient: boolean;
+  /** Its value names a person, whose instances can be erased by it. */
+  readonly isSubjectKey?: true;
 }
 
 interface NodeBase {

@@ -123,6 +123,10 @@ export interface PackageModel {
   readonly services?: readonly ServiceSeed[];
   /** The paths into variables whose values are indexed. Absent: none. */
   readonly searchable?: readonly string[];
+  /** The variables that one of its processes declares a subject key. Absent: none. */
+  readonly subjectKeys?: readonly string[];
+  /** How long ended instances are kept, in milliseconds by process id. Absent: as the operator's settings say. */
+  readonly retention?: ReadonlyMap<string, number>;
   readonly processes: ReadonlyMap<string, ProcessDefinition>;
   readonly decisions: DecisionDirectory;
   readonly forms: Forms;

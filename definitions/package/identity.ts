@@ -12,6 +12,7 @@ import { hasBehaviour, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { readEnvironmentNames } from './environment.ts';
+import { readRetention, type WrittenRetention } from './retention.ts';
 import { readSearchable, type SearchablePaths } from './searchable.ts';
 
 export const PACKAGE_FILE = 'package.yaml';
@@ -27,6 +28,8 @@ export const LABEL_RULE =
 
 const newerKeys = [
   ['searchable', 'searchable'],
+  ['retention', 'process-retention'],
+  ['history-time-to-live', 'process-retention'],
   ['environment', 'environment'],
   ['engine', 'original-format'],
 ] as const;
@@ -40,11 +43,12 @@ const yamlCodes: YamlCodes = {
 
 export interface IdentityReading {
   readonly identity: PackageIdentity | null;
-  /** `unbound-tasks` and `listeners`. */
+  /** `unbound-tasks`, `listeners` and `history-time-to-live`. */
   readonly allowed: TranslateOptions;
   /** `deployed-with`: for files that were carried over, the ids of the deployments that they came with, by path. */
   readonly deployedWith: ReadonlyMap<string, string>;
   readonly searchable?: SearchablePaths;
+  readonly retention?: WrittenRetention;
   /** The variables that `channels.yaml` may use. */
   readonly environment?: ReadonlySet<string>;
   /** `engine: {minContract: 1}`: where the same words mean two things, they mean what they do in the original format. */
@@ -97,11 +101,12 @@ function readLabels(
   const root = yaml.root('package.yaml');
   const newer = newerKeys.flatMap(([key, behaviour]) => (hasBehaviour({ edition }, behaviour) ? key : []));
   root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners', 'deployed-with', ...newer]);
-  const searchable = readSearchable(root);
+  const declared = { searchable: readSearchable(root), retention: readRetention(root) };
   const channels = { environment: readEnvironmentNames(root), isOriginalFormat: readFormat(root) };
   const allowed: TranslateOptions = {
     unboundTasks: root?.choice('unbound-tasks', ['refuse', 'external-task'] as const) ?? 'refuse',
     listeners: root?.choice('listeners', ['refuse', 'ignore'] as const) ?? 'refuse',
+    ...(root?.boolean('history-time-to-live') === true && { usesTimeToLive: true }),
   };
   const origins = root?.entry('deployed-with', 'deployed-with');
   const deployedWith = new Map((origins?.keys() ?? []).map((path) => [path, origins?.text(path) ?? '']));
@@ -129,7 +134,7 @@ function readLabels(
     const message = `the folder's name ${quoteText(folderName ?? '')} says otherwise than the labels, which hold`;
     yaml.note('warning', 'SUTRA.PACKAGE.LABEL_MISMATCH', message, labels?.offset ?? 0);
   }
-  return { identity, allowed, deployedWith, searchable, findings: yaml.findings, ...channels };
+  return { identity, allowed, deployedWith, ...declared, findings: yaml.findings, ...channels };
 }
 
 /** Whether the package says that it is written in the original format, of which 1 is the only level. */

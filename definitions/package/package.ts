@@ -27,9 +27,10 @@ import { withOrigins } from './calls.ts';
 import { crossCheck } from './cross-check.ts';
 import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
 import { isFlow, layOut } from './layout.ts';
+import { retentionOf } from './retention.ts';
 import { readSchemas } from './schemas.ts';
 import { checkSearchable } from './searchable.ts';
-import { withSensitiveNames } from './sensitive-names.ts';
+import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
 
 export type { TaskCeilings } from '../channels/read-channels.ts';
 
@@ -112,8 +113,8 @@ export function* packageSteps(
     })),
   );
 
-  const { identity, searchable } = labels;
-  if (searchable !== undefined) findings.push(...checkSearchable(searchable, processes));
+  const { identity } = labels;
+  const declarations = declarationsOf(labels, processes, options, findings);
   if (identity === null || findings.some(isError)) return { model: null, findings };
   const allFiles = withLabels(files, identity);
   const model: PackageModel = {
@@ -122,7 +123,7 @@ export function* packageSteps(
     edition,
     channels: withSchemas(channels, schemas.schemas),
     ...(reading.services?.length ? { services: reading.services } : {}),
-    ...declarationsOf(labels),
+    ...declarations,
     processes: withSensitiveNames(withOrigins(processes, labels.deployedWith)),
     decisions,
     forms,
@@ -143,10 +144,21 @@ function channelsOf(
   return labels.identity === null ? { ...reading, findings: reading.findings.filter(isNotOfBind) } : reading;
 }
 
-/** What the model keeps of `package.yaml` besides the labels. */
-function declarationsOf({ searchable, isOriginalFormat }: IdentityReading): Partial<PackageModel> {
+/** What the model keeps of `package.yaml` besides the labels, and of the processes' declarations. */
+function declarationsOf(
+  { searchable = new Map(), retention: written = new Map(), allowed, isOriginalFormat }: IdentityReading,
+  processes: PackageModel['processes'],
+  { ceilings }: CompileOptions,
+  findings: Finding[],
+): Partial<PackageModel> {
+  findings.push(...checkSearchable(searchable, processes));
+  const rules = { usesTimeToLive: allowed.usesTimeToLive === true, ceilingMs: ceilings?.maxRetentionMs };
+  const retention = retentionOf(written, processes, rules, findings);
+  const subjects = [...processes.values()].flatMap(declaredIn).filter((each) => each.isSubjectKey === true);
   return {
-    ...(searchable?.size ? { searchable: [...searchable.keys()] } : {}),
+    ...(searchable.size > 0 && { searchable: [...searchable.keys()] }),
+    ...(subjects.length > 0 && { subjectKeys: [...new Set(subjects.map(({ name }) => name))] }),
+    ...(retention.size > 0 && { retention }),
     ...(isOriginalFormat && { isOriginalFormat }),
   };
 }

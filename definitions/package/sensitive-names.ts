@@ -52,7 +52,7 @@ export function declaredSensitiveNames(processes: Iterable<ProcessDefinition>): 
   return [...processes].flatMap(declaredIn).flatMap(({ name, isSensitive }) => (isSensitive ? [name] : []));
 }
 
-function declaredIn({ variables, nodes }: ProcessDefinition): readonly VariableDeclaration[] {
+export function declaredIn({ variables, nodes }: ProcessDefinition): readonly VariableDeclaration[] {
   const inside = [...nodes.values()].flatMap((node) =>
     node.kind === 'subProcess' ? [...node.variables.values()] : [],
   );

@@ -13,11 +13,12 @@ import { lowerPolicies } from '../store/tasks/lower-policies.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { LiveDeployment } from './routing.ts';
 
-type Ceilings = Pick<Settings, 'externalTask' | 'codec' | 'buffer'>;
+type Ceilings = Pick<Settings, 'externalTask' | 'codec' | 'buffer' | 'instance'>;
 
 /** What a new package is checked against. It follows a reload of the settings. */
-export function packageCeilings({ externalTask, buffer }: Ceilings): TaskCeilings {
+export function packageCeilings({ externalTask, buffer, instance }: Ceilings): TaskCeilings {
   return {
+    maxRetentionMs: instance.maxRetentionMs,
     get maxLockDurationMs() {
       return externalTask.maxLockDurationMs;
     },
@@ -65,6 +66,12 @@ export class CeilingCheck {
     this.#live = live;
     const withTasks = new Set<string>();
     for (const { id: deploymentId, model } of live.filter(({ id }) => !this.#checkedIds.has(id))) {
+      const { maxRetentionMs = Infinity } = this.#settings.instance;
+      for (const [processId, retentionMs] of model.retention ?? []) {
+        if (retentionMs <= maxRetentionMs) continue;
+        const message = `the retention of ${processId} is ${formatDuration(retentionMs)}, over sutra.instance.max-retention; ${formatDuration(maxRetentionMs)} applies instead`;
+        this.#log.warn('retention-over-ceiling', { deploymentId, ...model.identity, processId, message });
+      }
       for (const channel of model.channels.values()) {
         for (const excess of excessesOf(channel, this.#settings)) {
           const message = `${excess.key} of channel ${channel.name} is ${excess.value}, over ${excess.setting}; ${excess.ceiling} applies instead`;

@@ -107,6 +107,7 @@ export class Deployer {
       files: model.files,
       edition: Math.trunc(edition),
       searchable: model.searchable,
+      retention: model.retention,
     };
     const warnings = [...findings, ...unset, ...this.#options.pathWarnings(model)];
     const alongside: Alongside = async (connection) => {

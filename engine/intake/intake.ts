@@ -60,6 +60,7 @@ import {
 import { planCompletion } from './completion-plan.ts';
 import { connectorStimulus } from './connector-answer.ts';
 import { DeadLetters } from './dead-letters.ts';
+import { Erasure } from './erasure.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watch.ts';
 import { MessageBuffer } from './message-buffer.ts';
@@ -122,6 +123,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly deadLetters: DeadLetters;
   readonly buffer: MessageBuffer;
   readonly sent: SentMessages;
+  readonly erasure: Erasure;
   readonly outboxRowOf: OutboxRowOf;
   /** Null: no tenant has such a limit. */
   readonly rate: MessageRate | null;
@@ -174,6 +176,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.starts = new ProcessStarts(submit, options.settings.feel);
     this.deadLetters = this.#createDeadLetters(submit);
     this.buffer = this.#createBuffer(submit);
+    this.erasure = new Erasure({ budget: () => this.#budget(), ...options });
     this.sent = this.#createSent(submit);
     this.#observe(options.meter);
   }

@@ -16,6 +16,7 @@ import {
   purgeAttempts,
   purgeAuditEntries,
   purgeDeadLetters,
+  purgeErasedKeys,
   purgeHistory,
   purgeInbox,
   purgeIncidents,
@@ -23,6 +24,7 @@ import {
   purgeOperations,
   purgeReceipts,
   purgeReleases,
+  purgeSubjects,
   purgeTaskValues,
   purgeTaskKeys,
   purgeWorkers,
@@ -30,6 +32,7 @@ import {
 } from '../store/maintenance/purge.ts';
 import { purgeRuns } from '../store/runs/purge.ts';
 import type { Log } from '../telemetry/observe.ts';
+import { ProcessRetention } from './process-retention.ts';
 import { errorLabel } from './refusal.ts';
 import { WakeLoop } from './wake-loop.ts';
 
@@ -61,12 +64,14 @@ export class Retention implements Service {
   readonly #options: RetentionOptions;
   readonly #random: () => number;
   readonly #loop: WakeLoop;
+  readonly #ofProcesses: ProcessRetention;
   readonly #stopping = new AbortController();
   #isFirst = true;
 
   constructor(options: RetentionOptions) {
     this.#options = options;
     this.#random = options.random ?? Math.random;
+    this.#ofProcesses = new ProcessRetention(options.database, options.settings.instance);
     this.#loop = new WakeLoop({
       pass: () => this.#pass(),
       onFailure: (error, failures, delayMs) =>
@@ -90,12 +95,14 @@ export class Retention implements Service {
     const { inbox, instance, run, history, deadLetter, audit } = this.#options.settings;
     const { database } = this.#options;
     const swept = {
-      instances: await this.#purge(purgeInstances, instance.retentionMs, INSTANCE_BATCH),
+      instances: await this.#purgeInstances(),
       taskValues: await this.#purge(purgeTaskValues, 0, INSTANCE_BATCH),
       ...(run && { runRows: await this.#purge(() => purgeRuns(database, run, ROW_BATCH), 0, ROW_BATCH) }),
       // After the instances: where both are kept as long, the history of those that have just gone goes too.
       historyRows: await this.#purge(purgeHistory, history.retentionMs, ROW_BATCH),
-      inboxRows: await this.#purge(purgeInbox, inbox.retentionMs, ROW_BATCH),
+      inboxRows:
+        (await this.#purge(purgeInbox, inbox.retentionMs, ROW_BATCH)) +
+        (await this.#purge(purgeErasedKeys, inbox.retentionMs, ROW_BATCH)),
       receipts:
         (await this.#purge(purgeReceipts, inbox.retentionMs, ROW_BATCH)) +
         (await this.#purge(purgeAttempts, inbox.retentionMs, ROW_BATCH)),
@@ -108,6 +115,7 @@ export class Retention implements Service {
       taskKeys: await this.#purge(purgeTaskKeys, 60_000, ROW_BATCH),
       releases: await this.#purge(purgeReleases, WORKER_RETENTION_MS, ROW_BATCH),
     };
+    await this.#purge(purgeSubjects, inbox.retentionMs, ROW_BATCH);
     // Those of this purge, of killed replicas, and of replicas of release 0.2.0.
     while (!this.#stopping.signal.aborted && (await sealLinks(database)));
     for (const deploymentId of await reopenDeployments(database)) {
@@ -128,15 +136,31 @@ export class Retention implements Service {
     return intervalMs * (0.9 + this.#random() / 10);
   }
 
+  async #purgeInstances(): Promise<number> {
+    if (!(await this.#ofProcesses.load()))
+      return this.#purge(purgeInstances, this.#options.settings.instance.retentionMs, INSTANCE_BATCH);
+    let total = 0;
+    for await (const count of this.#ofProcesses.steps(INSTANCE_BATCH)) {
+      total += count;
+      await this.#pause();
+      if (this.#stopping.signal.aborted) break;
+    }
+    return total;
+  }
+
   async #purge(purge: Purge, retentionMs: number, limit: number): Promise<number> {
     let total = 0;
     while (!this.#stopping.signal.aborted) {
       const count = await purge(this.#options.database, retentionMs, limit);
       total += count;
       if (count < limit) break;
-      // Rejects only when it is aborted, by `stop`.
-      await delay(PAUSE_MS, undefined, { signal: this.#stopping.signal }).catch(() => {});
+      await this.#pause();
     }
     return total;
+  }
+
+  #pause(): Promise<void> {
+    // Rejects only when it is aborted, by `stop`.
+    return delay(PAUSE_MS, undefined, { signal: this.#stopping.signal }).catch(() => {});
   }
 }

@@ -31,6 +31,8 @@ export interface NewDeployment {
   readonly edition: number;
   /** The paths at which its instances are indexed. */
   readonly searchable?: readonly string[] | undefined;
+  /** Milliseconds by process id. */
+  readonly retention?: ReadonlyMap<string, number> | undefined;
 }
 
 export interface LiveDeploymentRow {
@@ -71,8 +73,8 @@ interface IdRow {
 export const INSERT_DEPLOYMENT: Statement = {
   name: 'insert_deployment',
   text: `
-INSERT INTO deployment (id, tenant, module, version, edition, searchable, state, drained_at)
-VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], 'draining', now())
+INSERT INTO deployment (id, tenant, module, version, edition, searchable, retention, state, drained_at)
+VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], $7::jsonb, 'draining', now())
 ON CONFLICT (id) DO NOTHING
 RETURNING id`,
 };
@@ -139,7 +141,7 @@ export function insertDeployment(
   succession: Succession | null = null,
   alongside?: Alongside,
 ): Promise<boolean> {
-  const { id, tenant, module, version, edition, files, searchable = null } = deployment;
+  const { id, tenant, module, version, edition, files, searchable = null, retention } = deployment;
   return database.transaction(async (connection) => {
     const inserted = await connection.run<IdRow>(INSERT_DEPLOYMENT, [
       id,
@@ -148,6 +150,7 @@ export function insertDeployment(
       version,
       edition,
       searchable,
+      retention === undefined ? null : JSON.stringify(Object.fromEntries(retention)),
     ]);
     if (inserted.length === 0) return false;
     await connection.run(INSERT_DEPLOYMENT_FILES, [

@@ -59,6 +59,7 @@ import * as schedules from './migrations/0033-schedules.ts';
 import * as calledInstances from './migrations/0034-called-instances.ts';
 import * as auditChain from './migrations/0035-audit-chain.ts';
 import * as tenantRate from './migrations/0036-tenant-rate.ts';
+import * as erasure from './migrations/0037-erasure.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -105,6 +106,7 @@ export const migrations: readonly Migration[] = [
   calledInstances,
   auditChain,
   tenantRate,
+  erasure,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -180,6 +180,13 @@ export const intakeCodes = {
       'No active deployment of the module has the start event that the signal or the timer was for; the letter is kept.',
     remedy: 'Deploy a version that has it and replay again, or discard the letter.',
   },
+  'SUTRA.ERASURE.KEY_REQUIRED': {
+    httpStatus: 412,
+    retry: 'after-change',
+    meaning: 'A person is found by a keyed hash, and the engine has no encryption key; nothing was erased.',
+    remedy:
+      'Set sutra.encryption.keys, which also finds the instances from before. Or erase each instance by its id.',
+  },
   'SUTRA.INSTANCE.NOT_FOUND': {
     httpStatus: 404,
     retry: 'never',

@@ -4,6 +4,7 @@ import { camunda8Routes } from './camunda/v8/index.ts';
 import { consoleRoutes } from './console/console-routes.ts';
 import { hideSensitive } from './hide-sensitive.ts';
 import type { Route } from './http/route.ts';
+import { erasureRoutes } from './rest/erasure-routes.ts';
 import { operationRoutes } from './rest/operations/routes.ts';
 import { serve, type RestRoute, type ServedRoute } from './rest/rest-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
@@ -93,6 +94,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     ...processRoutes,
     ...statisticsRoutes,
     ...adminRoutes(services),
+    ...erasureRoutes,
     ...dataStoreRoutes,
     ...loginRoutes,
     ...principalRoutes,

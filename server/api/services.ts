@@ -15,6 +15,7 @@ import type { Settings } from '../../config/settings.ts';
 import type { Deployer } from '../../engine/deployments/deployer.ts';
 import type { DeploymentRegistry } from '../../engine/deployments/registry.ts';
 import type { DeadLetters } from '../../engine/intake/dead-letters.ts';
+import type { Erasure } from '../../engine/intake/erasure.ts';
 import type { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { StartCommands } from '../../engine/intake/start-commands.ts';
@@ -60,6 +61,7 @@ export interface Services {
   readonly relay: Pick<Relay, 'wake'>;
   readonly deadLetters: Pick<DeadLetters, 'replay' | 'discard'>;
   readonly buffer: Pick<MessageBuffer, 'discard'>;
+  readonly erasure: Pick<Erasure, keyof Erasure>;
   readonly httpChannel: HttpIntake;
   /** Messages that no HTTP channel brings: those of the Camunda APIs. Call `httpChannel.checkSender` and `rate.take` first. */
   readonly inbound: Omit<AddressedInboundPort, 'deliver'>;

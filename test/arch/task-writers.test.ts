@@ -23,8 +23,13 @@ const WRITERS = {
     'workers/revoke.ts': 'lets the locks of a revoked worker expire',
     'runs/steps.ts': 'holds, releases and skips the tasks of waiting steps',
     'runs/purge.ts': 'deletes the tasks of an expired run',
+    'erasure/instance-rows.ts': 'deletes every row of an erased instance',
   },
-  task_attempt: { 'tasks/end-attempts.ts': 'keeps an attempt', 'maintenance/purge.ts': 'applies retention' },
+  task_attempt: {
+    'tasks/end-attempts.ts': 'keeps an attempt',
+    'maintenance/purge.ts': 'applies retention',
+    'erasure/instance-rows.ts': 'erases an instance',
+  },
 };
 
 for (const [table, writers] of Object.entries(WRITERS)) {

@@ -51,7 +51,7 @@ describe('the spelling of a command', () => {
         .find((command) => command.name() === name)
         .helpInformation()
         .replace(/^.*?\[options\]/, '');
-    for (const group of groups.filter(({ commands }) => commands.length > 0)) {
+    for (const group of groups.filter((command) => command.name() in nouns)) {
       for (const [verb, former] of Object.entries(nouns[group.name()].verbs)) {
         if (former !== null) assert.equal(helpOf(group.commands, verb), helpOf(formers, former));
       }

@@ -85,7 +85,11 @@ describe('settings from their sources', () => {
       },
       inbox: { retentionMs: 604_800_000 },
       run: { retentionMs: 604_800_000, idleRetentionMs: 2_592_000_000 },
-      instance: { retentionMs: 604_800_000, retentionSweepIntervalMs: 3_600_000 },
+      instance: {
+        retentionMs: 604_800_000,
+        retentionSweepIntervalMs: 3_600_000,
+        maxRetentionMs: 31_536_000_000,
+      },
       history: { retentionMs: 604_800_000, maxPayloadBytes: 16_384 },
       deadLetter: { maxCount: 10_000, retentionMs: 2_592_000_000 },
       buffer: { maxDurationMs: 2_592_000_000, maxCount: 100_000, maxPerKey: 1000 },
@@ -114,6 +118,7 @@ describe('settings from their sources', () => {
         environment: 'default',
         runsCodeAsTasks: false,
         ignoresListeners: false,
+        usesTimeToLive: false,
       },
     });
     assert.deepEqual(

@@ -1,5 +1,6 @@
 /** Reads q: elements whose form was checked (`check/q.ts`) into the model. */
 import { parseDuration } from '../../../base/iso8601.ts';
+import { hasBehaviour } from '../../edition.ts';
 import type {
   AliasDefinition,
   ErrorCondition,
@@ -175,11 +176,19 @@ export function readVariables(
   return new Map(
     variables.map((variable) => {
       const name = attributeOf(variable, 'name') ?? '';
+      const isSubjectKey = attributeOf(variable, 'subjectKey') === 'true';
+      if (isSubjectKey && !hasBehaviour(context, 'subject-keys'))
+        context.report.error('SUTRA.Q.ATTRIBUTE_UNKNOWN', variable, 'q:variable has no attribute subjectKey');
+      if (isSubjectKey && attributeOf(variable, 'transient') === 'true') {
+        const message = `the variable ${shown(name)} is transient, so it is never stored and cannot be a subject key`;
+        context.report.error('SUTRA.Q.VALUE_INVALID', variable, message);
+      }
       const declaration: VariableDeclaration = {
         name,
         type: attributeOf(variable, 'type'),
         isSensitive: attributeOf(variable, 'sensitive') === 'true',
         isTransient: attributeOf(variable, 'transient') === 'true',
+        ...(isSubjectKey && { isSubjectKey }),
       };
       return [name, Object.freeze(declaration)] as const;
     }),

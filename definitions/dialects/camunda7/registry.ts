@@ -180,7 +180,14 @@ export const camunda7: DialectRegistry = {
       'initiator',
       'nobody is logged in when a process is started',
     ),
-    ...rows('attribute', 'accepted', 'process', 'historyTimeToLive historyLevel', HISTORY),
+    ...rows(
+      'attribute',
+      'accepted',
+      'process',
+      'historyTimeToLive',
+      'the retention of the process, with `history-time-to-live: true` in `package.yaml`',
+    ),
+    ...rows('attribute', 'accepted', 'process', 'historyLevel', HISTORY),
     ...rows(
       'attribute',
       'accepted',

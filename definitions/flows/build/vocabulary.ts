@@ -19,12 +19,13 @@ import { flag, made } from './context.ts';
 export function variablesOf(make: ElementMaker, variables: readonly FlowVariable[]): readonly XmlElement[] {
   const [first] = variables;
   if (first === undefined) return [];
-  const each = variables.map(({ name, type, isSensitive, isTransient }) =>
+  const each = variables.map(({ name, type, isSensitive, isTransient, isSubjectKey = false }) =>
     make.q('variable', name, {
       name,
       type,
       sensitive: flag(isSensitive, name.place),
       transient: flag(isTransient, name.place),
+      subjectKey: flag(isSubjectKey, name.place),
     }),
   );
   return [make.q('variables', first.name, {}, each)];

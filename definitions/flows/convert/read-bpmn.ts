@@ -93,6 +93,7 @@ function readVariables(source: BpmnSource, process: XmlElement): readonly FlowVa
         type: attribute(source, variable, 'type'),
         isSensitive: attributeOf(variable, 'sensitive') === 'true',
         isTransient: attributeOf(variable, 'transient') === 'true',
+        ...(attributeOf(variable, 'subjectKey') === 'true' && { isSubjectKey: true }),
       })),
   );
 }

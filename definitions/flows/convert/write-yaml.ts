@@ -392,11 +392,18 @@ function thrown({ code, when }: { readonly code: Written; readonly when: Written
   return mapping(['code', code.text], ['when', feel(when)]);
 }
 
-function variable({ name, type, isSensitive, isTransient }: FlowVariable): readonly [string, Yaml] {
+function variable({
+  name,
+  type,
+  isSensitive,
+  isTransient,
+  isSubjectKey,
+}: FlowVariable): readonly [string, Yaml] {
   const settings = shortIfOne('type', [
     ['type', text(type)],
     ['sensitive', isSensitive ? true : undefined],
     ['transient', isTransient ? true : undefined],
+    ['subject-key', isSubjectKey],
   ]);
   return [name.text, settings];
 }

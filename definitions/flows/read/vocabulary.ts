@@ -56,6 +56,7 @@ interface VariableSettings {
   readonly type: Written | null;
   readonly isSensitive: boolean;
   readonly isTransient: boolean;
+  readonly isSubjectKey?: boolean;
 }
 
 const variableSettings: Kind<VariableSettings> = shortOr<VariableSettings>(
@@ -65,11 +66,13 @@ const variableSettings: Kind<VariableSettings> = shortOr<VariableSettings>(
       type: optional(name, 'It has no effect, and gets a warning.'),
       sensitive: optional(flag, 'Whether it is never shown.'),
       transient: optional(flag, 'Whether it is not kept over a wait.'),
+      'subject-key': optional(flag, 'Whether its value names a person, whose instances can be erased by it.'),
     }),
-    ({ type, sensitive, transient }) => ({
+    ({ type, sensitive, transient, 'subject-key': isSubjectKey }) => ({
       type,
       isSensitive: sensitive === true,
       isTransient: transient === true,
+      ...(isSubjectKey === true && { isSubjectKey }),
     }),
   ),
 );

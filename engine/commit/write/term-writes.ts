@@ -54,7 +54,7 @@ function variablesNamed({ scopes }: Snapshot, name: string): readonly (Value | u
   return scopes.map(({ variables }) => ownProperty(variables, name)).filter((value) => value !== undefined);
 }
 
-function textsAt({ scopes }: Snapshot, path: string): ReadonlySet<string> {
+export function textsAt({ scopes }: Pick<Snapshot, 'scopes'>, path: string): ReadonlySet<string> {
   const texts = new Set<string>();
   for (const { variables } of scopes) {
     someLeafAt(variables, path, (leaf) => {

@@ -49,6 +49,7 @@ import { park, sentRows, type DirectSinks } from './outgoing.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
 import { writeCalledInstances, writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
 import { StoredValues } from './stored-values.ts';
+import { writeSubjects } from './subject-writes.ts';
 import { writeEnds, writeRuns } from './task-writes.ts';
 import { writeTerms } from './term-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
@@ -74,7 +75,7 @@ export interface WriteOptions {
   readonly sinks: DirectSinks;
   /** Gets what is parked: whoever runs the transaction says how it ended. */
   readonly parkings: Parking[];
-  /** Ended instances are not kept: `sutra.instance.retention` is zero. */
+  /** Ended instances are not kept, unless their process has a retention: `sutra.instance.retention` is zero. */
   readonly dropsEnded: boolean;
   /** But their history is: `sutra.history.retention` is not zero. */
   readonly keepsHistory: boolean;
@@ -212,8 +213,8 @@ function writeMain(
   options: WriteOptions,
 ): Promise<unknown>[] {
   const { dropsEnded, keepsHistory } = options;
-  const gone = dropsEnded ? works.filter((work) => work.hasEnded) : [];
-  const kept = gone.length === 0 ? works : works.filter((work) => !work.hasEnded);
+  const gone = dropsEnded ? works.filter((work) => isDropped(work, options.models)) : [];
+  const kept = gone.length === 0 ? works : works.filter((work) => !isDropped(work, options.models));
   const replies = repliesByKey(works);
   const rows: TurnWrites = {
     inserts,
@@ -230,12 +231,18 @@ function writeMain(
   if (newValues.length > 0) writes.push(insertValues(runner, newValues));
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
   writes.push(...writeTerms(runner, kept, options.models), ...writeCalledInstances(runner, kept));
+  writes.push(...writeSubjects(runner, works, gone, options.models));
   if (replies.size > 0) writes.push(recordReplies(runner, [...replies.values()]));
   if (gone.length > 0 && keepsHistory) {
     const goneIds = gone.map((work) => work.origin.id);
     writes.push(insertHistoryEnds(runner, goneIds));
   }
   return writes;
+}
+
+/** Under `dropsEnded`. */
+function isDropped({ hasEnded, origin }: InstanceWork, models: WriteOptions['models']): boolean {
+  return hasEnded && models.get(origin.deploymentId)?.retention?.has(origin.processId) !== true;
 }
 
 /** Its transaction is known with the answer. */
@@ -269,7 +276,7 @@ function instanceRowsOf(
     values: null,
   };
   for (const work of works) {
-    if (dropsEnded && work.hasEnded) continue;
+    if (dropsEnded && isDropped(work, models)) continue;
     const { id, deploymentId, tenant, module } = work.origin;
     const written = largeValues.write(snapshotOf(work), work.isNew ? undefined : valueIds.get(id));
     (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written, models));
@@ -305,11 +312,11 @@ function callKeysOf({ waits }: Snapshot): readonly string[] {
 
 function historyOf(
   works: readonly InstanceWork[],
-  { dropsEnded, keepsHistory, maxAuditBytes }: WriteOptions,
+  { dropsEnded, keepsHistory, maxAuditBytes, models }: WriteOptions,
 ): HistoryRow[] {
   const rows: HistoryRow[] = [];
   for (const work of works) {
-    if (dropsEnded && work.hasEnded && !keepsHistory) continue;
+    if (dropsEnded && !keepsHistory && isDropped(work, models)) continue;
     for (const { turn, entries } of work.journal) {
       rows.push({ instanceId: work.origin.id, turn, entries: journalText(entries, maxAuditBytes) });
     }

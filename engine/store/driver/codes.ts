@@ -20,7 +20,8 @@ export const storeCodes = {
   'SUTRA.ENCRYPTION.KEYS_INVALID': {
     httpStatus: 500,
     retry: 'after-change',
-    meaning: 'The keys of sutra.encryption.keys are malformed, or are not those that `sutra db rekey` needs.',
+    meaning:
+      'The keys of sutra.encryption.keys are malformed, or are not those that the `sutra db` command needs.',
     remedy:
       'Nothing was changed. List every key that `sutra db status` shows, as id:base64 with 32 bytes each, and the one to write with first.',
   },

@@ -59,6 +59,13 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     hashColumn: 'id',
   },
   {
+    name: 'instance_subject',
+    key: { row_id: 'uuid' },
+    owner: 'tenant',
+    columns: { data: 'text' },
+    hashColumn: 'id',
+  },
+  {
     name: 'worker_query',
     key: { id: 'uuid' },
     owner: 'instance_id',

@@ -25,6 +25,14 @@ type StoredRow = Readonly<Record<string, unknown>> & { key: RowKey; address: str
 
 const statement = (text: string): Statement => ({ name: '', text });
 
+/** SQL: the payload in that column of the row `t` is an envelope that begins with the bytes. */
+export function beginsWith(column: string, type: PayloadType, bytes: Buffer): string {
+  const value = type === 'jsonb' ? `t.${column} #>> '{}'` : `t.${column}`;
+  return type === 'bytea'
+    ? `substr(${value}, 1, ${bytes.length}) = '\\x${bytes.toString('hex')}'`
+    : `starts_with(substr(${value}, 1, ${HEAD_LENGTH}), '${bytes.toString('base64')}')`;
+}
+
 export class TableRewriter {
   readonly #table: PayloadTable;
   readonly #cipher: AesCipher;
@@ -132,11 +140,7 @@ RETURNING 1`;
   #isPending(isPlainPending = this.#cipher.writer !== NO_KEY): string {
     const { marker, prefix } = this.#cipher;
     const conditions = this.#columns.map(([name, type]) => {
-      const value = type === 'jsonb' ? `t.${name} #>> '{}'` : `t.${name}`;
-      const begins = (bytes: Buffer): string =>
-        type === 'bytea'
-          ? `substr(${value}, 1, ${bytes.length}) = '\\x${bytes.toString('hex')}'`
-          : `starts_with(substr(${value}, 1, ${HEAD_LENGTH}), '${bytes.toString('base64')}')`;
+      const begins = (bytes: Buffer): string => beginsWith(name, type, bytes);
       const hasContent = type === 'jsonb' ? `t.${name} <> '{}'` : `octet_length(t.${name}) > 0`;
       return `(${isPlainPending ? hasContent : begins(marker)} AND NOT ${begins(prefix)})`;
     });

@@ -11,6 +11,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
+import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
 import type { TaskRecord } from '../tasks/settle.ts';
 import { INBOX_KEYS, type InboxKey } from './inbox.ts';
 import type { LockedInstance } from './instances.ts';
@@ -78,14 +79,11 @@ export function confirmCalls(runner: StatementRunner, calls: readonly KnownCall[
   return runner.run(form === 'one' ? CONFIRM_CALL : CONFIRM_CALLS, CALLS.values(form, calls));
 }
 
-/** Uses `inbox_pkey`. The insert would fail by itself, but not for a refused turn, which inserts nothing. */
+/** Uses `inbox_pkey`. The insert would fail by itself, but not for an erased key, or for a refused turn, which inserts nothing. */
 const confirmingNewKeys = (form: Form): string => `
 SELECT ${guard('count(*) = 0')} AS remembered_rows_hold
 FROM ${INBOX_KEYS.text(form).rows} AS k
-CROSS JOIN LATERAL (
-  SELECT FROM inbox
-  WHERE inbox.tenant = k.tenant AND inbox.module = k.module
-    AND inbox.channel = k.channel AND inbox.dedup_key = k.dedup_key
+CROSS JOIN LATERAL (${RECORDED_INSTANCE}
   OFFSET 0
 ) AS found`;
 

@@ -8,6 +8,7 @@
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { RowParameters, type Columns } from '../driver/row-parameters.ts';
+import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
 
 export interface InboxKey {
   readonly tenant: string;
@@ -57,11 +58,7 @@ LEFT JOIN (
     FROM external_task AS t
     WHERE t.id = ANY($5::uuid[])
   ) AS k
-  CROSS JOIN LATERAL (
-    SELECT inbox.instance_id
-    FROM inbox
-    WHERE inbox.tenant = k.tenant AND inbox.module = k.module
-      AND inbox.channel = k.channel AND inbox.dedup_key = k.dedup_key
+  CROSS JOIN LATERAL (${RECORDED_INSTANCE}
     OFFSET 0
   ) AS found
 ) AS i ON true`,

@@ -2,6 +2,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningIdSet, returningNothing, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { leaveSubjects } from '../erasure/subjects.ts';
 import type { StoredReply } from './inbox.ts';
 import { dropValues } from './values.ts';
 
@@ -89,7 +90,7 @@ export const DELETE_INSTANCES = {
   text: `
 WITH gone AS (DELETE FROM instance WHERE id = ANY($1::uuid[]) RETURNING id),${dropValues('WHERE instance_id = ANY($1::uuid[])')},
 terms AS (DELETE FROM instance_term WHERE instance_id = ANY($1::uuid[])),
-called AS (DELETE FROM called_instance WHERE instance_id = ANY($1::uuid[]))
+called AS (DELETE FROM called_instance WHERE instance_id = ANY($1::uuid[])),${leaveSubjects('$1::uuid[]')}
 DELETE FROM history
 USING gone
 WHERE history.instance_id = ANY($1::uuid[])

@@ -11,13 +11,13 @@ export interface Term {
   readonly text: string;
 }
 
-function dataOf({ tenant, path, text }: Term): string {
+export function termData({ tenant, path, text }: Term): string {
   return valueIdOf(JSON.stringify([tenant, path, text]));
 }
 
 /** Every key under which the term may be stored. The first is the one to write. */
 export function termIds(cipher: PayloadCipher, term: Term): readonly [string, ...string[]] {
-  return cipher.keyedHashes(valueIdOf(dataOf(term)), term.tenant);
+  return cipher.keyedHashes(valueIdOf(termData(term)), term.tenant);
 }
 
 export const INSERT_TERMS = {
@@ -37,7 +37,7 @@ export async function insertTerms(
     rows.map((row) => row.instanceId),
     rows.map((row) => termIds(cipher, row)[0]),
     rows.map((row) => row.tenant),
-    rows.map((row) => cipher.seal(dataOf(row), row.tenant)),
+    rows.map((row) => cipher.seal(termData(row), row.tenant)),
   ]);
 }
 

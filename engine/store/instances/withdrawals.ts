@@ -77,6 +77,13 @@ WITH${withdraw(
   )}`,
 };
 
+/** Indexes: outbox_instance, external_task_instance. As after a timeout, a worker can make no late report. */
+export const WITHDRAW_ERASED: Statement = {
+  name: 'withdraw_erased',
+  text: `
+WITH${withdraw('WHERE o.instance_id = ANY ($1::uuid[])', 'WHERE t.instance_id = ANY ($1::uuid[])', 'true')}`,
+};
+
 /** Uses `external_task_pkey`. As after a timeout, the worker can make no late report. */
 export const DISCARD_TASK: Statement = {
   name: 'discard_task',
@@ -142,6 +149,12 @@ export async function withdrawInstances(
   const first = await connection.run<WithdrawnRow>(WITHDRAW_INSTANCES, [instanceIds]);
   const second = await connection.run<WithdrawnRow>(WITHDRAW_INSTANCES, [instanceIds]);
   return settle(connection, [...first, ...second]);
+}
+
+/** As `withdrawInstances`, sparing nothing. The caller deletes the incidents. */
+export async function withdrawErased(connection: Connection, instanceIds: readonly string[]): Promise<void> {
+  await connection.run(WITHDRAW_ERASED, [instanceIds]);
+  await connection.run(WITHDRAW_ERASED, [instanceIds]);
 }
 
 /** For an operator: the instance keeps waiting. Null: there is no such task, or it is a step's or suspends its instance. */

@@ -6,7 +6,8 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { onlyRow } from '../driver/returning.ts';
+import { onlyRow, returningRows } from '../driver/returning.ts';
+import { leaveSubjects } from '../erasure/subjects.ts';
 import { dropValues } from '../instances/values.ts';
 import { isKeyFree } from '../tasks/key-limits.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
@@ -42,6 +43,34 @@ export const PURGE_INBOX: Statement = {
 
 /** Dedup keys and their outcomes. A message that comes again after this is a new one. */
 export const purgeInbox = purgeOf(PURGE_INBOX);
+
+/** A scan: they are few. */
+export const PURGE_ERASED_KEYS: Statement = {
+  name: 'purge_erased_keys',
+  text: deleting('erased_key', 'ctid', `r.received_at <= ${CUTOFF}`),
+};
+
+export const purgeErasedKeys = purgeOf(PURGE_ERASED_KEYS);
+
+const OUTLIVING_TABLES = ['history_end', 'external_task', 'outbox', 'incident', 'task_attempt'];
+
+/** Uses `instance_subject_gone`, and the indexes by instance. */
+export const PURGE_SUBJECTS: Statement = {
+  name: 'purge_subjects',
+  text: deleting(
+    'instance_subject',
+    'ctid',
+    [
+      `r.gone_at <= ${CUTOFF}`,
+      ...OUTLIVING_TABLES.map(
+        (table) => `NOT EXISTS (SELECT FROM ${table} WHERE instance_id = r.instance_id OFFSET 0)`,
+      ),
+    ].join('\n      AND '),
+  ),
+};
+
+/** Subject keys, once nothing else of their instance is left to erase. The retention is that of replies and receipts. */
+export const purgeSubjects = purgeOf(PURGE_SUBJECTS);
 
 /** A scan. An index of `used_at` would be written by every claim. */
 export const PURGE_TASK_KEYS: Statement = {
@@ -96,22 +125,18 @@ export const purgeAttempts = purgeOf(PURGE_ATTEMPTS);
  * still has to do. Its parts and calls went when it ended; the look is cheap, and what a fault left goes with it.
  * Its history is left to PURGE_HISTORY, however long it is kept: one instance may have thousands of turns.
  */
-export const PURGE_INSTANCES: Statement = {
-  name: 'purge_instances',
-  text: `
+const purgingInstances = (chosen: string, historyEnd: string): string => `
 WITH gone AS (
   DELETE FROM instance
   WHERE id = ANY(ARRAY(
     SELECT id
     FROM instance
-    WHERE ended_at <= ${CUTOFF}
-    ORDER BY ended_at
-    LIMIT $2::integer
+    WHERE ${chosen}
     FOR UPDATE SKIP LOCKED))
   RETURNING id, ended_at
 ), journal AS (
   INSERT INTO history_end (instance_id, ended_at)
-  SELECT id, ended_at
+  SELECT id, ${historyEnd}
   FROM gone
 ), told AS (
   DELETE FROM incident
@@ -128,13 +153,74 @@ WITH gone AS (
 ), calls AS (
   DELETE FROM instance_call
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
-)
+),${leaveSubjects('ARRAY(SELECT id FROM gone)')}
 SELECT count(*)::integer AS deleted
-FROM gone`,
+FROM gone`;
+
+export const PURGE_INSTANCES: Statement = {
+  name: 'purge_instances',
+  text: purgingInstances(`ended_at <= ${CUTOFF} ORDER BY ended_at LIMIT $2::integer`, 'ended_at'),
 };
 
 /** Ended instances, without their history. Failed ones have not ended. */
 export const purgeInstances = purgeOf(PURGE_INSTANCES);
+
+/** The history of the instances in $2 is due at once: the retention of their process is also that of their history. */
+export const PURGE_CHOSEN_INSTANCES: Statement = {
+  name: 'purge_chosen_instances',
+  text: purgingInstances(
+    'id = ANY ($1::uuid[])',
+    `CASE WHEN id = ANY ($2::uuid[]) THEN '-infinity' ELSE ended_at END`,
+  ),
+};
+
+export async function purgeChosenInstances(
+  runner: StatementRunner,
+  ids: readonly string[],
+  withHistoryIds: readonly string[],
+): Promise<number> {
+  return onlyRow(await runner.run<{ deleted: number }>(PURGE_CHOSEN_INSTANCES, [ids, withHistoryIds]))
+    .deleted;
+}
+
+export interface EndedInstance {
+  readonly id: string;
+  readonly deploymentId: string;
+  readonly processId: string;
+  /** As text, which keeps the microseconds. */
+  readonly endedAt: string;
+  readonly ageMs: number;
+}
+
+/** Uses `instance_ended`. */
+export const LIST_ENDED_INSTANCES: Statement = {
+  name: 'list_ended_instances',
+  text: `
+SELECT id, deployment_id AS "deploymentId", process_id AS "processId", ended_at::text AS "endedAt",
+  (extract(epoch FROM now() - ended_at) * 1000)::float8 AS "ageMs"
+FROM instance
+WHERE ended_at <= ${CUTOFF} AND ended_at >= $2::timestamptz AND (ended_at, id) > ($2::timestamptz, $3::uuid)
+ORDER BY ended_at, id
+LIMIT $4::integer`,
+};
+
+/** Those that ended at least `ageMs` ago, in that order, behind a position. */
+export const listEndedInstances = returningRows<
+  EndedInstance,
+  [ageMs: number, afterEndedAt: string, afterId: string, limit: number]
+>(LIST_ENDED_INSTANCES);
+
+/** A scan of the deployments; once a sweep. */
+export const LIST_OWN_RETENTIONS: Statement = {
+  name: 'list_own_retentions',
+  text: `
+SELECT d.id AS "deploymentId", r.key AS "processId", r.value::float8 AS "retentionMs"
+FROM deployment AS d, jsonb_each_text(d.retention) AS r`,
+};
+
+export const listOwnRetentions = returningRows<
+  Pick<EndedInstance, 'deploymentId' | 'processId'> & { readonly retentionMs: number }
+>(LIST_OWN_RETENTIONS);
 
 /** A scan of the values that only tasks have kept, which are few. Uses `external_task_pkey`. */
 export const PURGE_TASK_VALUES: Statement = {

@@ -18,7 +18,11 @@ import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { parseForm } from '../../../../definitions/forms/parse-form.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
-import { identityOfFolderName, PACKAGE_FILE } from '../../../../definitions/package/identity.ts';
+import {
+  identityOfFolderName,
+  PACKAGE_FILE,
+  readIdentity,
+} from '../../../../definitions/package/identity.ts';
 import { pathFault } from '../../../../definitions/package/layout.ts';
 import { savedPackageSteps } from '../../../../definitions/package/standard-names.ts';
 
@@ -130,7 +134,7 @@ export async function packageOfFiles(
     const { model } = await runInSlices(savedPackageSteps(all, { folderName }));
     return { files: all, folderName, model };
   };
-  let options: TranslateOptions = {};
+  let options = timeToLiveOption(compat, active, version);
   let probe = await compile('probe', options);
   for (const more of allowedOptions(compat)) {
     if (probe.model !== null) break;
@@ -138,6 +142,17 @@ export async function packageOfFiles(
     probe = await compile('probe', options);
   }
   return { ...(await compile(moduleOf(probe.model, deploymentName), options)), leftOut };
+}
+
+/** Models that are uploaded again stay the deployment that they are, whatever the setting has become. */
+function timeToLiveOption(
+  compat: Settings['compat'],
+  active: readonly PackageModel[],
+  version: string,
+): TranslateOptions {
+  const same = active.find(({ identity }) => identity.version === version);
+  const { usesTimeToLive } = same === undefined ? compat : readIdentity(same.files, undefined).allowed;
+  return usesTimeToLive === true ? { usesTimeToLive } : {};
 }
 
 function allowedOptions({
@@ -156,6 +171,7 @@ export function manifestOf(keys: object, options: readonly TranslateOptions[]): 
     ...keys,
     'unbound-tasks': options.find(({ unboundTasks }) => unboundTasks === 'external-task')?.unboundTasks,
     listeners: options.find(({ listeners }) => listeners === 'ignore')?.listeners,
+    'history-time-to-live': options.find(({ usesTimeToLive }) => usesTimeToLive === true)?.usesTimeToLive,
   };
   return { path: PACKAGE_FILE, content: new TextEncoder().encode(`${JSON.stringify(manifest, null, 2)}\n`) };
 }

@@ -18,6 +18,7 @@ export function definitionView({
   deployment,
   versionNumber,
 }: LiveDefinition): DefinitionView {
+  const retentionMs = model.retention?.get(process.id);
   return {
     id: definitionIdOf({ processId: process.id, deploymentId: deployment.id }, model.identity),
     key: process.id,
@@ -31,7 +32,7 @@ export function definitionView({
     suspended: false,
     tenantId: tenantIdOf(deployment.tenant),
     versionTag: shownVersionTag(process) ?? model.identity.version,
-    historyTimeToLive: null,
+    historyTimeToLive: retentionMs === undefined ? null : Math.ceil(retentionMs / 86_400_000),
     startableInTasklist: firstNodesOf(process).length > 0,
   };
 }

@@ -6,6 +6,7 @@ import { INCIDENT_KINDS } from '../../../../engine/store/queries/incidents.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
 import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { decisionSchemas } from './decisions.ts';
+import { erasureSchemas } from './erasure.ts';
 import { identitySchemas } from './identity.ts';
 import { operationSchemas } from './operations.ts';
 import {
@@ -548,6 +549,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...deadLetters,
   ...incidents,
   ...dataStores,
+  ...erasureSchemas,
   ...identitySchemas,
   ...statisticsSchemas,
   ...runSchemas,

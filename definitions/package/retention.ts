@@ -1,0 +1,54 @@
+/** How long the ended instances of each process are kept: `retention` of `package.yaml`, or Camunda's `historyTimeToLive`. */
+import type { Finding, Place } from '../../base/engine-error.ts';
+import { formatDuration, parseDuration } from '../../base/iso8601.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { ProcessDefinition } from '../model/model.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
+
+/** A duration as it was written, by process id. */
+export type WrittenRetention = ReadonlyMap<string, { readonly text: string; readonly place: Place }>;
+
+export function readRetention(root: YamlEntry | null): WrittenRetention {
+  const entry = root?.entry('retention', 'retention');
+  if (entry === undefined) return new Map();
+  return new Map(
+    entry.keys().map((id) => [id, { text: entry.text(id) ?? '', place: entry.file.place(entry.at(id)) }]),
+  );
+}
+
+/**
+ * Milliseconds by process id. `retention` comes before a model's own value.
+ * @param usesTimeToLive `history-time-to-live` @param ceilingMs `sutra.instance.max-retention`
+ */
+export function retentionOf(
+  written: WrittenRetention,
+  processes: ReadonlyMap<string, ProcessDefinition>,
+  { usesTimeToLive, ceilingMs = Infinity }: { usesTimeToLive: boolean; ceilingMs: number | undefined },
+  findings: Finding[],
+): ReadonlyMap<string, number> {
+  const ofModels = [...processes.values()].flatMap(({ id, historyTimeToLive: text, place }) =>
+    // Camunda counts a plain number as days.
+    usesTimeToLive && text !== undefined
+      ? [[id, { text: text.replace(/^\d+$/, 'P$&D'), place }] as const]
+      : [],
+  );
+  const retention = new Map<string, number>();
+  const hasAllProcesses = !findings.some(({ severity }) => severity === 'error');
+  for (const [id, { text, place }] of new Map([...ofModels, ...written])) {
+    const refuse = (code: string, problem: string): void => {
+      const message = `${written.has(id) ? 'retention' : 'historyTimeToLive'} of ${quoteText(id)}: ${problem}`;
+      findings.push({ code, severity: 'error', message, place });
+    };
+    const parsed = parseDuration(text);
+    if (!parsed.ok) refuse('SUTRA.PACKAGE.VALUE_INVALID', parsed.message);
+    else if (hasAllProcesses && !processes.has(id))
+      refuse('SUTRA.PACKAGE.VALUE_INVALID', 'the package has no process with this id');
+    else if (parsed.ms > ceilingMs)
+      refuse(
+        'SUTRA.PACKAGE.RETENTION_OVER_CEILING',
+        `${text} exceeds sutra.instance.max-retention ${formatDuration(ceilingMs)}`,
+      );
+    else retention.set(id, parsed.ms);
+  }
+  return retention;
+}

@@ -1,0 +1,46 @@
+/**
+ * Adds the values of subject keys to their index, by which a person's instances are erased.
+ *
+ * S1 A value is added by the first commit that has it in any scope, and stays when it changes: the history still has it.
+ * S2 A turn that brings no new value writes nothing.
+ */
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { insertSubjects, type SubjectRow } from '../../store/erasure/subjects.ts';
+import type { InstanceWork } from '../../turns/instance-work.ts';
+import { calledIn } from '../apply/call-targets.ts';
+import { textsAt } from './term-writes.ts';
+
+/** @param gone those of the works whose rows this commit deletes */
+export function writeSubjects(
+  runner: StatementRunner,
+  works: readonly InstanceWork[],
+  gone: readonly InstanceWork[],
+  models: ReadonlyMap<string, PackageModel>,
+): Promise<unknown>[] {
+  if (!hasSubjectKeys(models)) return [];
+  const rows: SubjectRow[] = [];
+  for (const work of works) {
+    const { id: instanceId, tenant, deploymentId } = work.origin;
+    const after = work.snapshotWith('all');
+    if (after === null) continue;
+    const namesIn = (ids: readonly string[]): string[] =>
+      ids.flatMap((id) => models.get(id)?.subjectKeys ?? []);
+    const before = work.readSnapshot?.deploymentId === deploymentId ? work.readSnapshot : null;
+    const indexed = before === null ? [] : namesIn([deploymentId, ...calledIn(before)]);
+    const scopes = [after, ...(after.parts ?? [])].flatMap((part) => part.scopes);
+    for (const path of new Set(namesIn([deploymentId, ...calledIn(after)]))) {
+      const known = before !== null && indexed.includes(path) ? textsAt(before, path) : null;
+      for (const text of textsAt({ scopes }, path)) {
+        if (known?.has(text) === true) continue;
+        rows.push({ instanceId, tenant, deploymentId, path, text, isGone: gone.includes(work) });
+      }
+    }
+  }
+  return rows.length === 0 ? [] : [insertSubjects(runner, rows)];
+}
+
+function hasSubjectKeys(models: ReadonlyMap<string, PackageModel>): boolean {
+  for (const model of models.values()) if (model.subjectKeys !== undefined) return true;
+  return false;
+}

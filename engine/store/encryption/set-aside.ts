@@ -1,0 +1,136 @@
+/**
+ * Lets a database go on without keys that are lost: moves the rows that need one to the table `set_aside`, and releases the keys.
+ *
+ * A1 An instance or run goes whole if it cannot go on, or cannot be found by its values. A record of its past goes alone.
+ * A2 Dedup keys stay, without their replies. So no message is processed a second time.
+ * A3 It is one transaction that locks the tables, so no replica writes with a lost key in between.
+ */
+import { keyIdOf } from '../../../base/encryption-keys.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import type { Log } from '../../telemetry/observe.ts';
+import type { Database, Statement } from '../driver/database.ts';
+import { KEYS_SETTING } from '../driver/session-settings.ts';
+import { INSTANCE_TABLES } from '../erasure/tables.ts';
+import { AesCipher } from './aes-cipher.ts';
+import { readKeyState, writeKeyState, type KeyState } from './key-state.ts';
+import { keysOf, missingKeys, neededWith, type Keys } from './keyring.ts';
+import { PAYLOAD_TABLES } from './payload-tables.ts';
+import { beginsWith } from './rewrite-rows.ts';
+
+export interface SetAsideOptions {
+  readonly keys: string | null;
+  readonly lostIds: readonly string[];
+  readonly isDryRun: boolean;
+  readonly log: Log;
+}
+
+/** By table: the column with the id of the instance or run. */
+const OWNERS: ReadonlyMap<string, string> = new Map([
+  ...INSTANCE_TABLES.filter(({ name }) => name !== 'set_aside').map(
+    ({ name, column = 'instance_id' }) => [name, column] as const,
+  ),
+  ['run', 'id'],
+  ['run_step', 'run_id'],
+]);
+
+/** An instance or run does without these. */
+const RECORDS: ReadonlySet<string> = new Set([
+  'history',
+  'incident',
+  'receipt',
+  'task_attempt',
+  'inbox',
+  'worker_query',
+]);
+
+const long = (text: string): Statement => ({ name: '', text, isLong: true });
+
+/**
+ * Returns the number of rows by table.
+ * @throws EngineError SUTRA.ENCRYPTION.KEYS_INVALID
+ */
+export function setAside(
+  database: Database,
+  options: SetAsideOptions,
+): Promise<Readonly<Record<string, number>>> {
+  const keys = keysOf(options.keys);
+  const { isDryRun, log } = options;
+  return database.transaction(async (transaction) => {
+    const run = <Row>(text: string): Promise<Row[]> => transaction.run<Row>(long(text), []);
+    for (const setting of ['statement_timeout = 0', 'enable_seqscan = on', `${KEYS_SETTING} = 'any'`])
+      await run(`SET LOCAL ${setting}`);
+    if (!isDryRun)
+      await run(`LOCK encryption, ${PAYLOAD_TABLES.map(({ name }) => name).join(', ')} IN EXCLUSIVE MODE`);
+    const state = await readKeyState(transaction);
+    const lost = lostLabels(state, keys, options.lostIds);
+    const { marker } = new AesCipher(state.marker, keys, log);
+    const prefixes = lost.map((label) =>
+      Buffer.concat([marker, Buffer.from(label.replace(/.*:/, ''), 'hex')]),
+    );
+    const counts = await run<{ name: string; count: number }>(moving(prefixes, isDryRun));
+    const isKept = (label: string): boolean => !lost.includes(label);
+    if (!isDryRun) {
+      await writeKeyState(transaction, {
+        ...state,
+        // The new key shuts out a replica that still has only a lost one.
+        needed: neededWith(state.needed.filter(isKept), keys[0]),
+        writable: state.writable.filter(isKept),
+        retired: [...new Set([...state.retired, ...lost])],
+      });
+    }
+    return Object.fromEntries(counts.map(({ name, count }) => [name, count]));
+  });
+}
+
+function lostLabels(state: KeyState, keys: Keys, lostIds: readonly string[]): readonly string[] {
+  const refusal = (message: string): EngineError => new EngineError('SUTRA.ENCRYPTION.KEYS_INVALID', message);
+  const lost = lostIds.flatMap((id) => {
+    const used = state.needed.filter((label) => keyIdOf(label) === id);
+    if (used.length === 0) throw refusal(`the database needs no key ${id}`);
+    const missing = used.filter((label) => !keys.some((key) => key.label === label));
+    if (missing.length === 0) throw refusal(`the key ${id} is not lost: sutra.encryption.keys has it`);
+    return missing;
+  });
+  const missing = missingKeys(
+    { ...state, needed: state.needed.filter((label) => !lost.includes(label)) },
+    keys,
+  );
+  if (missing !== null) throw refusal(`${missing}; add it, or name it as lost too`);
+  return lost;
+}
+
+/** One statement, which reads every table. It answers the rows of each. */
+function moving(prefixes: readonly Buffer[], isDryRun: boolean): string {
+  const isLost = (table: string): string =>
+    Object.entries(PAYLOAD_TABLES.find(({ name }) => name === table)?.columns ?? {})
+      .flatMap(([column, type]) => prefixes.map((prefix) => beginsWith(column, type, prefix)))
+      .join(' OR ') || 'false';
+  const lostIn = (table: string, column = 'id'): string =>
+    `SELECT t.${column} FROM ${table} AS t WHERE ${isLost(table)}`;
+  const vital = [...OWNERS].filter(([name]) => !RECORDS.has(name) && isLost(name) !== 'false');
+  const followers: Readonly<Record<string, string>> = {
+    operation_item: `t.operation_id IN (${lostIn('operation')})`,
+    incident: `t.id IN (${lostIn('dead_letter')})`,
+  };
+  const tables = [...new Set([...OWNERS.keys(), ...PAYLOAD_TABLES.map(({ name }) => name)])];
+  const clauses = tables.map((name) => {
+    const column = OWNERS.get(name);
+    const owner = column === undefined ? 'NULL::uuid' : `t.${column}`;
+    const withOwner = name === 'inbox' ? 'false' : `${owner} IN (SELECT id FROM lost_owner)`;
+    const where = `WHERE ${isLost(name)} OR ${withOwner} OR ${followers[name] ?? 'false'}`;
+    const columns = `'${name}'::text AS name, ${owner} AS owner, ${isDryRun ? 'NULL' : 'to_jsonb(t)'} AS content`;
+    if (!isDryRun && name !== 'inbox')
+      return `of_${name} AS (DELETE FROM ${name} AS t ${where} RETURNING ${columns})`;
+    const found = `of_${name} AS (SELECT ${columns} FROM ${name} AS t ${where})`;
+    return isDryRun ? found : `${found}, cleared AS (UPDATE inbox AS t SET reply = NULL ${where})`;
+  });
+  const all = tables.map((name) => `SELECT name, owner, content FROM of_${name}`).join(' UNION ALL ');
+  const kept = isDryRun
+    ? all
+    : `INSERT INTO set_aside (table_name, instance_id, content) ${all} RETURNING table_name`;
+  return `
+WITH lost_owner (id) AS MATERIALIZED (${vital.map(([name, column]) => lostIn(name, column)).join(' UNION ')}),
+${clauses.join(',\n')},
+kept (name) AS (${kept})
+SELECT name, count(*) AS count FROM kept GROUP BY name ORDER BY name`;
+}

@@ -1,0 +1,337 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { afterEach, describe, it } from 'node:test';
+import { mentionOfPerson } from '../../engine/intake/mentions.ts';
+import { rekey } from '../../engine/store/encryption/rekey.ts';
+import { INSTANCE_TABLES, KEPT_TABLES, MESSAGE_TABLES } from '../../engine/store/erasure/tables.ts';
+import { silentLog } from '../../engine/telemetry/observe.ts';
+import { Canary, columnsWithCanary } from '../store/encryption/canary.ts';
+import { anyDatabase, postgresqlOnly, testDatabases } from '../support/database.ts';
+import { keyList, keysEnv } from '../support/encryption.ts';
+import { TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
+import { principalWith, startSecured } from '../support/principals.ts';
+import {
+  deployCalls,
+  ok,
+  report,
+  rows,
+  shop,
+  start,
+  storePerson,
+  sweeper,
+  tableNames,
+  tablesWith,
+} from './people.ts';
+
+const JANE = 'jane-4111@example.com';
+const JOHN = 'john-5222@example.com';
+
+const subject = (value: string, more = {}) => ({ keyId: 'acme', subjectName: 'customerId', value, ...more });
+const eraseSubject = (engine, value, more = {}) =>
+  ok(engine, 'POST', '/admin/subjects/erase', subject(value, more));
+const kinds = (messages) => messages.map(({ kind }) => kind).sort();
+
+/** Engines on one new database, which goes after the test. */
+function engines(target) {
+  let created;
+  const running = [];
+  const stop = () => Promise.all(running.splice(0).map((engine) => engine.stop()));
+  afterEach(async () => {
+    await stop();
+    await created?.drop();
+    created = undefined;
+  });
+  const open = async (env = {}, begin = (options) => TestEngine.start(options)) => {
+    created ??= await target.create();
+    running.push(await begin({ database: await created.open(), env }));
+    return running.at(-1);
+  };
+  return { open, stop, database: () => created.open() };
+}
+
+for (const target of testDatabases()) {
+  describe(`erasure on ${target.name}`, () => {
+    const { open } = engines(target);
+
+    it('knows what to do with every table', async () => {
+      const engine = await open();
+      const kept = Object.values(KEPT_TABLES).flatMap((names) => names.split(/\s+/));
+      const erased = new Set([...INSTANCE_TABLES, ...MESSAGE_TABLES].map(({ name }) => name));
+      const message = 'list each table once in engine/store/erasure/tables.ts';
+      assert.deepEqual([...erased, ...kept].sort(), (await tableNames(engine)).sort(), message);
+      const owned = await rows(
+        engine,
+        `information_schema.columns WHERE table_schema = 'public' AND column_name = 'instance_id'`,
+      );
+      const keptOwned = owned.map((row) => row.table_name).filter((name) => kept.includes(name));
+      assert.deepEqual(keptOwned.sort(), ['erased_key', 'operation_item']);
+    });
+
+    for (const isEncrypted of [false, true]) {
+      it(`leaves no trace of ${isEncrypted ? 'a person, with' : 'their instances, without'} encryption`, async () => {
+        const engine = await open(isEncrypted ? keysEnv('k1') : {});
+        await engine.deploy(shop('acme'));
+        await deployCalls(engine);
+        const john = await storePerson(engine, JOHN, 'r-2');
+        const jane = await storePerson(engine, JANE, 'r-1');
+        const before = await tablesWith(engine, JANE, ...jane.ids);
+        assert.deepEqual(
+          INSTANCE_TABLES.map(({ name }) => name).filter((name) => !before.includes(name)),
+          ['history_end', 'outbox', 'sticky_instance', 'worker_query', 'set_aside'],
+        );
+        const ofJohn = await tablesWith(engine, JOHN, ...john.ids);
+        const erase = async (dryRun: boolean) => {
+          if (isEncrypted) return [await eraseSubject(engine, JANE, { dryRun })];
+          return Promise.all(
+            jane.ids.map((id) => ok(engine, 'POST', `/admin/instances/${id}/erase`, { dryRun })),
+          );
+        };
+
+        const dry = await erase(true);
+        assert.deepEqual(await tablesWith(engine, JANE, ...jane.ids), before);
+        const done = await erase(false);
+        const erasedCount = isEncrypted && { erasedCount: 4 };
+        assert.deepEqual(
+          done,
+          dry.map((answer) => ({ ...answer, erased: true, ...erasedCount })),
+        );
+        assert.deepEqual(kinds(done.flatMap(({ messages }) => messages)), [
+          'buffered-message',
+          'dead-letter',
+        ]);
+        if (isEncrypted) assert.deepEqual([done[0].matched, done[0].instanceIds], [4, jane.ids]);
+
+        for (const task of [jane.held, jane.once]) {
+          for (const [verb, fields] of [
+            ['complete', { result: { JANE } }],
+            ['failure', { errorMessage: JANE }],
+          ])
+            assert.equal(
+              (await report(engine, task, verb, fields)).body.code,
+              'SUTRA.EXTERNAL_TASK.WITHDRAWN',
+            );
+        }
+        for (const repeat of [jane.order, jane.early]) {
+          const { status, headers, body } = await repeat();
+          assert.ok(
+            status < 300 && (body.duplicate || headers.get('sutra-duplicate') === 'true'),
+            JSON.stringify([...headers, body]),
+          );
+        }
+        assert.deepEqual(await tablesWith(engine, JANE), []);
+        assert.deepEqual(await tablesWith(engine, ...jane.ids), ['audit_entry', 'erased_key', 'receipt']);
+        assert.ok(!engine.log.lines.join().includes(JANE));
+        assert.equal((await engine.post(`/admin/instances/${jane.busy}/erase`, {})).status, 404);
+
+        assert.deepEqual(await tablesWith(engine, JOHN, ...john.ids), ofJohn);
+        assert.equal((await john.order()).body, JOHN);
+        assert.equal((await engine.complete(john.held, {})).status, 200);
+
+        await sweeper(engine, { SUTRA_INBOX_RETENTION: 'PT0.001S' }).sweep();
+        assert.deepEqual(await tablesWith(engine, ...jane.ids), ['audit_entry']);
+      });
+    }
+  });
+}
+
+for (const target of anyDatabase()) {
+  describe(`erasing a person on ${target.name}`, () => {
+    const { open, stop, database } = engines(target);
+
+    it('needs a key and all fields, and finds instances from before the key and after its rotation', async () => {
+      let engine = await open();
+      await engine.deploy(shop('acme'));
+      const ids = [await start(engine, 'plain', { customerId: 42 })];
+      assert.equal((await engine.post('/admin/subjects/erase', subject('42'))).status, 412);
+      for (const field of ['keyId', 'subjectName', 'value'])
+        assert.equal(
+          (await engine.post('/admin/subjects/erase', subject('42', { [field]: undefined }))).status,
+          400,
+        );
+      await stop();
+      engine = await open(keysEnv('k1'));
+      ids.push(await start(engine, 'plain', { customerId: '42' }));
+      assert.deepEqual((await eraseSubject(engine, '42', { dryRun: true })).instanceIds, ids);
+      await stop();
+      const opened = await database();
+      await rekey(opened, {
+        keys: keyList('k2', 'k1'),
+        isDecrypting: false,
+        onProgress: () => {},
+        log: silentLog,
+      });
+      await opened.close();
+      assert.deepEqual((await eraseSubject(await open(keysEnv('k2')), '42')).instanceIds, ids);
+    });
+
+    it('finds an earlier value, a migrated instance, and what outlives the row of an instance', async () => {
+      const retention = { SUTRA_INSTANCE_RETENTION: 'PT0S', SUTRA_HISTORY_RETENTION: 'P1D' };
+      const engine = await open({ ...keysEnv('k1'), ...retention });
+      const first = await engine.deploy(shop('acme'));
+      const gone = await start(engine, 'plain', { customerId: JANE });
+      await engine.complete(await engine.fetchTask('work'), {});
+      await engine.post('/acme/orders', { customerId: JANE }, { 'idempotency-key': JANE });
+      const changed = await start(engine, 'plain', { customerId: JANE });
+      await ok(engine, 'POST', `/sutra/instances/${changed}/variables`, { variables: { customerId: JOHN } });
+      const deploymentId = await engine.deploy(shop('acme', '2'));
+      await ok(engine, 'POST', `/admin/instances/${changed}/migrate`, { deploymentId });
+      const matched = async (value, more = {}) =>
+        (await eraseSubject(engine, value, { dryRun: true, ...more })).matched;
+      assert.deepEqual(
+        [
+          await matched(JOHN, { deploymentId }),
+          await matched(JANE, { deploymentId }),
+          await matched(JANE, { deploymentId: first }),
+        ],
+        [1, 0, 3],
+      );
+
+      await sweeper(engine, { ...retention, SUTRA_INBOX_RETENTION: 'PT0.001S' }).sweep();
+      assert.equal(await matched(JANE), 3);
+      await ok(engine, 'POST', `/admin/instances/${gone}/erase`, {});
+      assert.equal((await engine.get(`/sutra/instances/${gone}/history`)).status, 404);
+      await sweeper(engine, { SUTRA_INSTANCE_RETENTION: 'PT0S', SUTRA_INBOX_RETENTION: 'PT0.001S' }).sweep();
+      assert.deepEqual((await eraseSubject(engine, JANE)).instanceIds, [changed]);
+      assert.deepEqual(await rows(engine, 'instance_subject'), []);
+    });
+
+    it("erases the messages and operations that name the person, and only reports those that may be another's", async () => {
+      const engine = await open(keysEnv('k1'));
+      await engine.deploy(shop('acme'));
+      const letter = async (body) => (await engine.post('/acme/strict', body)).body.attributes.deadLetterId;
+      const [named, broken, amount] = [
+        await letter({ customerId: 42 }),
+        await letter('{"customerId": "42",'),
+        await letter({ amount: 42 }),
+      ];
+      await letter({ customerId: 421 });
+      await start(engine, 'plain', { customerId: 42 });
+      const { id } = await ok(engine, 'POST', '/sutra/operations', {
+        action: 'cancel',
+        filter: { variable: 'customerId', value: '42' },
+      });
+      await eventually(
+        async () => (await ok(engine, 'GET', `/sutra/operations/${id}`)).state === 'done',
+        'the operation ends',
+      );
+      const { messages, mentions } = await eraseSubject(engine, '42');
+      assert.deepEqual(
+        [messages.map((row) => row.id), mentions],
+        [[named, broken, id], [{ kind: 'dead-letter', id: amount }]],
+      );
+      assert.deepEqual(await tablesWith(engine, named, broken), []);
+      assert.equal((await rows(engine, 'dead_letter')).length, 2);
+    });
+
+    it('keeps to the tenant, leaves runs alone, and is audited without the value', async () => {
+      const admin = await open(keysEnv('k1'), startSecured);
+      const [deploymentId, ofZeta] = [await admin.deploy(shop('acme')), await admin.deploy(shop('zeta'))];
+      const [own, other] = [
+        await start(admin, 'plain', { customerId: JANE }),
+        await start(admin, 'plain', { customerId: JANE }, 'zeta'),
+      ];
+      await admin.post('/zeta/strict', { customerId: JANE });
+      const caller = await principalWith(admin, [{ role: 'admin', tenant: 'acme', module: 'shop' }]);
+      const statusOf = async (more) =>
+        (await caller.post('/admin/subjects/erase', subject(JANE, more))).status;
+      assert.deepEqual(
+        [await statusOf({}), await statusOf({ keyId: 'zeta', deploymentId: ofZeta })],
+        [403, 403],
+      );
+      assert.equal((await caller.post(`/admin/instances/${other}/erase`, {})).status, 404);
+      assert.equal(
+        (await admin.post('/admin/subjects/erase', subject(JANE, { deploymentId: ofZeta }))).status,
+        404,
+      );
+      assert.deepEqual((await eraseSubject(caller, JANE, { deploymentId, dryRun: true })).instanceIds, [own]);
+
+      const { instanceIds, messages } = await eraseSubject(admin, JANE);
+      assert.deepEqual([instanceIds, messages], [[own], []]);
+      assert.equal((await admin.instance(other)).variables.customerId, JANE);
+      const [entry] = (await ok(admin, 'GET', '/admin/audit?tenant=acme&limit=1')).entries;
+      assert.deepEqual(
+        [entry.status, entry.detail],
+        [200, { event: 'SUBJECT_ERASED', subjectName: 'customerId' }],
+      );
+      assert.deepEqual(await tablesWith(admin, JANE), []);
+
+      const { id: runId } = await ok(admin, 'POST', '/sutra/runs', {
+        tenant: 'acme',
+        module: 'jobs',
+        name: 'mail',
+      });
+      await ok(admin, 'POST', `/sutra/runs/${runId}/steps`, { channel: 'mail', input: {} });
+      for (const id of [runId, randomUUID()])
+        assert.equal((await admin.post(`/admin/instances/${id}/erase`, {})).status, 404);
+      assert.equal((await admin.fetchTask('mail')).instanceId, runId);
+    });
+
+    it('takes every kind of payload with its instance, a poisoned delivery too', async () => {
+      const engine = await open();
+      await new Canary().store(engine);
+      for (const { id } of await rows(engine, 'instance'))
+        await ok(engine, 'POST', `/admin/instances/${id}/erase`, {});
+      const tables = (await columnsWithCanary(engine.engine.database)).map((column) => column.split('.')[0]);
+      // No instance has these.
+      assert.deepEqual([...new Set(tables)], ['buffered_message', 'data_record', 'dead_letter']);
+    });
+
+    it('refuses a subject key that is never stored', async () => {
+      const text =
+        'variables: { id: { subject-key: true, transient: true } }\nsteps: [{ wait: { timer: PT1S } }]';
+      const files = [
+        { path: 'flows/a.yaml', text },
+        { path: 'package.yaml', text: shop('acme')['package.yaml'] },
+      ];
+      const { body } = await (await open()).post('/admin/deployments', { files });
+      assert.match(JSON.stringify(body), /transient, so it is never stored and cannot be a subject key/);
+    });
+  });
+}
+
+for (const target of postgresqlOnly()) {
+  describe('erasure beside another replica', () => {
+    const { open } = engines(target);
+
+    it('is not undone by cached rows, nor by reports that race with it', async () => {
+      const [one, two] = [await open(), await open()];
+      await one.deploy(shop('acme'));
+      for (let round = 0; round < 12; round += 1) {
+        const id = await start(one, 'plain', { customerId: JANE });
+        const task = await one.fetchTask('work');
+        const erased = ok(two, 'POST', `/admin/instances/${id}/erase`, {});
+        if (round === 0) await erased;
+        await Promise.all(Array.from({ length: round }, () => two.get(`/sutra/instances/${id}`)));
+        const { status } = await (round % 2 === 0
+          ? one.complete(task, { JANE }, { completionId: JANE })
+          : report(one, task, 'failure', { errorMessage: JANE, retries: 0 }));
+        assert.ok([200, 404, 409, 410].includes(status), String(status));
+        await erased;
+      }
+      assert.deepEqual(await tablesWith(one, JANE), []);
+    });
+  });
+}
+
+it('a message names a person by a whole long value, or by a short one behind its name', () => {
+  const cases = [
+    [JANE, `{"to":"${JANE}"}`, 'names'],
+    [JANE, `to=${encodeURIComponent(JANE)}&a=1`, 'names'],
+    [JANE, JSON.stringify(`Dear\n${JANE}.`), 'names'],
+    [JANE, `mary.${JANE}`, 'mentions'],
+    [JANE, `${JANE}.au`, 'mentions'],
+    [JANE, `mary${JANE}`, null],
+    ['Zoë (O"Neil) & Co', String.raw`"Zo\u00eb (O\"Neil) & Co"`, 'names'],
+    ['Zoë (O"Neil) & Co', '<a>Zoë (O"Neil) &amp; Co</a>', 'names'],
+    ...['"customerId": 42,', '<customerId>42<', 'customerId=42&', "customerId: '42'"].map((text) => [
+      '42',
+      text,
+      'names',
+    ]),
+    ...['"amount": 42,', '"customerId": 42.5', 'other_customerId=42'].map((text) => ['42', text, 'mentions']),
+    ['42', '"customerId": 421', null],
+  ];
+  for (const [value, text, expected] of cases)
+    assert.equal(mentionOfPerson('customerId', value)(text), expected, text);
+});
