@@ -1,3 +1,8 @@
+export const KAFKA_PORT = '9092';
+export const KAFKA_TOPIC = /^(?!\.\.?$)[\w.-]{1,249}$/;
+/** How long the partitions of a replica that has died wait for another one. */
+export const DEFAULT_SESSION_TIMEOUT_MS = 30_000;
+
 /** Where a channel's messages are on a broker or in a folder. It holds references to secrets, and never a secret. */
 export interface BrokerAddress {
   /** The queue, subject, topic or subfolder that the engine consumes. Null: the channel only sends. */
@@ -26,6 +31,13 @@ export interface BrokerAddress {
     readonly hasHeader: boolean;
     readonly charset: string | null;
     readonly names: readonly string[];
+  };
+  readonly kafka?: {
+    /** The bootstrap servers after the one in the bind, as `host:port`. */
+    readonly servers: readonly string[];
+    readonly mechanism: 'plain' | 'scram-sha-256' | 'scram-sha-512';
+    readonly offsetReset: 'earliest' | 'latest';
+    readonly sessionTimeoutMs: number;
   };
   /** Which messages are CloudEvents. `typed`: a structured one must have its content type. `structured`: all are. */
   readonly events?: 'none' | 'typed' | 'structured';

@@ -14,6 +14,8 @@ const DEFAULT_PORTS: Readonly<Record<string, string>> = {
   'https:': '443',
   'amqp:': '5672',
   'amqps:': '5671',
+  'kafka:': '9092',
+  'kafkas:': '9092',
   'mqtt:': '1883',
   'mqtts:': '8883',
   'nats:': '4222',

@@ -167,6 +167,7 @@ export const behaviours = {
     now: 'A channel may have `charset`, `cloudevents-mode`, `codec: form`, `csv.per-row`, binary CloudEvents on MQTT, and the `auth` of Stripe, Slack or Svix. CSV is written in `csv.charset`, and text that the charset of a channel or file lacks fails its element. On NATS and MQTT, a CloudEvent needs no content type.',
     before: 'Those keys are refused, such text is written in UTF-8, and such an event is plain JSON.',
   },
+  kafka: { since: 3, now: 'A channel may have `transport: kafka`.', before: 'It is refused.' },
   searchable: {
     since: 3,
     now: '`searchable` in `package.yaml` names the paths into variables whose values are indexed.',

@@ -4,6 +4,7 @@ import { MemoryGate } from '../base/memory-gate.ts';
 import { BrokerTransport } from '../channels/broker/broker-transport.ts';
 import type { ConsumerOptions } from '../channels/broker/consumer.ts';
 import { file } from '../channels/broker/file.ts';
+import { kafka } from '../channels/broker/kafka.ts';
 import { mqtt } from '../channels/broker/mqtt.ts';
 import { nats } from '../channels/broker/nats.ts';
 import { rabbitmq } from '../channels/broker/rabbitmq.ts';
@@ -25,7 +26,7 @@ export function brokerTransports(
       return settings.http.maxHoldMs;
     },
   };
-  const adapters = [rabbitmq, nats, mqtt(settings.mqtt?.replicaName ?? null), file(maxPayloadBytes)];
+  const adapters = [rabbitmq, nats, mqtt(settings.mqtt?.replicaName ?? null), kafka, file(maxPayloadBytes)];
   const transports = adapters.map((adapter) => new BrokerTransport(adapter, options));
   parts.meter.gauge('sutra_broker_up', () =>
     transports

@@ -22,6 +22,7 @@ import { runCompiled } from './support/compiled-copy.ts';
 import { hasCorpus } from './support/corpus.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
 import { hasBroker } from './support/own-brokers.ts';
+import { hasKcat } from './support/own-kafka.ts';
 import { canMountDisks, hasNginx, hasPgBouncer, hasServerPrograms } from './support/own-servers.ts';
 import { isCompiled, moduleOf } from './support/program.ts';
 import { runFiles } from './support/run-files.ts';
@@ -184,6 +185,7 @@ function lacksWhatItNeeds(file: string, { tier }: Arguments): boolean {
     hasPgBouncer,
     hasServerPrograms,
     'hasBroker(': hasBroker('nats'),
+    hasKcat,
   };
   return (
     Object.entries(guards).some(([text, isThere]) => !isThere && source.includes(text)) ||

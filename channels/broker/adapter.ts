@@ -21,6 +21,8 @@ export interface Connection {
   readonly ended: AbortSignal;
   /** Aborts after the closing steps have run, or have taken too long: sockets are to be destroyed. */
   readonly closed: AbortSignal;
+  /** Why the operator does not allow another address of this broker. Null: it is allowed. */
+  readonly refusalOf: (url: URL) => string | null;
   readonly lost: (cause: unknown) => void;
   /** Reports that the broker is not as the channel declares it. The connection stays open. */
   readonly differs: (how: string) => void;
@@ -80,6 +82,8 @@ export interface BrokerAdapter {
   readonly name: string;
   /** The optional packages that it imports. */
   readonly client: { readonly install: string; load(): Promise<unknown> } | null;
+  /** A channel deploys even without the client, and its deployment warns if it is down. */
+  readonly warnsWhenDown?: true;
   /** The id of the session in which it consumes, if the broker allows one client for each session. */
   sessionOf?(address: BrokerAddress): string;
   /**

@@ -17,8 +17,11 @@ import { peerKey } from '../http/bindings.ts';
 import { asCloudEvent } from '../http/cloud-events.ts';
 import { UnsendableError, type BrokerAdapter, type Publish } from './adapter.ts';
 import { Consumer, type ConsumerOptions } from './consumer.ts';
-import { Link, missingClient, reasonOf, unlessAborted, type BrokerEndpoint } from './link.ts';
+import { Link, missingClient, pause, reasonOf, unlessAborted, type BrokerEndpoint } from './link.ts';
 import { outgoing } from './messages.ts';
+
+/** How long a deployment waits to learn that a broker is down. A refused connection takes less. */
+const FIRST_ATTEMPT_MS = 1_000;
 
 interface Outlet {
   readonly endpoint: BrokerEndpoint;
@@ -83,7 +86,20 @@ export class BrokerTransport implements Transport {
   }
 
   missingClient(): Promise<string | null> {
-    return missingClient(this.#adapter);
+    return this.#adapter.warnsWhenDown ? Promise.resolve(null) : missingClient(this.#adapter);
+  }
+
+  async downAtFirst(
+    owner: Pick<ConnectionStatus, 'tenant' | 'module'>,
+  ): Promise<readonly ConnectionStatus[]> {
+    const own = (): ConnectionStatus[] =>
+      this.connections().filter(({ tenant, module }) => tenant === owner.tenant && module === owner.module);
+    if (!this.#adapter.warnsWhenDown || !this.#isConsuming || own().length === 0) return [];
+    // Loading the library is no part of the time that the broker gets.
+    await missingClient(this.#adapter);
+    const waiting = AbortSignal.timeout(FIRST_ATTEMPT_MS);
+    while (!waiting.aborted && own().some(({ state }) => state === 'connecting')) await pause(20, waiting);
+    return own().filter(({ state }) => state === 'down');
   }
 
   /** `endpoints` come in order of preference, so the active version decides how a queue is consumed. */

@@ -134,7 +134,8 @@ export class Link<Session> {
     const { auth, broker: address } = endpoint;
     if (endpoint.unresolved !== undefined) throw new Error(endpoint.unresolved);
     const url = new URL(endpoint.bind);
-    const refusal = access.destinationRefusal(endpoint, url);
+    const refusalOf = (other: URL): string | null => access.destinationRefusal(endpoint, other);
+    const refusal = refusalOf(url);
     if (refusal !== null) throw new UnsendableError(refusal);
     const secretOf = (found: PackageSecret): string => {
       if (found.ok) return found.secret;
@@ -147,7 +148,7 @@ export class Link<Session> {
     const missing = await missingClient(adapter);
     if (missing !== null) throw new Error(missing);
     life.ended.throwIfAborted();
-    return open({ url, address, login, tls, ...life });
+    return open({ url, address, login, tls, refusalOf, ...life });
   }
 
   #enter(state: 'up' | 'down' | 'standby', detail: string | null): void {

@@ -57,7 +57,7 @@ export const channelsCodes = {
   'SUTRA.CHANNELS.TRANSPORT_UNKNOWN': {
     ...refused,
     meaning: 'A channel names a transport that does not exist.',
-    remedy: 'Use http, pull, local, rabbitmq, nats, mqtt or file.',
+    remedy: 'Use http, pull, local, rabbitmq, nats, mqtt, kafka or file.',
   },
   'SUTRA.CHANNELS.TRANSPORT_NOT_BUILT_IN': {
     ...refused,

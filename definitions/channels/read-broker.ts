@@ -1,5 +1,5 @@
 /** Reads the keys of a channel on a broker or a folder. See docs/reference/transports.md. */
-import type { BrokerAddress } from '../../base/broker-address.ts';
+import { KAFKA_TOPIC, type BrokerAddress } from '../../base/broker-address.ts';
 import { sha256 } from '../../base/sha256.ts';
 import type { ChannelDefinition, PackageIdentity } from '../model/package-model.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
@@ -21,6 +21,7 @@ type Form = readonly [pattern: RegExp, description: string];
 
 const AMQP_NAME: Form = [/^.+$/, 'a name'];
 const NATS_NAME: Form = [/^[\w-]+$/, 'letters, digits, _ and -'];
+const KAFKA_NAME: Form = [KAFKA_TOPIC, 'letters, digits, _, - and .'];
 
 /** The form of a place that the engine sends to, and of one that it only consumes. */
 const FORMS: Readonly<Record<BrokerKind['place'], { readonly exact: Form; readonly filter: Form }>> = {
@@ -58,7 +59,7 @@ export function readBroker(
   const exchange = readName(entry, 'exchange', AMQP_NAME);
   // A fanout exchange ignores the key, so it may be empty.
   const routingKey = readName(entry, 'routing-key', [/^/, 'a text']);
-  const forms = FORMS[kind.place];
+  const forms = kind.isPartitioned ? { exact: KAFKA_NAME, filter: KAFKA_NAME } : FORMS[kind.place];
   const named =
     kind.place === 'folder'
       ? '.'

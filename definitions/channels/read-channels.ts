@@ -29,6 +29,7 @@ import { readBroker } from './read-broker.ts';
 import { readConnector } from './read-connector.ts';
 import { readDuration } from './read-duration.ts';
 import { brokerFormats, readFormats } from './read-formats.ts';
+import { bootstrapBind, readKafka } from './read-kafka.ts';
 import { readServices } from './read-services.ts';
 import { schemaNameOf } from './task-contract.ts';
 import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
@@ -74,7 +75,7 @@ const channelKeys = [
 ] as const;
 
 /** Transports of the protocol that this build does not contain. */
-const notBuiltInTransports = ['amqp', 'kafka', 'jms', 'stomp', 'redis'];
+const notBuiltInTransports = ['amqp', 'jms', 'stomp', 'redis'];
 const codecs = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv', 'form'] as const satisfies readonly Codec[];
 /** Formats that people ask for, and for which the engine has no decoder. */
 const notBuiltInCodecs: readonly string[] = ['avro', 'protobuf', 'cbor', 'msgpack'];
@@ -246,12 +247,13 @@ class ChannelReader {
     if (transport !== null) this.#warnOfIdleKeys(transport, channel);
     if (transport !== null) this.#refuseMisplacedKeys(transport, bound.direction);
     const broker = transport?.broker && readBroker(entry, transport.broker, channel, this.#identity);
+    const kafka = transport?.broker?.isPartitioned && readKafka(entry, channel, this.#edition);
     if (name === null || transport === null) return null;
     return {
       name,
       transport: transport.name,
       ...channel,
-      ...(broker && { broker: { ...broker, ...brokerFormats(formats, this.#edition) } }),
+      ...(broker && { broker: { ...broker, ...kafka, ...brokerFormats(formats, this.#edition) } }),
     };
   }
 
@@ -287,7 +289,7 @@ class ChannelReader {
   #bind(name: string | null, transport: TransportKind | null): Pick<ChannelDefinition, 'bind' | 'direction'> {
     const entry = this.#entry;
     const direction = entry.choice('direction', ['inbound', 'outbound', 'both'] as const);
-    const bind = entry.text('bind');
+    const bind = entry.text('bind') ?? (transport?.broker?.isPartitioned && bootstrapBind(entry));
     const unknown = { bind: '', direction: direction ?? 'both' } as const;
     if (name === null || transport === null || (entry.has('bind') && bind === undefined)) return unknown;
     const { isOriginalFormat } = this.#rules;
@@ -363,7 +365,7 @@ class ChannelReader {
       'payload-cap-bytes': (hasWorkers && 'only sutra.codec.max-payload-bytes bounds a result') || unread,
       schema: unread,
       codec: !['csv', 'xml', 'json', 'form'].includes(codec ?? '') && unread,
-      create: broker?.place === 'topic' && 'a topic needs no creating',
+      create: broker?.place === 'topic' && !broker.isPartitioned && 'a topic needs no creating',
       exchange: isUnbound && 'with create: false the queue is not bound to it',
     };
     for (const [key, reason] of Object.entries(idle)) {

@@ -1,5 +1,13 @@
 /** The transports as data, so that packages are checked without loading one. Other code asks this table and compares no names. */
 
+const kafkaKeys = [
+  'bootstrap.servers',
+  'group.id',
+  'auto.offset.reset',
+  'session.timeout.ms',
+  'sasl.mechanism',
+] as const;
+
 export const transportKeys = [
   'task',
   'auth',
@@ -23,6 +31,7 @@ export const transportKeys = [
   'create',
   'prefetch',
   'tls',
+  ...kafkaKeys,
 ] as const;
 
 export interface TransportKind {
@@ -51,6 +60,8 @@ export interface BrokerKind {
   readonly replySuffix: string;
   /** Each module that listens at a place gets every message. */
   readonly isFanOut: boolean;
+  /** Kafka: a topic is a log in partitions, on a cluster. */
+  readonly isPartitioned?: true;
   readonly authKinds: readonly string[];
   /** A CloudEvent's attributes may travel as headers. */
   readonly hasBinaryEvents: boolean;
@@ -116,6 +127,16 @@ export const transportKinds: readonly TransportKind[] = [
     place: 'topic',
     replySuffix: '/replies',
     isFanOut: true,
+    authKinds: ['basic'],
+    hasBinaryEvents: true,
+  }),
+  brokerKind('kafka', ['auth', 'tls', 'topic', ...kafkaKeys], {
+    schemes: ['kafka', 'kafkas'],
+    example: 'kafka://host:9092',
+    place: 'topic',
+    replySuffix: '.replies',
+    isFanOut: true,
+    isPartitioned: true,
     authKinds: ['basic'],
     hasBinaryEvents: true,
   }),

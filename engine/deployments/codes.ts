@@ -74,6 +74,12 @@ export const deploymentCodes = {
       'A channel uses a broker whose client library is not installed beside the engine; nothing was deployed.',
     remedy: 'Run the npm command that the error names for every replica, and restart them.',
   },
+  'SUTRA.DEPLOYMENT.CHANNEL_DOWN': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'A warning: a Kafka channel cannot connect, or its client library is not installed.',
+    remedy: 'The package is deployed, and the channel keeps trying. Remove the cause that the warning names.',
+  },
   'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN': {
     httpStatus: 422,
     retry: 'after-change',

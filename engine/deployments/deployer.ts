@@ -53,7 +53,7 @@ export interface DeployerOptions {
   readonly registry: DeploymentRegistry;
   readonly ceilings: TaskCeilings;
   readonly access: PackageAccess;
-  readonly transports: readonly Pick<Transport, 'name' | 'missingClient'>[];
+  readonly transports: readonly Pick<Transport, 'name' | 'missingClient' | 'downAtFirst'>[];
   /** Names of the embedding program's `registered:` functions. */
   readonly registeredNames: ReadonlySet<string>;
   /** Warns of HTTP channels that senders cannot reach. Only the server knows its routes. */
@@ -121,6 +121,7 @@ export class Deployer {
     this.#options.registry.keep(model);
     this.#options.activated();
     await this.published();
+    warnings.push(...(await this.#downWarnings(model)));
     this.#options.log.info('deployed', { deploymentId: model.deploymentId, ...model.identity, isNew });
     return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
   }
@@ -191,6 +192,23 @@ export class Deployer {
           where,
         );
     }
+  }
+
+  async #downWarnings({ identity, channels }: PackageModel): Promise<Finding[]> {
+    const warnings = new Map<string, Finding>();
+    for (const transport of this.#options.transports)
+      for (const { channel, detail } of (await transport.downAtFirst?.(identity)) ?? []) {
+        const place = channels.get(channel)?.place;
+        const message = `the channel ${channel} is down: ${detail ?? ''}`;
+        if (place)
+          warnings.set(channel, {
+            code: 'SUTRA.DEPLOYMENT.CHANNEL_DOWN',
+            severity: 'warning',
+            message,
+            place,
+          });
+      }
+    return [...warnings.values()];
   }
 
   #checkFunctions(model: PackageModel): void {

@@ -281,6 +281,8 @@ export interface Transport extends Service {
   connections?(): readonly ConnectionStatus[];
   /** What to install before a channel can use this transport. Null: nothing. */
   missingClient?(): Promise<string | null>;
+  /** The connections of a module that was just deployed which the deployment should warn of. */
+  downAtFirst?(owner: Pick<ConnectionStatus, 'tenant' | 'module'>): Promise<readonly ConnectionStatus[]>;
 }
 
 export interface ConnectionStatus {

@@ -139,7 +139,17 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'engine/scheduler/refusal.ts',
       'engine/store/broker-sessions.ts',
     ],
-    packages: ['amqplib', '@nats-io/transport-node', '@nats-io/jetstream', 'mqtt', 'node:'],
+    packages: [
+      'amqplib',
+      '@nats-io/transport-node',
+      '@nats-io/jetstream',
+      'mqtt',
+      'kafkajs',
+      'snappyjs',
+      'lz4js',
+      'fzstd',
+      'node:',
+    ],
   },
   'channels/local': { ours: transport, packages: ['node:'] },
   'channels/pull': {

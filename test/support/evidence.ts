@@ -20,6 +20,7 @@ export const evidenceParts = [
   'rabbitmq',
   'nats',
   'mqtt',
+  'kafka',
   'release',
 ] as const;
 export type EvidencePart = (typeof evidenceParts)[number];

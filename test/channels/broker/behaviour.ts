@@ -294,7 +294,10 @@ function brokerRules(stage: Stage): void {
     await eventually(
       async () => (await stage.engine.get('/sutra/incidents?module=huge')).body.incidents.length === 1,
     );
-    await stage.deliveryError('huge', /at most 1048576 bytes|max_payload is 1048576|no message so large/);
+    await stage.deliveryError(
+      'huge',
+      /at most 1048576 bytes|max_payload is 1048576|no message so large|MESSAGE_TOO_LARGE/,
+    );
   });
 
   it('sends and receives CloudEvents', async () => {
@@ -355,7 +358,10 @@ function brokerRules(stage: Stage): void {
     const auth = { kind: 'basic', name: 'sutra', reference: 'env:WRONG' };
     await stage.engine.deploy(stage.relayFiles('denied', { auth }, { bind: end.secureBind() }));
     const [inbound, outbound] = await stage.until('denied', 'down');
-    assert.match(inbound.detail, /ACCESS.REFUSED|Authorization Violation|Not authorized/);
+    assert.match(
+      inbound.detail,
+      /ACCESS.REFUSED|Authorization Violation|Not authorized|Invalid username or password/,
+    );
     assert.match(outbound.detail, /certificate/);
     assert.doesNotMatch(stage.engine.log.lines.join(), /a wrong password|of the broker/);
   });

@@ -10,9 +10,9 @@ import { describeTransport } from './behaviour.ts';
 import { farEnds } from './far-ends.ts';
 import { filesOf } from './stage.ts';
 
-it('refuses a deployment whose client library is missing, with the command that installs it', async (test) => {
+it('names the command that installs a missing client library, and deploys without it only for Kafka', async (test) => {
   const script = (code) => `data:text/javascript,${encodeURIComponent(code)}`;
-  const hook = `export const resolve = (name, from, next) => next(name.replace(/^(mqtt|amqplib|@nats-io.*)$/, 'not-installed'), from);`;
+  const hook = `export const resolve = (name, from, next) => next(name.replace(/^(mqtt|amqplib|kafkajs|@nats-io.*)$/, 'not-installed'), from);`;
   const hiding = script(`import { register } from 'node:module'; register("${script(hook)}");`).replaceAll(
     "'",
     '%27',
@@ -21,20 +21,30 @@ it('refuses a deployment whose client library is missing, with the command that 
   const engine = new EngineProcess(await freePort(), { ...database.env, NODE_OPTIONS: `--import=${hiding}` });
   test.after(() => engine.kill().then(() => database.drop()));
   await engine.start();
-  const channels = {
-    in: { transport: 'mqtt', direction: 'inbound', bind: engine.url.replace('http', 'mqtt'), topic: 'a' },
+  const deploy = async (transport) => {
+    const channels = {
+      in: { transport, direction: 'inbound', bind: engine.url.replace('http', transport), topic: 'a' },
+    };
+    const files = Object.entries(filesOf('main', channels, [{ start: 'in' }, { set: { a: '=1' } }])).map(
+      ([path, text]) => ({ path, text }),
+    );
+    const answer = await fetch(`${engine.url}/admin/deployments`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ files }),
+    });
+    return answer.json();
   };
-  const files = Object.entries(filesOf('main', channels, [{ start: 'in' }, { set: { a: '=1' } }])).map(
-    ([path, text]) => ({ path, text }),
-  );
-  const answer = await fetch(`${engine.url}/admin/deployments`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ files }),
-  });
-  const { code, detail } = await answer.json();
+  const { code, detail } = await deploy('mqtt');
   assert.equal(code, 'SUTRA.DEPLOYMENT.CLIENT_MISSING');
   assert.match(detail, /npm install mqtt@5/);
+  const { warnings } = await deploy('kafka');
+  assert.deepEqual(
+    warnings.map((each) => each.code),
+    ['SUTRA.DEPLOYMENT.CHANNEL_DOWN'],
+  );
+  assert.match(warnings[0].message, /npm install kafkajs@2/);
+  assert.deepEqual((await (await fetch(`${engine.url}/sutra/health/ready`)).json()).degraded, ['kafka']);
 });
 
 for (const end of farEnds.rabbitmq())

@@ -10,7 +10,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { mqttPeer, natsPeer, rabbitMqPeer, type Peer } from '../../support/broker-peers.ts';
 import { freePort } from '../../support/engine-process.ts';
+import { kafkaPeer } from '../../support/kafka-peer.ts';
 import { hasBroker, LOGIN, OwnBroker, type BrokerName } from '../../support/own-brokers.ts';
+import { hasKcat, OwnKafka } from '../../support/own-kafka.ts';
 
 export interface FarEnd {
   readonly name: string;
@@ -19,22 +21,28 @@ export interface FarEnd {
   /** For `sutra.outbound.allow`. */
   allowed(): string;
   secureBind?(): string;
-  readonly server?: OwnBroker;
+  readonly server?: OwnBroker | OwnKafka;
   connect(engineUrl: string): Promise<Peer>;
   start(): Promise<void>;
   halt(): Promise<void>;
   remove(): Promise<void>;
 }
 
-function broker(name: BrokerName, [plain, secure], placeKeys, connect): FarEnd[] {
-  if (!hasBroker(name)) return [];
-  const server = new OwnBroker(name);
+function broker(name: BrokerName | 'kafka', [plain, secure], placeKeys, connect): FarEnd[] {
+  if (!(name === 'kafka' ? hasKcat : hasBroker(name))) return [];
+  const server = name === 'kafka' ? new OwnKafka() : new OwnBroker(name);
   const bind = () => `${plain}://127.0.0.1:${server.port}`;
   const auth = { kind: 'basic', name: LOGIN.user, reference: 'env:BROKER_PASSWORD' };
   const end: FarEnd = {
     name,
     server,
-    channel: (place, direction) => ({ transport: name, direction, bind: bind(), auth, ...placeKeys(place) }),
+    channel: (place, direction) => ({
+      transport: name,
+      direction,
+      bind: bind(),
+      auth,
+      ...placeKeys(place, direction),
+    }),
     allowed: () => '127.0.0.1',
     secureBind: () => `${secure}://127.0.0.1:${server.tlsPort}`,
     connect: () => connect(bind(), LOGIN),
@@ -169,4 +177,12 @@ export const farEnds = {
   rabbitmq: () => broker('rabbitmq', ['amqp', 'amqps'], (queue) => ({ queue }), rabbitMqPeer),
   nats: () => broker('nats', ['nats', 'tls'], (subject) => ({ subject, stream: 'TEST' }), natsPeer),
   mqtt: () => broker('mqtt', ['mqtt', 'mqtts'], (topic) => ({ topic }), mqttPeer),
+  // The mock cluster makes each rebalance last almost as long as the session timeout.
+  kafka: () =>
+    broker(
+      'kafka',
+      ['kafka', 'kafkas'],
+      (topic, direction) => ({ topic, ...(direction !== 'outbound' && { 'session.timeout.ms': 4_000 }) }),
+      kafkaPeer,
+    ),
 };

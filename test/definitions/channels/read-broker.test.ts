@@ -16,6 +16,7 @@ const read = (...channels) =>
 const rabbitmq = { transport: 'rabbitmq', direction: 'inbound', bind: 'amqp://mq/vhost', queue: 'a' };
 const nats = { transport: 'nats', direction: 'inbound', bind: 'nats://mq:4222', subject: 'a.*', stream: 'A' };
 const mqtt = { transport: 'mqtt', direction: 'inbound', bind: 'mqtts://mq', topic: 'a/+/#' };
+const kafka = { transport: 'kafka', direction: 'inbound', 'bootstrap.servers': 'a, b:9093', topic: 'a' };
 const file = { transport: 'file', direction: 'inbound', bind: 'file:///spool/in' };
 
 it('reads a channel of each transport, and gives replies a place of their own', () => {
@@ -31,6 +32,16 @@ it('reads a channel of each transport, and gives replies a place of their own', 
   );
 });
 
+it("reads the settings of Kafka's own clients", () => {
+  const keys = { 'group.id': 'shop.orders', 'auto.offset.reset': 'latest', create: false, tls: {} };
+  const { findings, channels } = read({ ...kafka, ...keys });
+  const { bind, broker } = channels.get('c0');
+  assert.deepEqual(
+    [findings, bind, broker.kafka.servers, broker.consumer, broker.kafka.offsetReset],
+    [[], 'kafkas://a:9092', ['b:9093'], 'shop.orders', 'latest'],
+  );
+});
+
 it('names the one mistake of a channel', () => {
   const cases = [
     [{ ...rabbitmq, bind: undefined }, /KEY_MISSING .*amqp:\/\/host/],
@@ -39,6 +50,13 @@ it('names the one mistake of a channel', () => {
       /BIND_INVALID the bind holds credentials; use auth: with a reference\.$/,
     ],
     [{ ...rabbitmq, bind: 'amqp://mq?heartbeat=0' }, /BIND_INVALID/],
+    [{ ...kafka, bind: 'kafka://a' }, /takes the place of bind/],
+    [{ ...kafka, 'bootstrap.servers': 'a:9092,b:99999' }, /of host:port/],
+    [{ ...kafka, topic: 'a/b' }, /topic must be letters, digits/],
+    [{ ...kafka, 'auto.offset.reset': 'none' }, /earliest/],
+    [{ ...kafka, 'sasl.mechanism': 'PLAIN' }, /needs auth/],
+    [{ ...kafka, direction: 'outbound', 'group.id': 'a' }, /is for channels that take messages in/],
+    [{ ...rabbitmq, 'group.id': 'a' }, /is for kafka channels/],
     [{ ...rabbitmq, bind: 'nats://mq' }, /BIND_INVALID/],
     [{ ...rabbitmq, queue: undefined }, /KEY_MISSING .*queue/],
     [{ ...rabbitmq, queue: 'é'.repeat(121) }, /longer than 240 bytes/],
@@ -49,7 +67,7 @@ it('names the one mistake of a channel', () => {
     ],
     [{ ...rabbitmq, direction: 'both', 'reply-to': 'a' }, /must differ/],
     [{ ...rabbitmq, 'reply-to': 'b' }, /needs direction: both/],
-    [{ ...rabbitmq, topic: 'b' }, /topic is for mqtt channels/],
+    [{ ...rabbitmq, topic: 'b' }, /topic is for mqtt, kafka channels/],
     [{ ...rabbitmq, prefetch: 0 }, /VALUE_INVALID/],
     [{ ...rabbitmq, 'dead-letters': false }, /cannot be false/],
     [{ ...rabbitmq, auth: { kind: 'bearer', reference: 'env:A' } }, /kind basic/],

@@ -34,7 +34,7 @@ describe('the buffer of a channel', () => {
   it('is refused on a channel that takes no messages in', () => {
     assert.match(
       faults('transport: pull', 'buffer: PT1H').join(),
-      /NOT_APPLICABLE buffer is for http, local, rabbitmq, nats, mqtt, file channels/,
+      /NOT_APPLICABLE buffer is for http, local, rabbitmq, nats, mqtt, kafka, file channels/,
     );
     assert.match(
       faults('transport: http', 'bind: https://example.com/a', 'buffer: PT1H').join(),
@@ -189,7 +189,7 @@ const faults: readonly Row[] = [
     16,
     /not built in yet; use .*rabbitmq/,
   ],
-  [channel('name: a', 'transport: kafka'), 'TRANSPORT_NOT_BUILT_IN', 3, 16, /not built in yet/],
+  [channel('name: a', 'transport: stomp'), 'TRANSPORT_NOT_BUILT_IN', 3, 16, /not built in yet/],
   [http('direction: in'), 'VALUE_INVALID', 4, 16, /must be one of inbound, outbound, both/],
   [http('direction: both'), 'DIRECTION_INVALID', 4, 16, /inbound or outbound/],
   [http('direction: outbound', 'bind: POST /x'), 'DIRECTION_INVALID', 4, 16, /bound to a path is inbound/],
@@ -274,7 +274,7 @@ const faults: readonly Row[] = [
     'KEY_NOT_APPLICABLE',
     4,
     11,
-    /for http, rabbitmq, nats, mqtt channels/,
+    /for http, rabbitmq, nats, mqtt, kafka channels/,
   ],
   [http('task: {retries: 1}'), 'KEY_NOT_APPLICABLE', 4, 11, /for pull channels/],
   [http('bind: http://x.example', 'broadcast: true'), 'KEY_NOT_APPLICABLE', 5, 16, /take messages in/],
@@ -284,7 +284,7 @@ const faults: readonly Row[] = [
     'KEY_NOT_APPLICABLE',
     4,
     19,
-    /over http, rabbitmq, nats, mqtt, file; this one is pull/,
+    /over http, rabbitmq, nats, mqtt, kafka, file; this one is pull/,
   ],
   [http('dead-letters: 1'), 'VALUE_INVALID', 4, 19, /true or false/],
   [pull('task: []'), 'VALUE_INVALID', 4, 11, /must be a mapping/],

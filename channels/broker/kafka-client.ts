@@ -1,0 +1,149 @@
+/** The KafkaJS client of one connection: its sockets, its login, and the compression formats that it lacks. */
+import { connect, isIP, isIPv6, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import type * as Library from 'kafkajs';
+import { asError } from '../../base/as-error.ts';
+import { KAFKA_PORT } from '../../base/broker-address.ts';
+import { codeOf, CONNECT_TIMEOUT_MS, HEARTBEAT_SECONDS, type Connection } from './adapter.ts';
+
+/** Enough for the election of a partition's leader. After that the link connects again. */
+export const RETRY = { retries: 5, initialRetryTime: 100, maxRetryTime: 1_000 };
+/** Java's client writes Snappy in blocks, after this mark and two version numbers. */
+const SNAPPY_BLOCKS = Buffer.from('82534e4150505900', 'hex');
+
+type Exports = Pick<typeof Library, 'Kafka' | 'logLevel' | 'Partitioners'>;
+
+export async function load(): Promise<Exports> {
+  const { default: library } = await import('kafkajs');
+  const { CompressionCodecs: codecs, CompressionTypes: types } = library;
+  // The table is global, and an embedding program may have filled it already.
+  for (const [type, name, decompress] of [
+    [types.Snappy, 'snappyjs', unsnappy],
+    [types.LZ4, 'lz4js', async (data: Buffer) => (await import('lz4js')).default.decompress(data)],
+    [types.ZSTD, 'fzstd', async (data: Buffer) => (await import('fzstd')).decompress(data)],
+  ] as const) {
+    try {
+      codecs[type]();
+    } catch {
+      codecs[type] = () => ({ decompress: (data: Buffer) => decoded(decompress(data), name) });
+    }
+  }
+  return library;
+}
+
+async function decoded(decoding: Promise<Uint8Array>, library: string): Promise<Buffer> {
+  try {
+    const { buffer, byteOffset, byteLength } = await decoding;
+    return Buffer.from(buffer, byteOffset, byteLength);
+  } catch (error) {
+    if (codeOf(error) !== 'ERR_MODULE_NOT_FOUND') throw error;
+    throw new Error(
+      `its records are compressed; run \`npm install ${library}\` beside the engine, and restart it`,
+ { cause: error },
+    );
+  }
+}
+
+async function unsnappy(data: Buffer): Promise<Uint8Array> {
+  const { uncompress } = (await import('snappyjs')).default;
+  if (!data.subarray(0, SNAPPY_BLOCKS.length).equals(SNAPPY_BLOCKS)) return uncompress(data);
+  const blocks = [];
+  for (let at = SNAPPY_BLOCKS.length + 8; at < data.length; at += 4 + data.readUInt32BE(at))
+    blocks.push(uncompress(data.subarray(at + 4, at + 4 + data.readUInt32BE(at))));
+  return Buffer.concat(blocks);
+}
+
+export class KafkaClient {
+  readonly kafka: Library.Kafka;
+  readonly #library: Exports;
+  readonly #connection: Connection;
+  readonly #sockets = new Set<Socket>();
+  /** The bootstrap servers that have not failed yet. Null once one has answered. */
+  #untried: Set<string> | null;
+
+  static async of(connection: Connection): Promise<KafkaClient> {
+    return new KafkaClient(await load(), connection);
+  }
+
+  private constructor(library: Exports, connection: Connection) {
+    const { url, address, login, closed } = connection;
+    const { servers = [], mechanism = 'plain' } = address.kafka ?? {};
+    const brokers = [`${url.hostname}:${url.port || KAFKA_PORT}`, ...servers];
+    const sasl = login && { mechanism, username: login.user ?? '', password: login.secret };
+    this.#library = library;
+    this.#connection = connection;
+    this.#untried = new Set(brokers);
+    this.kafka = new library.Kafka({
+      clientId: 'sutra',
+      brokers,
+      ...(sasl && { sasl: sasl as Library.SASLOptions }),
+      socketFactory: (options) => this.#openSocket(options),
+      connectionTimeout: CONNECT_TIMEOUT_MS,
+      authenticationTimeout: CONNECT_TIMEOUT_MS,
+      // Each attempt takes the next bootstrap server.
+      retry: { ...RETRY, retries: Math.max(RETRY.retries, servers.length) },
+      // It would write to the console, and at some levels the records too.
+      logLevel: library.logLevel.NOTHING,
+    });
+    closed.addEventListener('abort', () => {
+      for (const socket of this.#sockets) socket.destroy(new Error('the connection was closed'));
+    });
+  }
+
+  /** Connects one part of the client, which is disconnected with the connection. */
+  async open<Part extends Pick<Library.Producer, 'connect' | 'disconnect'>>(part: Part): Promise<Part> {
+    this.#connection.onClose(() => part.disconnect());
+    await part.connect().catch((error: unknown) => Promise.reject(causeOf(error)));
+    return part;
+  }
+
+  /** A key gets the partition that Java's client would give it. */
+  producer(allowAutoTopicCreation: boolean): Promise<Library.Producer> {
+    const createPartitioner = this.#library.Partitioners.DefaultPartitioner;
+    return this.open(this.kafka.producer({ allowAutoTopicCreation, createPartitioner, retry: RETRY }));
+  }
+
+  /** A cluster announces the addresses of its brokers, and the operator must have allowed those too. */
+  #openSocket({ host, port, onConnect }: Library.ISocketFactoryArgs): Socket {
+    const { url, tls, closed, lost, refusalOf } = this.#connection;
+    closed.throwIfAborted();
+    const server = `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+    const refusal = refusalOf(new URL(`${url.protocol}//${server}`));
+    if (refusal !== null) {
+      lost(new Error(refusal));
+      throw new Error(refusal);
+    }
+    const socket =
+      url.protocol === 'kafkas:'
+        ? connectTls({ host, port, ...(isIP(host) === 0 && { servername: host }), ...tls }, onConnect)
+        : connect({ host, port }, onConnect);
+    this.#sockets.add(socket);
+    return socket
+      .setNoDelay()
+      .setKeepAlive(true, HEARTBEAT_SECONDS * 1_000)
+      .once('data', () => (this.#untried = null))
+      .once('close', () => this.#sockets.delete(socket))
+      .on('error', (error) => {
+        if (this.#untried?.delete(server) && this.#untried.size === 0) lost(error);
+      });
+  }
+}
+
+/** The library wraps an error once for each level that has retried. */
+export function causeOf(error: unknown): Error {
+  const { name, cause } = asError(error);
+  return name.startsWith('KafkaJS') && cause instanceof Error ? causeOf(cause) : asError(error);
+}
+
+/** The name of the protocol's error code. Empty: the error is not a broker's answer. */
+export function typeOf(error: unknown): string {
+  const cause = causeOf(error);
+  return 'type' in cause && typeof cause.type === 'string' ? cause.type : '';
+}
+
+/** A broker's answer does not say which topic it is about. */
+export function explained(error: unknown, topic: string): Error {
+  return new Error(`topic ${topic}: ${`${typeOf(error)} ${causeOf(error).message}`.trim()}`, {
+    cause: error,
+  });
+}

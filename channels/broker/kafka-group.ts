@@ -1,0 +1,179 @@
+/**
+ * One member of a consumer group. The library only fetches; records wait here, so that a slow one stops neither the
+ * heartbeats nor the other partitions.
+ *
+ * K1 A committed offset is never past an unsettled record.
+ * K2 The records of a partition are handed on in their order. Each partition has an equal share of `prefetch`, at least 1.
+ * K3 A partition is paused while much of it waits, which bounds the memory.
+ * K4 After each rebalance, every partition starts again at its committed offset. A partition without one gets one first,
+ *    or `latest` would skip what arrives before the first commit.
+ */
+import type { Admin, Batch, Consumer, KafkaMessage } from 'kafkajs';
+import { DEFAULT_SESSION_TIMEOUT_MS } from '../../base/broker-address.ts';
+import type { Connection } from './adapter.ts';
+import { explained, RETRY, typeOf, type KafkaClient } from './kafka-client.ts';
+import { pause } from './link.ts';
+
+/** What is settled but not committed comes again after a crash, as duplicates. A guess. */
+const COMMIT_INTERVAL_MS = 200;
+/** How long a broker holds an empty fetch. Stopping and resuming a partition wait for it. */
+const FETCH_WAIT_MS = 250;
+/** As much as one fetch brings of a partition. */
+const MAX_WAITING_BYTES = 2 ** 20;
+const REBALANCING = new Set(['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID']);
+
+type Take = (partition: number, record: KafkaMessage, settle: () => void) => void;
+
+interface Partition {
+  /** Each batch is reversed, so its next record is its last. */
+  readonly batches: KafkaMessage[][];
+  waitingBytes: number;
+  /** The offsets of the records that were handed on, lowest first. */
+  readonly unsettled: Set<string>;
+  /** The offset after the last record that was handed on. */
+  next: string;
+  committed: string | null;
+}
+
+export class GroupMember {
+  readonly #connection: Connection;
+  readonly #client: KafkaClient;
+  readonly #topic: string;
+  readonly #take: Take;
+  readonly #consumer: Consumer;
+  readonly #isFromStart: boolean;
+  /** Each rebalance replaces the map. */
+  #partitions = new Map<number, Partition>();
+  /** Unsettled records by partition, with those from before a rebalance. */
+  readonly #heldCounts = new Map<number, number>();
+
+  constructor(connection: Connection, client: KafkaClient, topic: string, take: Take) {
+    const { consumer: groupId, mayCreate, kafka } = connection.address;
+    const sessionTimeout = kafka?.sessionTimeoutMs ?? DEFAULT_SESSION_TIMEOUT_MS;
+    this.#connection = connection;
+    this.#client = client;
+    this.#topic = topic;
+    this.#take = take;
+    this.#isFromStart = kafka?.offsetReset !== 'latest';
+    this.#consumer = client.kafka.consumer({
+      groupId,
+      sessionTimeout,
+      heartbeatInterval: sessionTimeout / 10,
+      maxWaitTimeInMs: FETCH_WAIT_MS,
+      allowAutoTopicCreation: mayCreate,
+      readUncommitted: false,
+      retry: { ...RETRY, restartOnFailure: () => Promise.resolve(false) },
+    });
+  }
+
+  /** Resolves when the group has given this member its partitions, which may be none. */
+  async join(): Promise<void> {
+    const [consumer, topic] = [this.#consumer, this.#topic];
+    const admin = await this.#client.open(this.#client.kafka.admin());
+    await this.#client.open(consumer);
+    this.#connection.onClose(() => this.#commit());
+    let started: Promise<void> | undefined;
+    consumer.on(consumer.events.CRASH, ({ payload }) => this.#fail(payload.error));
+    consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
+      started = this.#start(admin, payload.memberAssignment[topic] ?? []).catch(this.#fail);
+    });
+    await consumer.subscribe({ topic, fromBeginning: this.#isFromStart }).catch(this.#fail);
+    this.#connection.ended.throwIfAborted();
+    await consumer.run({
+      autoCommit: false,
+      eachBatch: (fetched) => Promise.resolve(fetched.isStale() ? undefined : this.#add(fetched.batch)),
+    });
+    // Until it has joined, the library cannot be stopped.
+    if (this.#connection.ended.aborted) return consumer.disconnect();
+    await started;
+    this.#keepCommitting().catch(this.#fail);
+  }
+
+  readonly #fail = (error: unknown): void => this.#connection.lost(explained(error, this.#topic));
+
+  async #start(admin: Admin, assigned: readonly number[]): Promise<void> {
+    const [consumer, topic] = [this.#consumer, this.#topic];
+    const partitions = (this.#partitions = new Map<number, Partition>());
+    consumer.pause([{ topic }]);
+    const ranges = await admin.fetchTopicOffsets(topic);
+    const [stored] = await admin.fetchOffsets({
+      groupId: this.#connection.address.consumer,
+      topics: [topic],
+    });
+    if (partitions !== this.#partitions) return;
+    for (const partition of assigned) {
+      const { offset = '-1' } = stored?.partitions.find((each) => each.partition === partition) ?? {};
+      const committed = offset.startsWith('-') ? null : offset;
+      const range = ranges.find((each) => each.partition === partition);
+      const next = committed ?? (this.#isFromStart ? range?.low : range?.high);
+      if (next === undefined) throw new Error(`partition ${partition} has no leader`);
+      partitions.set(partition, { batches: [], waitingBytes: 0, unsettled: new Set(), next, committed });
+      // This also drops the answer to a fetch from before the rebalance.
+      consumer.seek({ topic, partition, offset: next });
+    }
+    await this.#commit();
+    if (partitions === this.#partitions) consumer.resume([{ topic }]);
+  }
+
+  #add({ partition: id, messages }: Batch): void {
+    const partition = this.#partitions.get(id);
+    if (partition === undefined) return;
+    partition.batches.push(messages.toReversed());
+    for (const record of messages) partition.waitingBytes += sizeOf(record);
+    if (partition.waitingBytes > MAX_WAITING_BYTES)
+      this.#consumer.pause([{ topic: this.#topic, partitions: [id] }]);
+    this.#handOn(id);
+  }
+
+  #handOn(id: number): void {
+    const partition = this.#partitions.get(id);
+    const { address, ended } = this.#connection;
+    const share = Math.max(1, Math.floor(address.prefetch / this.#partitions.size));
+    const hold = (change: number): unknown =>
+      this.#heldCounts.set(id, (this.#heldCounts.get(id) ?? 0) + change);
+    while (partition !== undefined && !ended.aborted && (this.#heldCounts.get(id) ?? 0) < share) {
+      const { batches, unsettled } = partition;
+      const record = batches[0]?.pop();
+      if (record === undefined) return;
+      if (batches[0]?.length === 0) batches.shift();
+      const wasPaused = partition.waitingBytes > MAX_WAITING_BYTES;
+      partition.waitingBytes -= sizeOf(record);
+      if (wasPaused && partition.waitingBytes <= MAX_WAITING_BYTES)
+        this.#consumer.resume([{ topic: this.#topic, partitions: [id] }]);
+      hold(1);
+      unsettled.add(record.offset);
+      partition.next = String(BigInt(record.offset) + 1n);
+      this.#take(id, record, () => {
+        hold(-1);
+        unsettled.delete(record.offset);
+        this.#handOn(id);
+      });
+    }
+  }
+
+  async #keepCommitting(): Promise<void> {
+    const { ended } = this.#connection;
+    for (await pause(COMMIT_INTERVAL_MS, ended); !ended.aborted; await pause(COMMIT_INTERVAL_MS, ended))
+      await this.#commit();
+  }
+
+  async #commit(): Promise<void> {
+    const moved = [...this.#partitions].flatMap(([partition, state]) => {
+      const [offset = state.next] = state.unsettled;
+      return offset === state.committed ? [] : [{ topic: this.#topic, partition, offset, state }];
+    });
+    if (moved.length === 0) return;
+    try {
+      await this.#consumer.commitOffsets(moved);
+      for (const { state, offset } of moved) state.committed = offset;
+    } catch (error) {
+      // The partition's next owner gets these records again, as duplicates.
+      if (!REBALANCING.has(typeOf(error))) throw error;
+    }
+  }
+}
+
+/** With a guess for the object itself. */
+function sizeOf({ key, value, headers = {} }: KafkaMessage): number {
+  return [key, value, ...Object.values(headers)].flat().reduce((sum, part) => sum + (part?.length ?? 0), 200);
+}
