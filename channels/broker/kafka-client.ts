@@ -39,7 +39,7 @@ async function decoded(decoding: Promise<Uint8Array>, library: string): Promise<
     if (codeOf(error) !== 'ERR_MODULE_NOT_FOUND') throw error;
     throw new Error(
       `its records are compressed; run \`npm install ${library}\` beside the engine, and restart it`,
- { cause: error },
+      { cause: error },
     );
   }
 }

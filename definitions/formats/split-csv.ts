@@ -56,8 +56,10 @@ export async function* splitCsv(
   const contentType = `text/csv; charset=${file.charset}; header=${options.hasHeader ? 'present' : 'absent'}`;
   const totals = new Totals(layout.names.length);
   let [head, header] = [`sep=${layout.delimiter}\n`, layout.header];
+  const decimal = options.decimal ?? (layout.delimiter === ',' ? '.' : null);
+  const amountsOf = ({ cells }: CsvRow): number[] => cells.map((cell) => amountOf(cell, decimal));
   const bodyOf = ({ line, text, row }: Found, isLast: boolean): RowBody => {
-    const fault = row instanceof FormatError ? row : totals.check(row, row.cells.map(amountOf), isLast);
+    const fault = row instanceof FormatError ? row : totals.check(row, amountsOf(row), isLast);
     const mark = fault === null ? '' : `${REFUSAL_MARK}${fault.message}\n`;
     return { line, contentType, body: Buffer.from(mark + head + text, 'latin1') };
   };
@@ -78,11 +80,12 @@ export async function* splitCsv(
   if (held !== null) yield bodyOf(held, true);
 }
 
-/** Only to find totals, so a guess will do: one or two digits after the last separator are a fraction. */
-function amountOf(cell: string): number {
-  const [, whole, fraction = '0'] =
-    (cell.length < 40 && /^([-+]?\d[\d.,' ]*?)(?:[.,](\d\d?))?$/.exec(cell)) || [];
-  return whole === undefined ? NaN : Number(`${whole.replaceAll(/[.,' ]/g, '')}.${fraction}`);
+/** Only to find totals, so a guess will do: three digits after the last separator are a fraction only after the decimal sign. */
+function amountOf(cell: string, decimal: Dialect['decimal']): number {
+  const [, whole, sign = '', last = ''] =
+    (cell.length < 40 && /^([-+]?\d[\d.,' ]*?)(?:([.,])(\d+))?$/.exec(cell)) || [];
+  const point = sign === decimal || last.length !== 3 ? '.' : '';
+  return whole === undefined ? NaN : Number(whole.replaceAll(/[.,' ]/g, '') + point + last);
 }
 
 /** The part of the file that is in memory, with `\n` as its only line end. */

@@ -59,6 +59,19 @@ describe('splitting a CSV file', () => {
         ]);
   });
 
+  it('refuses a row of totals, whatever the number of decimals', async () => {
+    for (const [file, decimal] of [
+      ['a,n\nx,1.125\ny,5.25\nTotal,6.375'],
+      ['a,n\nx,0.0001\ny,-12\nTotal,-11.9999'],
+      ['a;n\nx;1,125\ny;1.000\nTotal;1.001,125', ','],
+      ['a;n\nx;1.200\ny;5,5\nTotal;1.205,5'],
+    ])
+      assert.match(
+        JSON.stringify((await split(file, 99, { decimal: decimal ?? null }))[2]),
+        /line 4 is a row of totals/,
+      );
+  });
+
   it('refuses a bad row alone', async () => {
     const lines = [
       'a,n',
