@@ -32,6 +32,12 @@ export const cliCodes = {
     meaning: 'A file that is to be checked is none that can be checked by itself.',
     remedy: 'Name a file of a kind that the message lists, or the folder of the package.',
   },
+  'SUTRA.CLI.IMPORT_INVALID': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: 'A file of instances to import, or one of its lines, cannot be read.',
+    remedy: 'Correct what the message names, and import the file again; no instance is started twice.',
+  },
   'SUTRA.CLI.INPUT_INVALID': {
     httpStatus: 400,
     retry: 'after-change',

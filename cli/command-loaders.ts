@@ -14,6 +14,7 @@ const loaders: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['convert', async () => (await import('./convert-command.ts')).convertCommand()],
   ['decide', async () => (await import('./decide-command.ts')).decideCommand()],
   ['deploy', async () => (await import('./deploy-command.ts')).deployCommand()],
+  ['import-instances', async () => (await import('./import/import-command.ts')).importCommand()],
   ['config', async () => (await import('./config-command.ts')).configCommand()],
   ['db', async () => (await import('./db-command.ts')).dbCommand()],
   ['work', async () => (await import('./work/work-command.ts')).workCommand()],

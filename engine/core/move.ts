@@ -6,13 +6,14 @@
  * V3 A token stays in its scope, and begins at the target as if it had come over a sequence flow.
  * V4 The instance is failed afterwards if and only if something in it still is.
  */
-import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
+import type { FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { removeInside } from './semantics/interrupt.ts';
 import { keepUnfinished } from './semantics/nested-compensation.ts';
+import { flawOf, isLinkTarget } from './semantics/place-tokens.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { isRun, removeJoining, type LiveScope, type LiveToken } from './state/live-state.ts';
@@ -69,13 +70,8 @@ function moveOne(step: Step, { token, target }: Planned): void {
   removeInside(step, token);
   step.withdrawWaits(token);
   if (token.state === 'joining') removeJoining(token);
-  // A link's target has nothing to wait for: what throws to it leads through it.
   const phase = isLinkTarget(target) ? 'completing' : 'entering';
   step.moveToken(token, target.id, arrivalFlow(token, target), phase);
-}
-
-function isLinkTarget(node: FlowNode): boolean {
-  return node.kind === 'intermediateCatchEvent' && node.triggers.some(({ kind }) => kind === 'link');
 }
 
 /**
@@ -174,16 +170,4 @@ function nameOf({ kind, parent, elementId, index, graph }: LiveScope): string {
   if (kind === 'frame') return `run ${(index ?? 0) + 1} of ${elementId}`;
   if (kind === 'called') return `the process ${graph.process.id}, called by ${elementId}`;
   return parent === null ? `the process ${graph.process.id}` : `the sub-process ${elementId}`;
-}
-
-/** Why no token can come to the node over a sequence flow; null: it can. */
-function flawOf(node: FlowNode): string | null {
-  if (node.kind === 'boundaryEvent') return 'a boundary event, where only its own event leads';
-  if (node.kind === 'startEvent') return 'a start event, where only a new scope begins';
-  if (node.kind === 'subProcess' && node.variant.kind === 'event') {
-    return 'an event sub-process, where only its start event leads';
-  }
-  if (isActivity(node) && node.isForCompensation)
-    return 'a compensation handler, which only compensation runs';
-  return null;
 }

@@ -14,11 +14,14 @@ import { evaluateAliases, registerAliases, registerBusinessKey } from './data/al
 import { auditMessage, messageFacts } from './data/audit.ts';
 import { holdPayload, keepsPayload } from './data/camunda8-mappings.ts';
 import { sourceOf } from './data/correlation.ts';
+import { siteOf } from './data/evaluate.ts';
 import { armNewScope } from './semantics/event-waits.ts';
 import { takePayload } from './semantics/occurrences.ts';
+import { beginProcessAt } from './semantics/place-tokens.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
 import type { LiveToken } from './state/live-state.ts';
+import type { Position } from './state/position.ts';
 import type { Snapshot } from './state/snapshot.ts';
 import { Step } from './state/step.ts';
 import type { AdvanceContext } from './state/stimulus.ts';
@@ -44,7 +47,44 @@ export function startInstance(
     if (error instanceof ElementFailure) return refusal(error.code, error.message);
     throw error;
   }
-  return run(step);
+  const result = run(step);
+  return stimulus.position === undefined ? result : (misplaced(step, result) ?? result);
+}
+
+/** A retry would not know the position, so an instance that fails in this turn is not kept. Null: all is well. */
+function misplaced(step: Step, result: AdvanceResult): AdvanceResult | null {
+  const code = 'SUTRA.CORE.POSITION_INVALID';
+  const failure = result.kind === 'advanced' ? result.snapshot.failure : null;
+  if (failure?.code === code) return refusal(code, failure.message);
+  if (failure !== null)
+    return refusal(
+      code,
+      `the instance would fail at ${failure.elementId} with ${failure.code}: ${failure.message}`,
+    );
+  const [timerId] = step.placement?.unarmedTimerIds() ?? [];
+  if (timerId === undefined) return null;
+  return refusal(code, `${JSON.stringify(timerId)} is not a timer event that waits at these elements`);
+}
+
+/** The instance gets the aliases of its usual start event, so that messages find it as they find the others. */
+function beginAtPosition(step: Step, process: ProcessDefinition, position: Position): void {
+  const { root } = step;
+  const starts = process.children
+    .map((id) => root.graph.node(id))
+    .filter(({ kind }) => kind === 'startEvent');
+  const isUsual = ({ id }: FlowNode): boolean => starts.length === 1 || process.start.includes(id);
+  for (const start of starts.filter((node) => isUsual(node) || position.elementIds.includes(node.id))) {
+    const aliases = aliasesOf(start, 0);
+    registerAliases(step, root, start.id, aliases, evaluateAliases(step, siteOf(root, start.id), aliases));
+  }
+  registerBusinessKey(step);
+  beginProcessAt(step, root, position);
+}
+
+function registerStartKey(step: Step, elementId: string, { startKey }: StimulusOf<'start'>): void {
+  if (startKey === undefined) return;
+  const definition = { name: startKey.name, isUnique: true, onConflict: 'reject' } as const;
+  registerAliases(step, step.root, elementId, [definition], [startKey]);
 }
 
 function begin(
@@ -53,6 +93,11 @@ function begin(
   node: FlowNode | null,
   stimulus: StimulusOf<'start'>,
 ): void {
+  if (stimulus.position !== undefined) {
+    registerStartKey(step, process.id, stimulus);
+    beginAtPosition(step, process, stimulus.position);
+    return;
+  }
   if (node === null) {
     const firstIds = firstNodesOf(process);
     if (firstIds.length === 0) throw new InvariantError(`${process.id} does not begin by itself`);
@@ -80,11 +125,8 @@ function begin(
   }
   const event = triggerOf(node, trigger);
   if (event?.kind === 'signal') takePayload(token, event, stimulus.signal ?? null);
-  const { startKey, countedAs } = stimulus;
-  if (startKey !== undefined) {
-    const definition = { name: startKey.name, isUnique: true, onConflict: 'reject' } as const;
-    registerAliases(step, token.scope, node.id, [definition], [startKey]);
-  }
+  const { countedAs } = stimulus;
+  registerStartKey(step, node.id, stimulus);
   register(step, token, node, trigger);
   if (countedAs !== undefined) {
     const definition = { name: countedAs.name, isUnique: false, onConflict: 'reject' } as const;

@@ -12,6 +12,7 @@ import {
 } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { Schedule } from '../../definitions/time/timer-times.ts';
+import type { Position } from '../core/state/position.ts';
 import type { StartTriggersAt } from '../store/deployments.ts';
 import type { LockedStartTimer } from '../store/triggers/start-timers.ts';
 import type { LiveDeployment } from './routing.ts';
@@ -130,6 +131,8 @@ export interface ProcessRequest {
   /** Null: whatever there is, if there is only one. */
   readonly tenant: string | null;
   readonly module: string | null;
+  /** Absent: it begins at its start event. */
+  readonly position?: Position;
 }
 
 /**
@@ -164,7 +167,7 @@ export function processToStart(
     );
   }
   const process = first.model.processes.get(processId);
-  if (process !== undefined && firstNodesOf(process).length === 0) {
+  if (process !== undefined && request.position === undefined && firstNodesOf(process).length === 0) {
     throw new EngineError(
       'SUTRA.PROCESS.NO_START',
       `The process ${processId} begins only with a message, a timer, a signal or a condition.`,

@@ -2,11 +2,14 @@
  * Starts that no message of a channel brings, each a turn: by a process's id, by conditions, by a due start timer,
  * and by a signal, which is also delivered here to those who wait. BPMN 2.0.2 §13.2.
  */
+import { createHash } from 'node:crypto';
 import { newId } from '../../base/new-id.ts';
 import type { TraceContext } from '../../base/trace-context.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
 import { parseWithValues } from '../../definitions/values/value-codec.ts';
 import { ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
+import type { Position } from '../core/state/position.ts';
+import type { AliasValue } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { ConditionalStart, ProcessAddress } from '../deployments/start-points.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
@@ -14,6 +17,7 @@ import type { DueSignal } from '../store/triggers/signals.ts';
 import type { DueStartTimer } from '../store/triggers/start-timers.ts';
 import type { SettledSignal, SettledTurn, SignalPort, StartTimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
+import { previewOf, type TurnPreview } from '../turns/turn-preview.ts';
 import { turnFor, type StartTarget, type SubmitTurn, type Target, type TurnAnswer } from '../turns/turn.ts';
 import { commandCause, type Actor } from './command-cause.ts';
 
@@ -28,6 +32,14 @@ export interface StartedProcess {
   readonly instanceId: string;
   /** The idempotency key had been used: this is the instance of that time. */
   readonly isDuplicate: boolean;
+}
+
+export interface ImportRequest {
+  readonly variables: Context;
+  readonly position: Position;
+  /** Names the instance among the imports of its process. Null: the same request again starts another. */
+  readonly importId: string | null;
+  readonly isDry: boolean;
 }
 
 export interface StartedByConditions {
@@ -70,17 +82,52 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     variables: Context,
     idempotencyKey: string | null,
     { actor, trace }: Requester = { actor: null, trace: null },
+    position?: Position,
   ): Promise<StartedProcess> {
     const { tenant, module, processId } = process;
     // A path, which no channel can have as its name: the key is of this door alone.
     const channel = `/sutra/processes/${processId}/start`;
     const dedup = idempotencyKey === null ? null : { tenant, module, channel, dedupKey: idempotencyKey };
-    const stimulus = startOf(null, trace === null ? { variables } : { variables, trace });
+    const stimulus = startOf(null, { variables, ...(trace && { trace }), ...(position && { position }) });
     const answer = await this.#start([startTarget(process, stimulus)], dedup, actor);
     if (answer.kind === 'duplicate') return { instanceId: answer.instanceId, isDuplicate: true };
     const [first] = answer.instances;
     if (first === undefined) throw new Error('a start was applied to no instance');
     return { instanceId: first.instanceId, isDuplicate: false };
+  }
+
+  /**
+   * Starts an instance at a position. The inbox knows its `importId` for its retention, and an alias for as long as it runs.
+   * @throws EngineError SUTRA.CORE.POSITION_INVALID and other refusals
+   */
+  async importInstance(
+    process: ProcessAddress,
+    { variables, position, importId, isDry }: ImportRequest,
+    { actor, trace }: Requester,
+  ): Promise<StartedProcess | { readonly preview: TurnPreview }> {
+    const { tenant, module, processId } = process;
+    const name = `import:${processId}`;
+    // The id may be a business key, which may name a person.
+    const value = importId === null ? null : createHash('sha256').update(importId).digest('base64url');
+    const keyed = value === null ? null : { startKey: { name, value } };
+    const target = startTarget(
+      process,
+      startOf(null, { variables, position, ...keyed, ...(trace && { trace }) }),
+    );
+    const answer = await this.#submit({
+      ...turnFor(target),
+      ...(value !== null && {
+        shardKey: value,
+        dedup: { tenant, module, channel: `/${name}`, dedupKey: value },
+      }),
+      ...(isDry ? { isDry } : { cause: commandCause({ command: 'start', reason: null }, actor) }),
+    });
+    if (answer.kind === 'previewed') return { preview: previewOf(answer.turn) };
+    if (answer.kind === 'refused' && answer.error.attributes['alias'] === name)
+      return { instanceId: String(answer.error.attributes['instanceId']), isDuplicate: true };
+    const started = startedOrThrow(answer);
+    if (started.kind === 'applied') return { instanceId: target.instanceId, isDuplicate: false };
+    return { instanceId: started.instanceId, isDuplicate: true };
   }
 
   /** Starts an instance for each condition that holds over `variables`, all in one commit. */
@@ -171,11 +218,15 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
       isBroadcast: targets.length > 1,
       ...(actor === null ? null : { cause: commandCause({ command: 'start', reason: null }, actor) }),
     });
-    if (answer.kind === 'applied' || answer.kind === 'duplicate') return answer;
-    if (answer.kind === 'refused') throw answer.error;
-    if (answer.kind === 'busy') throw busyError('');
-    throw new Error(`a start was answered ${answer.kind}`);
+    return startedOrThrow(answer);
   }
+}
+
+function startedOrThrow(answer: TurnAnswer): Extract<TurnAnswer, { kind: 'applied' | 'duplicate' }> {
+  if (answer.kind === 'applied' || answer.kind === 'duplicate') return answer;
+  if (answer.kind === 'refused') throw answer.error;
+  if (answer.kind === 'busy') throw busyError('');
+  throw new Error(`a start was answered ${answer.kind}`);
 }
 
 /** Null counts as false, as it does at a sequence flow. */
@@ -200,6 +251,8 @@ export function startOf(
     readonly signal?: Value;
     readonly variables?: Context;
     readonly trace?: TraceContext;
+    readonly position?: Position;
+    readonly startKey?: AliasValue;
   },
 ): StartStimulus {
   return { kind: 'start', startEventId, message: null, variables, replyTo: null, ...more };

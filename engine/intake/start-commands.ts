@@ -11,18 +11,25 @@ import {
   conditionalStartsOf,
   processToStart,
   tenantOf,
+  type ProcessAddress,
   type ProcessRequest,
 } from '../deployments/start-points.ts';
 import { isInScope, wholeTenants, type Scope } from '../ports/scope.ts';
 import type { Database } from '../store/driver/database.ts';
-import type { ProcessStarts, Requester, StartedByConditions, StartedProcess } from './process-starts.ts';
+import type {
+  ImportRequest,
+  ProcessStarts,
+  Requester,
+  StartedByConditions,
+  StartedProcess,
+} from './process-starts.ts';
 import type { MessageRate } from './tenants/message-rate.ts';
 import { throwSignal, type ThrownFromOutside } from './throw-signal.ts';
 
 export interface StartCommandOptions {
   readonly database: Database;
   readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer'>;
-  readonly starts: Pick<ProcessStarts, 'startProcess' | 'startByConditions'>;
+  readonly starts: Pick<ProcessStarts, 'startProcess' | 'importInstance' | 'startByConditions'>;
   readonly rate: MessageRate | null;
   /** Called after a commit that put signals on their way. */
   readonly wakeSignals: () => void;
@@ -42,7 +49,20 @@ export class StartCommands {
     scope: Scope,
     requester: Requester,
   ): Promise<StartedProcess> {
-    const { registry, starts } = this.#options;
+    const process = this.#processOf(request, scope);
+    return this.#options.starts.startProcess(process, variables, idempotencyKey, requester, request.position);
+  }
+
+  async importInstance(
+    request: ProcessRequest & ImportRequest,
+    scope: Scope,
+    requester: Requester,
+  ): ReturnType<ProcessStarts['importInstance']> {
+    return this.#options.starts.importInstance(this.#processOf(request, scope), request, requester);
+  }
+
+  #processOf(request: ProcessRequest, scope: Scope): ProcessAddress {
+    const { registry } = this.#options;
     const deployments = this.#live(scope);
     const isKnown = deployments.some(
       ({ state, model }) => state === 'active' && model.processes.has(request.processId),
@@ -50,7 +70,7 @@ export class StartCommands {
     if (!isKnown || request.module !== null) registry.refuseNewer(request.tenant, request.module, scope);
     const process = processToStart(deployments, request);
     this.#options.rate?.take(process.tenant);
-    return starts.startProcess(process, variables, idempotencyKey, requester);
+    return process;
   }
 
   async startByConditions(

@@ -183,13 +183,16 @@ class ApplyPass implements TurnSteps {
 
   #preview(turn: ReadyTurn): AppliedTurn {
     const [target] = turn.targets;
-    if (target?.kind !== 'instance') throw new Error('a dry turn is one of an instance');
+    if (target === undefined || target.kind === 'alias') throw new Error('a dry turn is one of an instance');
     const attempt = this.attempt(target, turn);
     if (attempt.kind !== 'accepted') return attempt;
     const { work, result, choice } = attempt;
     const { snapshot: after, effects } = result;
     const process = this.#state.calls.get(after.deploymentId, after.processId);
-    const before = work.snapshotWith(choice);
+    const before =
+      target.kind === 'start'
+        ? { ...after, scopes: [], tokens: [], waits: [], parts: [] }
+        : work.snapshotWith(choice);
     if (before === null || process === null) throw new Error(`instance ${work.origin.id} was not read`);
     return { kind: 'previewed', turn: { before, after, effects, deadJoins: deadJoins(process, after) } };
   }

@@ -1,6 +1,9 @@
 import type { SubProcess } from '../../../definitions/model/model.ts';
 import { activeElements } from '../semantics/ad-hoc.ts';
 import { armNewScope, waitForPerson } from '../semantics/event-waits.ts';
+import { beginScopeAt } from '../semantics/place-tokens.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**
@@ -9,14 +12,20 @@ import type { Behaviour } from './behaviour.ts';
  */
 export const subProcess: Behaviour<SubProcess> = {
   enter(step, token, node) {
+    const position = step.placement?.takeInside(token);
     // Nothing inside that could run.
-    if (node.start.length === 0 && node.variant.kind !== 'adHoc') return 'done';
-    const start = node.variant.kind === 'adHoc' ? activeElements(step, token, node.variant) : node.start;
+    if (node.start.length === 0 && node.variant.kind !== 'adHoc' && position === undefined) return 'done';
+    const start = position === undefined ? startOf(step, token, node) : [];
     const { declared } = token.scope.graph.scopeFacts(node.id);
     const scope = step.newScope(token, Object.fromEntries(declared.map((name) => [name, null])));
     if (node.variant.kind === 'adHoc') waitForPerson(step, token, 'ad-hoc');
-    armNewScope(step, scope, start);
+    if (position === undefined) armNewScope(step, scope, start);
+    else beginScopeAt(step, scope, position);
     for (const id of start) step.newToken(scope, id, 'entering', null);
     return 'waits';
   },
 };
+
+function startOf(step: Step, token: LiveToken, { variant, start }: SubProcess): readonly string[] {
+  return variant.kind === 'adHoc' ? activeElements(step, token, variant) : start;
+}

@@ -19,6 +19,7 @@ import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { armNewScope } from './event-waits.ts';
 import { mergeUnfitCall } from './parts.ts';
+import { beginProcessAt } from './place-tokens.ts';
 
 /** Calls inside calls. A guess, far above a sensible model: what comes near it calls itself. */
 export const MAX_CALL_DEPTH = 50;
@@ -37,9 +38,10 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
         );
   const declared = Object.fromEntries([...process.variables.keys()].map((name) => [name, null]));
   const graph = graphOf(process);
+  const position = step.placement?.takeInside(token);
   const scope = step.newScope(
     token,
-    { ...declared, ...given },
+    { ...declared, ...given, ...position?.variables },
     {
       kind: 'called',
       called: { deploymentId, graph, isInstance: node.isInstance === true },
@@ -50,6 +52,10 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
     step.effects.push(calledInstanceEffect(scope, 'running', givenBusinessKey(token, node, scope)));
   if (deploymentId !== step.context.deploymentId) {
     step.effects.push({ kind: 'deploymentCalled', deploymentId });
+  }
+  if (position !== undefined) {
+    beginProcessAt(step, scope, position);
+    return 'waits';
   }
   const firstIds = firstNodesOf(process);
   armNewScope(step, scope, firstIds);

@@ -86,7 +86,8 @@ export function waitForTrigger(
     case 'timer': {
       const site = siteAt(holder, elementId);
       const times = timerTimes(step, site, event.timer, staysOpen(site.scope.graph.node(elementId)));
-      waitForTime(step, holder, elementId, times, trigger);
+      const dueAtMs = step.placement?.takeDueAtMs(site.scope, elementId);
+      waitForTime(step, holder, elementId, dueAtMs === undefined ? times : { ...times, dueAtMs }, trigger);
       return;
     }
     case 'signal':

@@ -39,11 +39,19 @@ export function triggerEventSubProcess(
     removeTokensOf(step, scope);
     step.withdrawWaits(scope);
   }
+  return step.newToken(openEventSubProcess(step, scope, subProcess), start.id, 'entering', null);
+}
+
+/** @returns its scope, still without a token */
+export function openEventSubProcess(
+  step: Step,
+  scope: LiveScope,
+  subProcess: EventHandler['subProcess'],
+): LiveScope {
   step.historyIn(scope, 'entered', subProcess.id);
   const owner = step.newWaitingToken(scope, subProcess.id);
   const declared = scope.graph.scopeFacts(subProcess.id).declared;
-  const inside = step.newScope(owner, Object.fromEntries(declared.map((name) => [name, null])));
-  return step.newToken(inside, start.id, 'entering', null);
+  return step.newScope(owner, Object.fromEntries(declared.map((name) => [name, null])));
 }
 
 /** Ends all that the activity at which the token is still does: its waits, its calls, what is inside it. */

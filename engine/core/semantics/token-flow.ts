@@ -45,7 +45,7 @@ function endsWhenIdle({ graph, elementId }: LiveScope): boolean {
   return node.variant.activeElements !== undefined && node.variant.completionCondition === null;
 }
 
-function hasOnlyEventSubProcesses({ graph, tokens }: LiveScope): boolean {
+export function hasOnlyEventSubProcesses({ graph, tokens }: LiveScope): boolean {
   for (const { elementId } of tokens) {
     const node = graph.node(elementId);
     if (node.kind !== 'subProcess' || node.variant.kind !== 'event') return false;

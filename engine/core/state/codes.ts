@@ -338,6 +338,12 @@ export const coreCodes = {
       'No token can be put at a boundary event, a start event, an event sub-process or a compensation handler.',
     remedy: 'Nothing was changed. Move to what follows it.',
   },
+  'SUTRA.CORE.POSITION_INVALID': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: 'An instance cannot begin at the elements that were named, or would fail there at once.',
+    remedy: 'Nothing was changed. Correct the element, timer or variable that the message names.',
+  },
   'SUTRA.CORE.STILL_FAILED': {
     httpStatus: 422,
     retry: 'after-change',

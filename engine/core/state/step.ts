@@ -34,6 +34,7 @@ import {
   type LiveToken,
   type Phase,
 } from './live-state.ts';
+import type { Placement } from './placement.ts';
 import type { AliasValue, Failure, InstanceStatus, Part, Scope, Snapshot, Token, Wait } from './snapshot.ts';
 import type { AdvanceContext } from './stimulus.ts';
 
@@ -93,6 +94,8 @@ export class Step {
   sizeError: string | null = null;
   /** Set when the step is known to repair the instance: the outcomes that it has kept are applied. */
   isRepairing = false;
+  /** Set when tokens begin at elements that somebody has named. */
+  placement: Placement | null = null;
 
   #nextSequence: number;
   #queue: LiveToken[] = [];

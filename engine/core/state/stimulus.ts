@@ -8,6 +8,7 @@ import type { ChannelDefinition } from '../../../definitions/model/package-model
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { RecordKey } from './effect.ts';
 import type { InboundMessage } from './inbound-message.ts';
+import type { Position } from './position.ts';
 import type { AliasValue, CallError, ReplyAddress } from './snapshot.ts';
 
 export type { DedupKey, InboundMessage, ScopedResult } from './inbound-message.ts';
@@ -34,6 +35,8 @@ export type Stimulus =
       readonly trace?: TraceContext;
       /** An alias to register, by which the live instances of a channel are counted. */
       readonly countedAs?: AliasValue;
+      /** Where it begins instead; `startEventId` is null then. */
+      readonly position?: Position;
     }
   /**
    * A message for a wait on `channel`, found by `key` (implicit) or by `aliases` (evaluated over the message). An

@@ -109,6 +109,7 @@ const REQUESTS = [
   [/\/(assign|assignment)$/, [{ assignee: 'ann' }]],
   [/\/task\/\{id\}\/(claim|assignee)$/, [{ userId: 'ann' }]],
   [/^POST \/sutra\S*\/(start|conditions)$/, [{ variables: card }]],
+  [/^POST \/admin\S*\/start$/, dryAndReal({ elements: ['work'], variables: card, importId: MARKER })],
   [/\/start$/, [{ variables: typed }]],
   [/\/evaluation$/, [{ decisionDefinitionId: 'risk', tenantId: 'test' }]],
   [/\/signal$/, [{ name: 'alarm', variables: typed }]],

@@ -37,7 +37,7 @@ const ALLOWED: [RegExp, string][] = [
   [/^GET \/sutra\/runs\/\{/, 'producer viewer operator'],
   [/^\w+ \/admin\/(deployments|releases)|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],
   [
-    /^\w+ \/admin\/(instances|external-tasks|deliveries|dead-letters|buffered-messages|data-stores|workers|services)/,
+    /^\w+ \/admin\/(instances|processes|external-tasks|deliveries|dead-letters|buffered-messages|data-stores|workers|services)/,
     'operator',
   ],
   [

@@ -75,7 +75,6 @@ describe('a known difference', () => {
       'id="s" camunda:initiator="who"',
     ),
     'name="a.b"': vendorFile(node('userTask', '', dotted)),
-    'businessKey=': call('${orderId}'),
     '<bpmn:conditionalEventDefinition': vendorFile(
       node('userTask', '') +
         element('boundaryEvent', 'b', 'attachedToRef="n" cancelActivity="false"', '', conditional),
@@ -106,6 +105,11 @@ describe('a known difference', () => {
       assert.deepEqual(warnedAt(file, { edition: 1 }), []);
     });
   }
+
+  test('is reported for a business key that a call copies back, until calls are instances', () => {
+    assert.match(warnedAt(call('${orderId}'), { edition: 2 }).join(), /^businessKey=/);
+    assert.deepEqual(warnedAt(call('${orderId}')), []);
+  });
 
   test('is reported for two messages that share a channel', () => {
     const codesWith = (name) => {

@@ -1,4 +1,7 @@
 /** The `process-definition` routes: list deployed processes and start them. */
+import { quoteText } from '../../../../base/quote-text.ts';
+import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
+import type { Context } from '../../../../definitions/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
@@ -13,8 +16,9 @@ import {
   type LiveDefinition,
   type StartableDefinition,
 } from '../shared/live-definitions.ts';
+import { instructionsOf, startingAt } from '../shared/start-instructions.ts';
 import { BUSINESS_KEY, businessKeyOf, withBusinessKey } from './business-key.ts';
-import { bodyFields, type CamundaFields } from './camunda-request.ts';
+import { bodyFields, CamundaFields } from './camunda-request.ts';
 import { definitionView, shownVersionTag } from './definition-view.ts';
 import { definitionIdOf, hrefOf, NO_TENANT, parseDefinitionId, type DefinitionKey } from './engine-ids.ts';
 import { tenantsOf, TENANT_PARAMETERS, listRoutes, type SortKeys } from './engine-queries.ts';
@@ -170,17 +174,19 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
   const { process, model, deployment } = await findStartable(services, request);
   const fields = request.body;
   refuseUnsupported(fields);
+  const instructions = readStartInstructions(fields, process);
+  const { scope, ...placed } = startingAt(request, instructions.elementIds);
   const variables = withBusinessKey(
-    readVariables(fields.raw('variables') ?? {}, 'variables'),
+    { ...readVariables(fields.raw('variables') ?? {}, 'variables'), ...instructions.variables },
     businessKeyOf(fields),
   );
   const { tenant, module } = deployment;
-  const wanted = { processId: process.id, tenant, module };
+  const wanted = { processId: process.id, tenant, module, ...placed };
   const { instanceId } = await services.starts.startProcess(
     wanted,
     variables,
     idempotencyHeaderOf(request.headers),
-    request.scope,
+    scope,
     requesterOf(request),
   );
   const reading = await afterCommit(readInstanceState(services, instanceId));
@@ -203,11 +209,46 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
   });
 }
 
-function refuseUnsupported(fields: CamundaFields): void {
-  const instructions = fields.raw('startInstructions');
-  if (Array.isArray(instructions) ? instructions.length > 0 : instructions !== null) {
-    throw fields.refuse('startInstructions', 'is not supported: an instance begins at its start event');
+const INSTRUCTION_FIELDS = ['type', 'activityId', 'transitionId', 'variables'];
+
+/** `variables`: those of all instructions. A variable with `local` is refused, as any unknown field of it is. */
+function readStartInstructions(
+  fields: CamundaFields,
+  process: ProcessDefinition,
+): { readonly elementIds: readonly string[]; readonly variables: Context } {
+  const elementIds: string[] = [];
+  let variables: Context = {};
+  const given = instructionsOf(fields.raw('startInstructions'), (why) =>
+    fields.refuse('startInstructions', why),
+  );
+  for (const [index, entry] of given.entries()) {
+    const place = `startInstructions[${index}].`;
+    const instruction = new CamundaFields(entry, INSTRUCTION_FIELDS, place);
+    elementIds.push(elementOf(instruction, process));
+    variables = { ...variables, ...readVariables(instruction.raw('variables'), `${place}variables`) };
   }
+  return { elementIds, variables };
+}
+
+/** The flow node or sequence flow at which the instruction's token begins. */
+function elementOf(instruction: CamundaFields, { nodes }: ProcessDefinition): string {
+  const type = instruction.text('type');
+  if (type !== 'startBeforeActivity' && type !== 'startAfterActivity' && type !== 'startTransition')
+    throw instruction.refuse('type', 'must be startBeforeActivity, startAfterActivity or startTransition');
+  const field = type === 'startTransition' ? 'transitionId' : 'activityId';
+  const id = instruction.text(field);
+  if (id === null) throw instruction.refuse(field, 'is missing');
+  const outgoing = type === 'startAfterActivity' ? nodes.get(id)?.outgoing : undefined;
+  if (outgoing === undefined) return id;
+  const [flowId] = outgoing;
+  if (flowId !== undefined && outgoing.length === 1) return flowId;
+  throw instruction.refuse(
+    field,
+    `${quoteText(id)} has ${outgoing.length} outgoing sequence flows, and needs one`,
+  );
+}
+
+function refuseUnsupported(fields: CamundaFields): void {
   if (fields.text('caseInstanceId') !== null) {
     throw fields.refuse('caseInstanceId', 'is not supported: there are no cases');
   }

@@ -17,11 +17,12 @@ import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { readInstanceState } from '../shared/instance-reading.ts';
 import { liveDefinitions, type LiveDefinition } from '../shared/live-definitions.ts';
+import { instructionsOf, startingAt } from '../shared/start-instructions.ts';
 import { awaitEnd } from './await-end.ts';
 import { definitionOf, processOfKey, type Definition } from './definitions.ts';
 import { keyOf } from './keys.ts';
 import { route } from './protocol.ts';
-import { invalidRequest, requiredBody, type RequestBody } from './request-body.ts';
+import { invalidRequest, requiredBody, RequestBody } from './request-body.ts';
 import { tenantOf, tenantOfRequest } from './tenants.ts';
 
 const FIELDS = [
@@ -74,10 +75,9 @@ async function start(services: Services, call: CamundaCall<RequestBody>): Promis
 }
 
 /** A function of its own, so that a request that waits for the end does not keep its variables in the heap. */
-async function begin(
-  services: Services,
-  { body, caller, headers, scope }: CamundaCall<RequestBody>,
-): Promise<Begun> {
+async function begin(services: Services, call: CamundaCall<RequestBody>): Promise<Begun> {
+  const { body, caller, headers } = call;
+  const { scope, ...placed } = startingAt(call, elementsOf(body));
   refuseWhatIsNotDone(body);
   const variables = body.variables();
   const waitMs = waitOf(services, body);
@@ -85,14 +85,24 @@ async function begin(
   const wanted = body.has('processDefinitionKey')
     ? await byKey(services, body, scope)
     : await byId(services, body, scope);
-  const instanceId = await startWanted(services, wanted, variables, requesterOf({ caller, headers }));
+  const instanceId = await startWanted(
+    services,
+    { ...wanted, ...placed },
+    variables,
+    requesterOf({ caller, headers }),
+  );
   const definition = await afterCommit(definitionStarted(services, wanted, instanceId));
   return { instanceId, definition, waitMs, fetchVariables };
 }
 
+function elementsOf(body: RequestBody): readonly string[] {
+  return instructionsOf(body.raw('startInstructions'), (why) => body.refusal('startInstructions', why)).map(
+    (given, index) => new RequestBody(given, ['elementId'], `startInstructions[${index}]`).text('elementId'),
+  );
+}
+
 function refuseWhatIsNotDone(body: RequestBody): void {
   body.optionalReference('operationReference');
-  body.refuseUnlessEmpty('startInstructions', 'are not supported: an instance begins at its start event');
   body.refuseUnlessEmpty('runtimeInstructions', 'are not supported');
   body.refuseUnlessEmpty('tags', 'are not kept here: put them into a variable');
 }

@@ -1,27 +1,35 @@
 /** Routes that start or wake instances without a channel: by process id, by signal, and by evaluating conditions. */
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
-import type { Context, Value } from '../../../../definitions/values/value.ts';
+import type { Value } from '../../../../definitions/values/value.ts';
 import { idempotencyKeyOf } from '../../../../engine/codec/dedup.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
 import type { Call } from '../../http/route.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { object, refuse, text, variables } from '../request-fields.ts';
+import { dryRun, object, orNull, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { positionFields, positionOf, variableFields, variablesWithKey } from '../start-fields.ts';
 
-const startVariables = object({
-  variables: variables.default({}),
-  businessKey: text(MAX_NAME_LENGTH).optional().describe('Becomes the variable `businessKey`.'),
-}).transform(({ variables: given, businessKey }, context): Context => {
-  if (businessKey === undefined) return given;
-  if (!Object.hasOwn(given, 'businessKey')) return { ...given, businessKey };
-  return refuse(context, { reason: 'is among the variables too: give it once' }, 'businessKey');
+const startVariables = object(variableFields).transform(variablesWithKey);
+
+const importRequest = object({
+  ...positionFields,
+  importId: orNull(text(MAX_NAME_LENGTH)).describe('A second request with this id starts nothing.'),
+  dryRun,
+}).transform(({ importId, dryRun: isDry, ...fields }, context) => {
+  const { variables: given, ...position } = positionOf(fields, context);
+  return { variables: given, position, importId, isDry };
 });
 
 const tenantParameter = {
   tenant: q.text('Whose packages; needed when those of several tenants are deployed.'),
+};
+
+const processParameters = {
+  ...tenantParameter,
+  module: q.text('Whose process, when several modules have one of that id.'),
 };
 
 const TURN_CODES = [
@@ -44,10 +52,7 @@ export const startRoutes: readonly RestRoute[] = [
     tag: 'starts',
     summary: 'Starts an instance of an active process by its id, at its start event without a trigger.',
     params: { processId: z.string() },
-    query: {
-      ...tenantParameter,
-      module: q.text('Whose process, when several modules have one of that id.'),
-    },
+    query: processParameters,
     body: jsonBody('StartProcessRequest', startVariables, OPTIONAL),
     answers: {
       200: jsonDoc('The idempotency key was used before; nothing was started.', 'StartAnswer'),
@@ -70,6 +75,43 @@ export const startRoutes: readonly RestRoute[] = [
         scope,
         requesterOf({ caller, headers }),
       );
+      return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
+    },
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/admin/processes/{processId}/start',
+    grant: 'operate',
+    checksScope: true,
+    operationId: 'startProcessAt',
+    tag: 'admin',
+    summary:
+      'Starts an instance at the elements that are named; with `dryRun` it only says what would happen.',
+    params: { processId: z.string() },
+    query: processParameters,
+    body: jsonBody('StartAtRequest', importRequest),
+    answers: {
+      200: jsonDoc('A dry run, or the `importId` was used before; nothing was started.', 'StartAtAnswer'),
+      201: jsonDoc('Started.', 'StartAtAnswer'),
+    },
+    codes: [
+      'SUTRA.PROCESS.NOT_FOUND',
+      'SUTRA.PROCESS.AMBIGUOUS',
+      'SUTRA.CORE.POSITION_INVALID',
+      'SUTRA.INBOUND.ALIAS_TAKEN',
+      'SUTRA.CORE.EXPRESSION_FAILED',
+      'SUTRA.CORE.ALIAS_VALUE_INVALID',
+      ...TURN_CODES,
+    ],
+    auditDetail: ({ body }) => ({ elements: body.position.elementIds, isDryRun: body.isDry }),
+    handle: async (call, { starts }) => {
+      const { params, query, body, scope } = call;
+      const answer = await starts.importInstance({ ...params, ...query, ...body }, scope, requesterOf(call));
+      if ('preview' in answer) {
+        const { instanceId: _, status, ...preview } = answer.preview;
+        return jsonAnswer(200, { instanceId: null, duplicate: false, status, preview });
+      }
+      const { instanceId, isDuplicate } = answer;
       return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
     },
   }),

@@ -337,6 +337,12 @@ const startFields: Readonly<Record<string, Schema>> = {
 
 const starts: Readonly<Record<string, Schema>> = {
   StartAnswer: object({ instanceId: uuid, duplicate: flag }),
+  StartAtAnswer: object({
+    instanceId: orNull(uuid),
+    duplicate: flag,
+    'status?': { ...text, description: 'In a dry run: what it would be.' },
+    'preview?': schemaRef('TurnPreview'),
+  }),
   SignalAnswer: object({
     instances: { ...count, description: 'How many instances waited for it.' },
     starts: { ...count, description: 'How many start events it starts an instance at.' },

@@ -96,7 +96,7 @@ for (const target of testDatabases()) {
         [{ businessKey: 'k'.repeat(256) }, /businessKey has more than 255 characters/],
         [{ businessKey: 'a\u0000' }, /cannot be taken as JSON/],
         [{ businessKey: 'a', variables: { businessKey: { value: 'b' } } }, /businessKey is a variable here/],
-        [{ startInstructions: [{ type: 'startBeforeActivity', activityId: 'work' }] }, /startInstructions/],
+        [{ startInstructions: [{ type: 'cancel', activityId: 'work' }] }, /startInstructions/],
         [{ skipIoMappings: true }, /skipIoMappings/],
         [{ caseInstanceId: 'x' }, /caseInstanceId/],
       ];

@@ -398,7 +398,7 @@ for (const target of testDatabases()) {
         [
           'POST',
           '/v2/process-instances',
-          '{"processDefinitionId":"one","startInstructions":[{"elementId":"work"}]}',
+          '{"processDefinitionId":"one","startInstructions":{"elementId":"work"}}',
           400,
           'INVALID_ARGUMENT',
           /^startInstructions /,

@@ -1,0 +1,121 @@
+/** `sutra import-instances`: starts an instance for each line of a file, at the elements where it waited in another engine. */
+import type { Command } from 'commander';
+import { EngineError } from '../../base/engine-error.ts';
+import { Refusal, type EngineClient } from '../client/engine-client.ts';
+import { textOf } from '../client/row.ts';
+import { readInputFile } from '../decision-files.ts';
+import {
+  EXIT_REFUSED,
+  note,
+  operateCommand,
+  print,
+  printJson,
+  runAgainstEngine,
+  type OperateOptions,
+} from '../operate/command.ts';
+import { onOneLine } from '../operate/table.ts';
+import { invalid, linesOf, requestOf, type ImportLine, type ImportRequest } from './import-lines.ts';
+
+/** Requests at once. They share commits, and leave the engine room for its other work. A guess. */
+const CONCURRENCY = 16;
+
+interface ImportOptions extends OperateOptions {
+  readonly dryRun?: true;
+}
+
+type Outcome = { readonly line: number } & (
+  | {
+      readonly outcome: 'imported' | 'duplicate';
+      readonly importId: string;
+      readonly instanceId: string | null;
+    }
+  | { readonly outcome: 'refused'; readonly code: string; readonly message: string }
+);
+
+export function importCommand(): Command {
+  return operateCommand('import-instances')
+    .description('Start instances at the elements where they waited in another engine. It can be repeated.')
+    .argument('<file>', 'JSON lines: processId, importId, businessKey, variables, elements, timers, calls')
+    .option('--dry-run', 'try every line, and change nothing')
+    .action((file: string, options: ImportOptions) =>
+      runAgainstEngine(options, async (client) => {
+        const lines = linesOf(await readInputFile(file));
+        const run = new ImportRun(client, options.dryRun === true);
+        const outcomes: Outcome[] = [];
+        for (let from = 0; from < lines.length; from += CONCURRENCY) {
+          const done = await Promise.all(lines.slice(from, from + CONCURRENCY).map((line) => run.take(line)));
+          outcomes.push(...done);
+          for (const each of options.json === true ? [] : done)
+            if (each.outcome === 'refused')
+              print(`line ${each.line}: ${each.code}: ${onOneLine(each.message)}`);
+        }
+        report(outcomes, options);
+      }),
+    );
+}
+
+class ImportRun {
+  readonly #client: EngineClient;
+  readonly #isDry: boolean;
+  /** The first line of each process and id. */
+  readonly #seen = new Map<string, number>();
+
+  constructor(client: EngineClient, isDry: boolean) {
+    this.#client = client;
+    this.#isDry = isDry;
+  }
+
+  /** @throws EngineError when no later line would fare better */
+  async take({ line, text }: ImportLine): Promise<Outcome> {
+    let request: ImportRequest;
+    try {
+      request = requestOf(text);
+      this.#claim(request, line);
+    } catch (error) {
+      if (error instanceof EngineError) return refused(line, error);
+      throw error;
+    }
+    const { path, body, importId } = request;
+    try {
+      const answer = await this.#client.post(path, this.#isDry ? { ...body, dryRun: true } : body);
+      const outcome = answer['duplicate'] === true ? 'duplicate' : 'imported';
+      return { line, outcome, importId, instanceId: textOf(answer, 'instanceId') };
+    } catch (error) {
+      const isOfLine = error instanceof Refusal && !error.isOfTheCaller && error.status !== 503;
+      if (isOfLine) return refused(line, error);
+      throw error;
+    }
+  }
+
+  /** The engine would take the later line for a repetition, and that instance would be lost in silence. */
+  #claim({ path, importId, body }: ImportRequest, line: number): void {
+    if ('dryRun' in body) throw invalid('dryRun is not a field of a line: use --dry-run');
+    const key = `${path} ${importId}`;
+    const first = this.#seen.get(key);
+    if (first !== undefined)
+      throw invalid(`line ${first} has the same id: give each instance its own importId`);
+    this.#seen.set(key, line);
+  }
+}
+
+function refused(line: number, { code, message }: EngineError): Outcome {
+  return { line, outcome: 'refused', code, message };
+}
+
+function report(lines: readonly Outcome[], { json, dryRun }: ImportOptions): void {
+  const countOf = (wanted: Outcome['outcome']): number =>
+    lines.filter(({ outcome }) => outcome === wanted).length;
+  const counts = {
+    imported: countOf('imported'),
+    duplicate: countOf('duplicate'),
+    refused: countOf('refused'),
+  };
+  if (counts.refused > 0) process.exitCode = EXIT_REFUSED;
+  if (json === true) {
+    printJson({ isDryRun: dryRun === true, ...counts, lines });
+    return;
+  }
+  const verb = dryRun === true ? 'would be imported' : 'imported';
+  print(`${counts.imported} ${verb}, ${counts.duplicate} imported before, ${counts.refused} refused`);
+  if (dryRun === true) note('a dry run: nothing was changed');
+}

@@ -1,0 +1,145 @@
+/**
+ * Puts new tokens at elements anywhere in a process.
+ *
+ * P1 A token begins as if it had come over a sequence flow.
+ * P2 A sub-process around such elements is entered once, with its input mappings and events, but not at its start event.
+ */
+import { isActivity, type FlowNode, type SubProcess } from '../../../definitions/model/model.ts';
+import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
+import { takeInputs } from '../data/data-mappings.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import type { Graph } from '../state/graph.ts';
+import type { LiveScope } from '../state/live-state.ts';
+import { Placement } from '../state/placement.ts';
+import type { Position } from '../state/position.ts';
+import type { Step } from '../state/step.ts';
+import { armNewScope } from './event-waits.ts';
+import { openEventSubProcess } from './interrupt.ts';
+import { hasOnlyEventSubProcesses } from './token-flow.ts';
+
+/** Begins the new scope of a process at the position. @throws ElementFailure */
+export function beginProcessAt(step: Step, scope: LiveScope, position: Position): void {
+  const { graph } = scope;
+  for (const id of position.calls?.keys() ?? []) {
+    const node = graph.process.nodes.get(id);
+    if (node?.kind !== 'callActivity' || !position.elementIds.includes(id))
+      refuse(`${JSON.stringify(id)} is not a call activity among the elements to begin at`);
+    if (node.loop !== null) refuse(`the call activity ${id} is a loop, so its process cannot be placed`);
+  }
+  if (position.timers !== undefined) (step.placement ??= new Placement()).setTimers(scope, position.timers);
+  beginScopeAt(step, scope, position);
+}
+
+/** As `placeTokens`, for a scope that has just been opened. @throws ElementFailure */
+export function beginScopeAt(step: Step, scope: LiveScope, position: Position): void {
+  placeTokens(step, scope, position);
+  armScope(step, scope);
+}
+
+/** @param scope of a process or sub-process that contains the elements @throws ElementFailure */
+export function placeTokens(step: Step, scope: LiveScope, { elementIds, calls }: Position): void {
+  const { graph } = scope;
+  const scopeId = scope.kind === 'called' ? graph.process.id : scope.elementId;
+  const placement = (step.placement ??= new Placement());
+  const nested = new Map<FlowNode, string[]>();
+  const own: string[] = [];
+  const takenIds: string[] = [];
+  for (const id of elementIds) {
+    const target = targetOf(graph, id);
+    const child = childAround(graph, scopeId, target);
+    takenIds.push(child.id);
+    if (child === target) own.push(id);
+    else nested.set(child, [...(nested.get(child) ?? []), id]);
+  }
+  // Those that name their flow come first, so that the others take what is left at a join.
+  for (const flow of own.flatMap((id) => graph.process.flows.get(id) ?? []))
+    step.newToken(scope, flow.targetId, 'entering', flow.id);
+  for (const node of own.flatMap((id) => graph.process.nodes.get(id) ?? [])) {
+    const phase = isLinkTarget(node) ? 'completing' : 'entering';
+    const token = step.newToken(scope, node.id, phase, arrivalFlow(scope, node, takenIds));
+    const called = calls?.get(node.id);
+    if (called !== undefined) placement.putInside(token, called);
+  }
+  for (const [node, ids] of nested) {
+    const inside = { elementIds: ids, ...(calls && { calls }) };
+    if (isEventSubProcess(node)) beginEventSubProcess(step, scope, node, inside);
+    else placement.putInside(step.newToken(scope, node.id, 'entering', null), inside);
+  }
+}
+
+/** A link's target has nothing to wait for: what throws to it leads through it. */
+export function isLinkTarget(node: FlowNode): boolean {
+  return node.kind === 'intermediateCatchEvent' && node.triggers.some(({ kind }) => kind === 'link');
+}
+
+/** Why no token can come to the node over a sequence flow; null: it can. */
+export function flawOf(node: FlowNode): string | null {
+  if (node.kind === 'boundaryEvent') return 'a boundary event, where only its own event leads';
+  if (node.kind === 'startEvent') return 'a start event, where only a new scope begins';
+  if (isEventSubProcess(node)) return 'an event sub-process, where only its start event leads';
+  if (isActivity(node) && node.isForCompensation)
+    return 'a compensation handler, which only compensation runs';
+  return null;
+}
+
+function isEventSubProcess(node: FlowNode): node is SubProcess & { readonly variant: { kind: 'event' } } {
+  return node.kind === 'subProcess' && node.variant.kind === 'event';
+}
+
+function targetOf({ process }: Graph, id: string): FlowNode {
+  const node = process.nodes.get(process.flows.get(id)?.targetId ?? id);
+  if (node === undefined) refuse(`the process ${process.id} has no element ${JSON.stringify(id)}`);
+  const parent = process.nodes.get(node.parentId);
+  const isPlainStart = node.kind === 'startEvent' && (parent === undefined || !isEventSubProcess(parent));
+  const flaw = isPlainStart ? null : flawOf(node);
+  return flaw === null ? node : refuse(`a token cannot be put at ${id}: it is ${flaw}`);
+}
+
+/** The node directly in the scope that is the target, or contains it. */
+function childAround({ process }: Graph, scopeId: string, target: FlowNode): FlowNode {
+  let node = target;
+  while (node.parentId !== scopeId) {
+    const parent = process.nodes.get(node.parentId);
+    if (parent?.kind !== 'subProcess') refuse(`${target.id} is not inside ${scopeId}`);
+    if (parent.loop !== null)
+      refuse(
+        `${target.id} is inside the loop ${parent.id}: begin at ${parent.id}, with the items that are left`,
+      );
+    if (parent.isForCompensation) refuse(`${target.id} is inside the compensation handler ${parent.id}`);
+    node = parent;
+  }
+  return node;
+}
+
+/** A join counts tokens by their sequence flow. This one takes an empty flow, if possible one that no other token can reach. */
+function arrivalFlow({ graph, tokens }: LiveScope, node: FlowNode, others: readonly string[]): string | null {
+  if (node.incoming.length < 2 || !node.kind.endsWith('Gateway')) return node.incoming[0] ?? null;
+  const reach = graph.reachOf(node.id);
+  const otherIds = [...others, ...[...tokens].map(({ elementId }) => elementId)].filter(
+    (id) => id !== node.id,
+  );
+  const taken = new Set([...tokens].map(({ arrivedByFlowId }) => arrivedByFlowId));
+  const empty = node.incoming.filter((id) => !taken.has(id));
+  const unreached = empty.find((flowId) => !otherIds.some((id) => reach.get(id)?.has(flowId) === true));
+  return unreached ?? empty[0] ?? node.incoming[0] ?? null;
+}
+
+/** It has no frame, and its start event would take its inputs: see behaviour/start-event.ts. */
+function beginEventSubProcess(step: Step, scope: LiveScope, node: SubProcess, position: Position): void {
+  const inside = openEventSubProcess(step, scope, node);
+  placeTokens(step, inside, position);
+  const [first] = inside.tokens;
+  if (first !== undefined && hasCamunda8Variables(inside)) takeInputs(step, first, node);
+  armScope(step, inside);
+}
+
+/** A scope with nothing but event sub-processes begins no more of them: see `endToken`. */
+function armScope(step: Step, scope: LiveScope): void {
+  if (hasOnlyEventSubProcesses(scope)) return;
+  const firstIds = [...scope.tokens].map(({ elementId }) => elementId);
+  armNewScope(step, scope, firstIds);
+}
+
+function refuse(message: string): never {
+  throw new ElementFailure('SUTRA.CORE.POSITION_INVALID', message);
+}

@@ -1,0 +1,16 @@
+/** Where an instance begins instead of at its start event. */
+import type { Context } from '../../../definitions/values/value.ts';
+
+/** Of one process. A guess, far above the parallel branches of a sensible model. */
+export const MAX_PLACED_ELEMENTS = 200;
+
+export interface Position {
+  /** Flow nodes or sequence flows at any depth of the process. Each entry is one token. */
+  readonly elementIds: readonly string[];
+  /** When timers are first due, by the id of their event. */
+  readonly timers?: ReadonlyMap<string, number>;
+  /** Where called processes begin, by the id of a call activity among `elementIds`. */
+  readonly calls?: ReadonlyMap<string, Position>;
+  /** Of a called process: they are written over those that the call passes. */
+  readonly variables?: Context;
+}

@@ -1,0 +1,22 @@
+/** What `startInstructions` have in common in both versions. */
+import { MAX_PLACED_ELEMENTS, type Position } from '../../../../engine/core/state/position.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
+import type { Call } from '../../http/route.ts';
+
+/** @param given null: absent */
+export function instructionsOf(given: unknown, refusal: (why: string) => Error): readonly unknown[] {
+  if (given === null) return [];
+  if (!Array.isArray(given)) throw refusal('must be an array');
+  if (given.length <= MAX_PLACED_ELEMENTS) return given;
+  throw refusal(`has ${given.length} entries; at most ${MAX_PLACED_ELEMENTS} are taken`);
+}
+
+/** Naming elements can skip an approval, so it takes an operator. @throws EngineError with status 403 */
+export function startingAt(
+  { caller, scope }: Pick<Call, 'caller' | 'scope'>,
+  elementIds: readonly string[],
+): { readonly scope: Scope; readonly position?: Position } {
+  if (elementIds.length === 0) return { scope };
+  caller.authorize('instances:write');
+  return { scope: caller.scope('instances:write'), position: { elementIds } };
+}
