@@ -129,6 +129,10 @@ export interface Settings {
     readonly runsCodeAsTasks?: boolean;
     readonly ignoresListeners?: boolean;
     readonly usesTimeToLive?: boolean;
+    readonly translatesScripts?: boolean;
+    readonly translatesConnectors?: boolean;
+    /** Absent or null: each piece of code has a topic of its own. */
+    readonly codeTopic?: string | null;
   };
 }
 

@@ -100,6 +100,9 @@ function compatSettings(values: SettingValues): Settings['compat'] {
     runsCodeAsTasks: values['sutra.compat.code-as-tasks'],
     ignoresListeners: values['sutra.compat.ignore-listeners'],
     usesTimeToLive: values['sutra.compat.history-time-to-live'],
+    translatesScripts: values['sutra.compat.translate-scripts'],
+    translatesConnectors: values['sutra.compat.translate-connectors'],
+    codeTopic: values['sutra.compat.code-topic'],
   };
 }
 

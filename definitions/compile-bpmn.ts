@@ -75,14 +75,17 @@ export function* bpmnSteps(
     xml.document,
     allowed,
   );
-  const dialect = hasBehaviour(allowed, 'camunda-feel') ? feelDialectOf(xml.document.root) : 'standard';
   const { edition = CURRENT_EDITION } = allowed;
+  const dialect = hasBehaviour(allowed, 'camunda-feel')
+    ? feelDialectOf(xml.document.root, edition)
+    : 'standard';
   yield;
   const result = yield* documentSteps(document, findings, {
     decisions,
     edition,
     dialect,
     required,
+    isCamunda7: isCamunda7 && hasBehaviour(allowed, 'camunda7-readings'),
     maxExpressionLength,
   });
   const processes = withCamunda7Facts(result.processes, xml.document.root, isCamunda7);
@@ -105,17 +108,25 @@ interface DocumentOptions {
   readonly edition: Edition;
   readonly dialect: FeelDialect;
   readonly required?: RequiredVariables;
+  readonly isCamunda7?: boolean;
   readonly maxExpressionLength: number;
 }
 
 function* documentSteps(
   document: XmlDocument,
   found: readonly Finding[],
-  { decisions, edition, dialect, required, maxExpressionLength }: DocumentOptions,
+  { decisions, edition, dialect, required, maxExpressionLength, isCamunda7 = false }: DocumentOptions,
 ): Steps<BpmnResult> {
   const report = new Report(document);
-  const expressions = new Expressions(document, report, dialect, required, maxExpressionLength);
-  const compiled = yield* compileRoot({ document, report, decisions, expressions, edition });
+  const expressions = new Expressions(
+    document,
+    report,
+    dialect,
+    required,
+    maxExpressionLength,
+    hasBehaviour({ edition }, 'long-expressions'),
+  );
+  const compiled = yield* compileRoot({ document, report, decisions, expressions, edition, isCamunda7 });
   const findings = inOrder(found, report.findings);
   return findings.some(({ severity }) => severity === 'error')
     ? { processes: [], findings, expressions: [], channelRequests: [] }
@@ -139,7 +150,7 @@ function* compileRoot(file: Omit<ReadContext, 'structure' | 'roots'>): Steps<rea
     report.error('SUTRA.BPMN.ROOT_INVALID', root, message);
     return [];
   }
-  const structure = new StructureCheck(document, report, file.expressions.hasCamundaNames);
+  const structure = new StructureCheck(document, report, file.expressions.hasCamundaNames, file.isCamunda7);
   structure.check(isDocumentation);
   const timerDialect = timerDialectOf(document);
   const context: ReadContext = { structure, timerDialect, roots: rootsById(root), ...file };

@@ -214,6 +214,32 @@ export const behaviours = {
     before:
       'Its tasks and messages belong to the caller’s instance, and `variables="all"` copies its business key back.',
   },
+  'camunda7-readings': {
+    since: 3,
+    now: 'In a Camunda 7 file, a script without a language is JUEL, a blank `class` or `expression` says nothing, a value without a result variable is not kept, and every input parameter is local. Repeated mappings and error handlers, and boundary events of event sub-processes, are accepted.',
+    before:
+      'Such a script is FEEL, a blank attribute counts, a context becomes variables, and an input whose name FEEL must quote is a variable of the process. The rest is refused.',
+  },
+  'variable-names': {
+    since: 3,
+    now: 'In JUEL and the maps of a Camunda 7 file, a name is always that of a variable, and it may be computed. A file of Camunda Modeler has Java’s JUEL even without a namespace of Camunda.',
+    before: 'A function of FEEL, the last message or an earlier entry of a map can stand for it.',
+  },
+  'long-expressions': {
+    since: 3,
+    now: 'An expression of a Camunda file may have 200,000 characters.',
+    before: 'It may have 10,000.',
+  },
+  'code-as-work': {
+    since: 3,
+    now: 'The task for code of Camunda 7 describes that code, and a variable that its worker names is the result variable. Simple scripts and HTTP connectors are translated, and `package.yaml` may have `scripts`, `connectors` and `code-channel`.',
+    before: 'The whole answer is the result variable. The rest is refused.',
+  },
+  'kept-listeners': {
+    since: 3,
+    now: '`listeners: ignore` keeps the listeners that the engine evaluates itself, and `ignore-unsupported` also those that a worker can run.',
+    before: 'It drops all, and the second value is refused.',
+  },
 } as const satisfies Record<string, BehaviourRow>;
 
 export type Behaviour = keyof typeof behaviours;

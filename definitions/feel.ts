@@ -26,8 +26,11 @@ export { FeelEvaluationError, FeelSyntaxError } from './feel/errors.ts';
 export type { FeelDialect } from './feel/dialect.ts';
 export type { Warning } from './feel/compile/evaluation.ts';
 
-/** Gives the value of a variable, or undefined when the scope has none of that name. */
-export type VariableLookup = (name: string) => Value | undefined;
+/**
+ * Gives the value of a variable, or undefined when the scope has none of that name.
+ * @param isVariable nothing else that the scope offers, such as the `payload` of a message, may stand for it
+ */
+export type VariableLookup = (name: string, isVariable?: boolean) => Value | undefined;
 
 export interface CompiledExpression {
   /** As written, without a leading `=`. */

@@ -55,6 +55,28 @@ export const apiRows = {
     kind: 'boolean',
     default: 'false',
     meaning:
-      'An upload through a Camunda API that has a listener that cannot run is deployed without its listeners, as with `listeners: ignore` in a package.',
+      'An upload through a Camunda API is deployed without the listeners that cannot run, as with `listeners: ignore-unsupported` in a package.',
+  },
+  'sutra.compat.translate-scripts': {
+    kind: 'boolean',
+    default: 'false',
+    meaning:
+      'With `code-as-tasks`, the engine still evaluates simple scripts itself, as with `scripts: translate` in a package.',
+  },
+  'sutra.compat.translate-connectors': {
+    kind: 'boolean',
+    default: 'false',
+    meaning:
+      'With `code-as-tasks`, the engine still sends the requests of HTTP connectors itself, as with `connectors: translate` in a package.',
+  },
+  'sutra.compat.code-topic': {
+    kind: 'text',
+    default: null,
+    form: 'a name',
+    check: (text) =>
+      /^[\w.:-]{1,255}$/.test(text)
+        ? null
+        : 'must be a name of at most 255 letters, digits, dots, colons, hyphens and underscores',
+    meaning: 'With `code-as-tasks`, the one topic for all code, as with `code-channel` in a package.',
   },
 } as const satisfies SettingRows;

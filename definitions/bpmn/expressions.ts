@@ -1,8 +1,9 @@
-/** FEEL in a BPMN file: compiled, or reported where in the file it is wrong. */
 import type { Place } from '../../base/engine-error.ts';
 import { roleOf, type ExpressionRole, type ModelExpression } from '../expression-check/expression-use.ts';
 import { ExpressionCount } from '../expression-count.ts';
 import { compileExpression, type CompiledExpression, type FeelDialect, FeelSyntaxError } from '../feel.ts';
+/** FEEL in a BPMN file: compiled, or reported where in the file it is wrong. */
+import { shortLimitFault } from '../feel/check-text.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
@@ -28,6 +29,7 @@ export class Expressions {
   readonly #placed: ModelExpression[] = [];
   readonly #report: Report;
   readonly #dialect: FeelDialect;
+  readonly #allowsLong: boolean;
   readonly #required: RequiredVariables;
   /** Of BPMN's own expressions that name none; null when it is FEEL or not given. */
   readonly #otherLanguage: string | null;
@@ -38,7 +40,9 @@ export class Expressions {
     dialect: FeelDialect = 'standard',
     required = new RequiredVariables(),
     maxLength = Infinity,
+    allowsLong = true,
   ) {
+    this.#allowsLong = allowsLong;
     this.#count = new ExpressionCount(maxLength);
     this.#required = required;
     this.#dialect = dialect;
@@ -155,6 +159,8 @@ export class Expressions {
       return known;
     }
     try {
+      const tooLong = this.#allowsLong ? null : shortLimitFault(text);
+      if (tooLong !== null) throw new FeelSyntaxError(tooLong, 1, 1);
       const compiled = sharedExpression(text, this.#dialect);
       this.#compiled.set(text, compiled);
       return compiled;

@@ -7,13 +7,20 @@ import type { Place } from '../../base/engine-error.ts';
 import { type CompiledExpression, FeelEvaluationError } from '../feel.ts';
 import { freeNamesOf } from '../feel/compile/free-names.ts';
 
-/** What a missing variable makes of the expression. */
-export type WhenMissing = 'fails' | 'false';
+/** What a missing variable makes of the expression. With `null` it is read as null, and with `asked` its absence is the answer. */
+export type WhenMissing = 'fails' | 'false' | 'null' | 'asked';
 
 class MissingVariable extends FeelEvaluationError {}
 
 export class RequiredVariables {
   readonly #places = new Map<string, WhenMissing>();
+
+  readonly #isVariableOnly: boolean;
+
+  /** @param isVariableOnly no function, message or count of a loop stands for a name that was added */
+  constructor(isVariableOnly = false) {
+    this.#isVariableOnly = isVariableOnly;
+  }
 
   add(place: Place, whenMissing: WhenMissing): void {
     this.#places.set(keyOf(place), whenMissing);
@@ -23,18 +30,25 @@ export class RequiredVariables {
   enforce(expression: CompiledExpression, placeAt: (offset: number) => Place): CompiledExpression {
     if (this.#places.size === 0) return expression;
     const required = new Set(expression.names);
+    const variables = new Set(this.#isVariableOnly ? expression.names : []);
+    const asked = new Set<string>();
     let isCondition = false;
-    for (const { name, from } of freeNamesOf(expression.tree)) {
-      const whenMissing = required.has(name) ? this.#places.get(keyOf(placeAt(from))) : undefined;
-      if (whenMissing === undefined) required.delete(name);
+    for (const { name, from, isCalled } of freeNamesOf(expression.tree)) {
+      // The translation may call a function of the same name.
+      if ((isCalled && this.#isVariableOnly) || !(required.has(name) || variables.has(name))) continue;
+      const whenMissing = this.#places.get(keyOf(placeAt(from)));
+      if (whenMissing !== 'fails' && whenMissing !== 'false') required.delete(name);
+      if (whenMissing === undefined) variables.delete(name);
+      if (whenMissing === 'asked') asked.add(name);
       isCondition ||= whenMissing === 'false';
     }
-    if (required.size === 0) return expression;
+    if (required.size + variables.size === 0) return expression;
     const evaluate: CompiledExpression['evaluate'] = (lookup, turn, onWarning) => {
       const find: typeof lookup = (name) => {
-        const value = lookup(name);
-        if (value !== undefined || !required.has(name)) return value;
-        throw new MissingVariable(`the variable ${name} does not exist`);
+        const value = lookup(name, variables.has(name));
+        if (value !== undefined) return value;
+        if (required.has(name)) throw new MissingVariable(`the variable ${name} does not exist`);
+        return variables.has(name) && !asked.has(name) ? null : undefined;
       };
       try {
         return expression.evaluate(find, turn, onWarning);

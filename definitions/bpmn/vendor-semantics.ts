@@ -5,7 +5,7 @@
  * the model. Authors cannot write them, so they are not a public format.
  */
 import type { CompiledExpression } from '../feel.ts';
-import type { JobDefinition } from '../model/vendor-model.ts';
+import type { CodeFacts, CodeOperand, CodeWork, JobDefinition } from '../model/vendor-model.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { SEMANTICS_NAMESPACE } from './namespaces.ts';
 import { bpmnChildren, type ReadContext } from './read/context.ts';
@@ -21,6 +21,9 @@ export interface VendorSemantics {
   readonly jobRetries: 'expression';
   /** On a service task, any number. Both are plain text. */
   readonly jobHeader: 'name' | 'value';
+  /** On a service task. `facts` is JSON. Holds the operands, of which only `expression` is FEEL. */
+  readonly codeWork: 'facts';
+  readonly codeOperand: 'group' | 'name' | 'text' | 'expression';
   /** On a multi-instance loop. `collection` and `local` are names of variables. */
   readonly loopOutput: 'expression' | 'collection' | 'local';
   /** On an event definition or a receive task: the name of the signal or message, or the code that is thrown. */
@@ -70,6 +73,29 @@ export function readJob(context: ReadContext, element: XmlElement): { readonly j
   const headers = allSemanticsOf(element, 'jobHeader').map(
     (header) => [attributeOf(header, 'name') ?? '', attributeOf(header, 'value') ?? ''] as const,
   );
-  if (type === null && retries === null && headers.length === 0) return {};
-  return { job: { type, retries, headers: Object.fromEntries(headers) } };
+  const work = semanticsOf(element, 'codeWork');
+  if (type === null && retries === null && headers.length === 0 && work === null) return {};
+  return {
+    job: {
+      type,
+      retries,
+      headers: Object.fromEntries(headers),
+      ...(work && { code: readCode(context, work) }),
+    },
+  };
+}
+
+/** The translator has written both casts' values. */
+function readCode({ expressions }: ReadContext, work: XmlElement): CodeWork {
+  const operands = work.children.map((operand): CodeOperand => {
+    const expression = expressions.attribute(operand, 'expression');
+    return {
+      group: attributeOf(operand, 'group') as CodeOperand['group'],
+      name: attributeOf(operand, 'name') ?? '',
+      text: attributeOf(operand, 'text') ?? '',
+      variable: expression?.tree.kind === 'name' ? expression.tree.name : null,
+      expression,
+    };
+  });
+  return { facts: JSON.parse(attributeOf(work, 'facts') ?? '') as CodeFacts, operands };
 }

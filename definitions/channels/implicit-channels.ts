@@ -1,18 +1,20 @@
+import type { Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { ChannelRequest } from '../dialects/dialect-context.ts';
+import { compileExpression } from '../feel.ts';
 /**
  * Channels that models use by the names of messages, topics and job types, and that `channels.yaml` does not declare.
  *
  * | used by                      | becomes                                                          |
  * |------------------------------|------------------------------------------------------------------|
  * | a task that workers do       | `pull`                                                           |
+ * | an HTTP connector            | `http`, outbound, to the origin of its URL                       |
  * | messages that come in        | `http`, at `POST /channels/<tenant>/<module>/<name>`, `on-persist` |
  * | messages that go out         | `pull`: a worker takes them to whom they are for                 |
  * | messages that do both        | `local`: from process to process of the module                   |
  * | messages with computed names | `local`: only the Camunda APIs can say a message's name          |
  */
-import type { Finding } from '../../base/engine-error.ts';
-import { quoteText } from '../../base/quote-text.ts';
-import type { ChannelRequest } from '../dialects/dialect-context.ts';
-import { compileExpression } from '../feel.ts';
+import type { Connector } from '../model/connector.ts';
 import type { ChannelDefinition, PackageIdentity, PackageModel, TaskPolicy } from '../model/package-model.ts';
 import { PRIORITY_OF_HEADER } from '../model/task-priority.ts';
 import { ANY_JOB_TYPE, ANY_MESSAGE } from '../model/vendor-model.ts';
@@ -52,11 +54,22 @@ export function addImplicitChannels(
     const [first] = uses;
     findings.push(...mergedNames(name, uses));
     const own = declared.get(name);
+    if (own !== undefined && first?.http !== undefined) {
+      const message = `The channel ${quoteText(name)} is that of a connector in a model; remove it from channels.yaml, or say connectors: worker.`;
+      findings.push({ code: 'SUTRA.DIALECT.VALUE_INVALID', severity: 'error', message, place: first.place });
+    }
     if (own !== undefined) channels.set(name, withPublications(withPriority(own, uses), uses));
     if (own !== undefined || first === undefined) continue;
-    const channel = implicitChannel(name, uses, first, identity);
+    const plain = implicitChannel(name, uses, first, identity);
+    const channel = first.http === undefined ? plain : { ...plain, ...outboundOf(first.http) };
     channels.set(name, withPublications(channel, uses));
-    const what = channel.transport + (transportKindOf(channel)?.isRemote ? ` at ${channel.bind}` : '');
+    const what =
+      channel.transport +
+      (channel.connector?.isAnyHost
+        ? ' to a computed host, which sutra.outbound.allow must list'
+        : transportKindOf(channel)?.isRemote
+          ? ` at ${channel.bind}`
+          : '');
     findings.push({
       code: 'SUTRA.PACKAGE.CHANNEL_ADDED',
       severity: 'warning',
@@ -67,6 +80,35 @@ export function addImplicitChannels(
     });
   }
   return { channels, findings };
+}
+
+const ANSWERS = new Map(
+  ['3xx', '4xx', '5xx', '408', '425', '429'].map((status) => [status, { kind: 'accept' } as const]),
+);
+
+/** The task's input is `url`, `method` and `body` (dialects/camunda7/connector.ts). */
+function outboundOf({
+  origin,
+  contentType,
+}: NonNullable<ChannelRequest['http']>): Partial<ChannelDefinition> {
+  const base = origin ?? 'http://computed.invalid';
+  const connector: Connector = {
+    base,
+    method: compileExpression('method'),
+    path: [],
+    url: compileExpression('url'),
+    isAnyHost: origin === null,
+    query: new Map(),
+    headers: new Map(),
+    body: compileExpression('body'),
+    contentType,
+    result: compileExpression(
+      '{statusCode: status, headers: header, response: if body = null then "" else body}',
+    ),
+    statuses: ANSWERS,
+    isOfModel: true,
+  };
+  return { transport: http.name, bind: base, direction: 'outbound', codec: 'text', connector };
 }
 
 /** Messages whose names differ only by a space or `-` share a channel. */

@@ -1,6 +1,8 @@
 /** Reports extensions of known vendors that have no meaning, or one that is refused. */
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
-import type { XmlAttribute, XmlElement } from '../xml/document.ts';
+import { hasBehaviour } from '../edition.ts';
+import { attributeOf, type XmlAttribute, type XmlElement } from '../xml/document.ts';
+import { shown } from '../xml/shown.ts';
 import { writtenAttribute } from '../xml/source-text.ts';
 import { camunda7 } from './camunda7/registry.ts';
 import { type DialectContext, isCorrected, made } from './dialect-context.ts';
@@ -108,14 +110,24 @@ function reportRefused(context: DialectContext, element: XmlElement, row: Extens
   const isListener = row.status !== 'refused';
   // Modelers leave the list behind when its last entry is deleted.
   if (/(?:Listener|Resource)s$/.test(element.localName) && element.children.length === 0) return;
-  if (isListener && listeners === 'ignore') {
-    const message = `${element.name} is left out, as package.yaml says: what it does is not done`;
+  if (isListener && listeners !== 'refuse') {
+    if (element.localName === 'executionListener' && hasBehaviour(context, 'listeners'))
+      isCorrected(
+        context,
+        'kept-listeners',
+        made(context, element, ''),
+        'this listener is left out even if it could run',
+      );
+    const code = ['class', 'delegateExpression', 'expression'].flatMap(
+      (name) => attributeOf(element, name) ?? [],
+    );
+    const message = `${[element.name, ...code.map(shown)].join(' ')} is left out, as the package allows: what it does is not done`;
     report.warning('SUTRA.DIALECT.LISTENER_IGNORED', element, message);
     return;
   }
   if (!isCorrected(context, 'vendor-settings', made(context, element, ''), `${element.name} is left out`))
     return;
-  const remedy = isListener ? '; or say listeners: ignore in package.yaml' : '';
+  const remedy = isListener ? '; or say listeners: ignore-unsupported in package.yaml' : '';
   const code = isListener ? 'SUTRA.DIALECT.CODE_NOT_EXECUTED' : 'SUTRA.DIALECT.EXTENSION_REFUSED';
   report.error(code, element, `${refused(element.name, row)}${remedy}`);
 }

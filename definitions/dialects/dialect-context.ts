@@ -1,11 +1,12 @@
-/** What every translator of one file shares. */
 import type { Place } from '../../base/engine-error.ts';
+/** What every translator of one file shares. */
+import { getOrAdd } from '../../base/get-or-add.ts';
 import type { ElementMaker } from '../bpmn/element-maker.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
-import type { Report } from '../bpmn/report.ts';
+import { Report } from '../bpmn/report.ts';
 import type { RequiredVariables } from '../bpmn/required-variables.ts';
 import { type Edition, type Behaviour, hasBehaviour, keptMeaning } from '../edition.ts';
-import type { XmlDocument, XmlElement } from '../xml/document.ts';
+import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { madeFor, type Written } from '../xml/source-text.ts';
 import type { AddedErrors } from './added-errors.ts';
@@ -14,8 +15,32 @@ import type { DialectCode } from './codes.ts';
 /** What becomes of a task whose work is code of another engine, or not given at all. */
 export type UnboundTasks = 'refuse' | 'external-task';
 
-/** What becomes of listeners, which are never run. `ignore`: they are left out, each with a warning. */
-export type Listeners = 'refuse' | 'ignore';
+/**
+ * What becomes of listeners that the engine cannot evaluate itself. `ignore`: they are left out, each with a warning.
+ * `ignore-unsupported`: only those that no worker can run either.
+ */
+export type Listeners = 'refuse' | 'ignore' | 'ignore-unsupported';
+
+/** Who runs the scripts, or the connectors, that have a translation. */
+export type Runner = 'translate' | 'worker';
+
+/** The element beside which a task can compute a value for it (camunda7/worker-values.ts). */
+export interface ValueSite {
+  readonly node: XmlElement;
+  readonly side: 'before' | 'after';
+  /** The mapping that holds the value. */
+  readonly parameter?: XmlElement;
+}
+
+export interface WorkerValue {
+  readonly site: ValueSite;
+  readonly code: Written;
+  /** Of a script. Null: JUEL. */
+  readonly format: string | null;
+  readonly variable: string;
+  /** The variable was made up for it. */
+  readonly isOwn: boolean;
+}
 
 /** A channel that a file uses without an author having declared it. */
 export interface ChannelRequest {
@@ -29,6 +54,8 @@ export interface ChannelRequest {
   readonly hasPriority?: boolean;
   /** A Camunda 8 model catches the message. */
   readonly isPublished?: true;
+  /** The work is a request that the engine sends. A null origin is computed. */
+  readonly http?: { readonly origin: string | null; readonly contentType: string };
 }
 
 export interface DialectContext {
@@ -38,6 +65,15 @@ export interface DialectContext {
   readonly make: ElementMaker;
   readonly unboundTasks: UnboundTasks;
   readonly listeners: Listeners;
+  readonly translatesScripts: boolean;
+  readonly translatesConnectors: boolean;
+  /** The one channel for all code. Null: each task has its own. */
+  readonly codeChannel: string | null;
+  /** Of the value that is being translated. Absent: no task could compute it. */
+  readonly site?: ValueSite | null;
+  readonly workerValues: WorkerValue[];
+  /** Of the listener that is being translated. */
+  readonly listener?: { readonly event: string; readonly element: string };
   readonly edition: Edition;
   /** The elements beside the processes, by id, as written. */
   readonly roots: ReadonlyMap<string, XmlElement>;
@@ -64,6 +100,33 @@ export function labelOf(element: XmlElement): string {
     ({ namespace, localName }) => namespace === '' && localName === 'id',
   )?.value;
   return id === undefined ? element.localName : `${element.localName} ${shown(id)}`;
+}
+
+const unreadReports = new WeakMap<XmlDocument, Report<DialectCode>>();
+
+/** For trying a translation: nothing is reported, and nothing is left to a worker. */
+export function quietly(context: DialectContext): DialectContext {
+  const report = getOrAdd(unreadReports, context.document, () => new Report<DialectCode>(context.document));
+  return { ...context, report, site: null, unboundTasks: 'refuse', channelRequests: [] };
+}
+
+/**
+ * Has a task compute the value, and gives the variable that then holds it. Null: the task sets an output parameter by
+ * itself. Undefined: no task can compute it.
+ */
+export function leaveToWorker(
+  context: DialectContext,
+  code: Written,
+  format: string | null,
+): Written | null | undefined {
+  const { site = null, workerValues } = context;
+  const isAllowed = context.unboundTasks === 'external-task' && hasBehaviour(context, 'code-as-work');
+  if (site === null || !isAllowed || !context.isCamunda7) return undefined;
+  const output = site.parameter?.localName === 'outputParameter' ? attributeOf(site.parameter, 'name') : null;
+  const number = workerValues.filter((value) => value.site.node === site.node).length + 1;
+  const variable = output ?? `value${number}_${(attributeOf(site.node, 'id') ?? '').replaceAll(/\W/g, '_')}`;
+  workerValues.push({ site, code, format, variable, isOwn: output === null });
+  return output === null ? { ...code, text: variable, inside: code.place } : null;
 }
 
 /** A text that stands for `element`. */

@@ -5,7 +5,8 @@
  * E2 A changed element keeps its name and offset as written; what it is now is its `localName`.
  */
 import type { ElementMaker } from '../bpmn/element-maker.ts';
-import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
+import { BPMN_NAMESPACE, Q_NAMESPACE, SEMANTICS_NAMESPACE } from '../bpmn/namespaces.ts';
+import type { VendorSemantics } from '../bpmn/vendor-semantics.ts';
 import { attributeOf, findAttribute, type XmlAttribute, type XmlElement } from '../xml/document.ts';
 import type { Written } from '../xml/source-text.ts';
 
@@ -53,6 +54,12 @@ export class ElementDraft {
 
   hasQ(localName: string): boolean {
     return this.extensions.some((child) => child.namespace === Q_NAMESPACE && child.localName === localName);
+  }
+
+  hasSemantics(name: keyof VendorSemantics): boolean {
+    return this.#extensions.some(
+      (child) => child.namespace === SEMANTICS_NAMESPACE && child.localName === name,
+    );
   }
 
   drop(...attributes: readonly string[]): void {

@@ -1,11 +1,12 @@
-/** What vendors add to signal, error, escalation, terminate and conditional events. */
 import { compileExpression } from '../feel.ts';
 import { attributeOf, findAttribute, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
-import { filled, joined, stringLiteral, type Written, writtenAttribute } from '../xml/source-text.ts';
+import { filled, joined, type Written, writtenAttribute } from '../xml/source-text.ts';
 import { callMapping } from './camunda7/activities.ts';
 import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
+/** What vendors add to signal, error, escalation, terminate and conditional events. */
+import { contextParts } from './juel/feel-text.ts';
 import { feelOfJuel, feelOfValue, isJuel } from './juel/written.ts';
 import { camundaAttribute, camundaElements, ownAttribute, zeebeElement } from './vendor-settings.ts';
 import { feelOfZeebe, isZeebeExpression } from './zeebe/expressions.ts';
@@ -34,7 +35,7 @@ function addSignalPayload(context: DialectContext, draft: ElementDraft): void {
   const at = made(context, elements[0] ?? draft.base, '');
   if (elements.length === 0 || !isCorrected(context, 'vendor-settings', at, 'this signal has no payload'))
     return;
-  const entries = new Map<string, PayloadEntry>();
+  const entries = new Map<string, Written>();
   for (const element of elements) {
     const key = ownAttribute(context, element, 'businessKey');
     const local = ownAttribute(context, element, 'local');
@@ -47,37 +48,18 @@ function addSignalPayload(context: DialectContext, draft: ElementDraft): void {
     } else {
       const { source, target } = callMapping(context, element) ?? {};
       if (source === undefined || target === undefined) continue;
-      entries.set(target.text, { source, target });
+      entries.set(target.text, source);
     }
   }
   if (entries.size === 0) return;
-  draft.addExtension(context.make.q('signal', at, { body: joined(at, payloadText([...entries.values()])) }));
-}
-
-interface PayloadEntry {
-  readonly source: Written;
-  readonly target: Written;
-}
-
-/** A context literal keeps the Java class of an `Object`, but cannot be used if a target would hide a later source. */
-function payloadText(entries: readonly PayloadEntry[]): readonly (string | Written)[] {
-  const targetWords = new Set<string>();
-  let isHidden = false;
-  for (const { source, target } of entries) {
-    isHidden ||= wordsOf(source).some((word) => targetWords.has(word));
-    for (const word of wordsOf(target)) targetWords.add(word);
-  }
-  const listed = entries.flatMap(({ source, target }, index) => [
-    index === 0 ? '' : ', ',
-    ...(isHidden
-      ? ['{value: ', source, ', key: ', stringLiteral(target), '}']
-      : [stringLiteral(target), ': ', source]),
-  ]);
-  return isHidden ? ['context([', ...listed, '])'] : ['{', ...listed, '}'];
-}
-
-function wordsOf({ text }: Written): readonly string[] {
-  return text.match(/[\p{L}\p{N}_]+/gu) ?? [];
+  draft.addExtension(
+    context.make.q('signal', at, {
+      body: joined(
+        at,
+        contextParts(entries, ({ text }) => text),
+      ),
+    }),
+  );
 }
 
 /** The code and the message of an error or escalation that is thrown. */

@@ -12,10 +12,10 @@ import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { trimmed, writtenText } from '../xml/source-text.ts';
 import { camunda7 } from './camunda7/registry.ts';
-import { bindCode, bindSettingScript } from './camunda7/tasks.ts';
-import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
+import { bindScript } from './camunda7/scripts.ts';
+import { bindCode } from './camunda7/tasks.ts';
+import { type DialectContext, labelOf, made, quietly, warnOfDifference } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
-import { bindUnbound } from './unbound-work.ts';
 import { camundaElements, ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
 import { bindJob } from './zeebe/jobs.ts';
 import { enclose, needsOwnScope, scopeObstacleOf } from './zeebe/listener-scope.ts';
@@ -24,7 +24,10 @@ type Side = 'before' | 'after';
 
 /** Whether the element is a listener of Camunda 7 that `addListenerTasks` runs or reports. */
 export function becomesTask(context: DialectContext, listener: XmlElement): boolean {
-  const isRead = hasBehaviour(context, 'listeners') && context.isCamunda7 && context.listeners === 'refuse';
+  const isRead =
+    hasBehaviour(context, 'listeners') &&
+    context.isCamunda7 &&
+    (context.listeners === 'refuse' || hasBehaviour(context, 'kept-listeners'));
   return (
     isRead &&
     listener.localName === 'executionListener' &&
@@ -34,16 +37,28 @@ export function becomesTask(context: DialectContext, listener: XmlElement): bool
   );
 }
 
-/** A script that only sets variables is evaluated, and any other is code. */
-function bindListenerScript(context: DialectContext, task: ElementDraft, script: XmlElement): void {
-  const format = attributeOf(script, 'scriptFormat') ?? '';
-  const text = trimmed(writtenText(context.document, script));
-  if (bindSettingScript(context, task, format, text)) return;
-  bindUnbound(context, task, {
-    what: `the script in ${shown(format)}`,
+function bindListener(context: DialectContext, task: ElementDraft, listener: XmlElement): void {
+  const [script] = ownChildren(listener, 'script');
+  if (bindCode(context, task, listener, ownAttribute) || script === undefined) return;
+  bindScript(context, task, {
+    format: attributeOf(script, 'scriptFormat') ?? '',
+    text: trimmed(writtenText(context.document, script)),
     at: made(context, script, ''),
-    channel: null,
+    resource: ownAttribute(context, script, 'resource'),
+    result: null,
   });
+}
+
+/** False: the listener is code that the package does not give to a worker, and is left out with a warning. */
+function isKept(context: DialectContext, node: XmlElement, listener: XmlElement): boolean {
+  const { listeners, unboundTasks } = context;
+  if (listeners === 'refuse' || (listeners === 'ignore-unsupported' && unboundTasks === 'external-task'))
+    return true;
+  const trial = new ElementDraft(context.make.bpmn('serviceTask', made(context, listener, '')), []);
+  bindListener(quietly(context), trial, listener);
+  if (trial.localName === 'scriptTask') return true;
+  refuseListener(context, node, listener, 'it is code of another engine');
+  return false;
 }
 
 function isOfCamunda7({ namespace }: XmlElement): boolean {
@@ -52,7 +67,7 @@ function isOfCamunda7({ namespace }: XmlElement): boolean {
 
 /** Adds the tasks for the listeners of the scope's flow nodes, and for those of a process itself. */
 export function addListenerTasks(context: DialectContext, scope: ElementDraft): void {
-  if (!(context.isCamunda7 || context.isCamunda8) || context.listeners === 'ignore') return;
+  if (!(context.isCamunda7 || context.isCamunda8)) return;
   const nodes = scope.children.filter(({ namespace }) => namespace === BPMN_NAMESPACE);
   const ofProcess = scope.localName === 'process' ? listenersOf(context, scope.base) : [];
   const atStart = ofProcess.filter((listener) => {
@@ -125,13 +140,13 @@ function addTasksOnFlow(context: DialectContext, scope: ElementDraft, flow: XmlE
 }
 
 function listenersOf(context: DialectContext, element: XmlElement): readonly XmlElement[] {
-  const listeners = zeebeElement(element, 'executionListeners');
+  const listeners = context.listeners === 'ignore' ? null : zeebeElement(element, 'executionListeners');
   // Camunda 7 ignores the listeners of other elements, such as data objects.
   const isRun = [...FLOW_NODES, 'process', 'sequenceFlow'].includes(element.localName);
   return [
     ...(listeners === null ? [] : ownChildren(listeners, 'executionListener')),
-    ...(isRun ? camundaElements(element, 'executionListener') : []).filter((listener) =>
-      becomesTask(context, listener),
+    ...(isRun ? camundaElements(element, 'executionListener') : []).filter(
+      (listener) => becomesTask(context, listener) && isKept(context, element, listener),
     ),
   ];
 }
@@ -169,7 +184,12 @@ function sideOf(node: XmlElement, eventType: string): Side {
 }
 
 /** Why no task can stand for the listener; null: one can. */
-function obstacleOf(scope: ElementDraft, node: XmlElement, eventType: string, side: Side): string | null {
+export function obstacleOf(
+  scope: ElementDraft,
+  node: XmlElement,
+  eventType: string,
+  side: Side,
+): string | null {
   const has = (localName: string): boolean => bpmnChildren(node, localName).length > 0;
   const incoming = flowsAt(scope, node, 'targetRef');
   const sourceIds = incoming.map((flow) => attributeOf(flow, 'sourceRef'));
@@ -194,14 +214,26 @@ function obstacleOf(scope: ElementDraft, node: XmlElement, eventType: string, si
   return eventType === 'end' && cannotFollow ? 'no task can stand after the element' : null;
 }
 
-function refuseListener(
-  { report }: DialectContext,
+/** Refuses the listener, or leaves it out if the package says so. */
+export function refuseListener(
+  { report, listeners }: DialectContext,
   node: XmlElement,
   listener: XmlElement,
   why: string,
 ): void {
-  const message = `this ${listener.name} of ${labelOf(node)} is not executed: ${why}; make it a service task, or say listeners: ignore in package.yaml`;
-  report.error('SUTRA.DIALECT.CODE_NOT_EXECUTED', listener, message);
+  const what = `this ${listener.name} of ${labelOf(node)} is not executed: ${why}`;
+  if (listeners !== 'refuse')
+    report.warning(
+      'SUTRA.DIALECT.LISTENER_IGNORED',
+      listener,
+      `${what}; it is left out, as the package allows`,
+    );
+  else
+    report.error(
+      'SUTRA.DIALECT.CODE_NOT_EXECUTED',
+      listener,
+      `${what}; make it a service task, or say listeners: ignore-unsupported in package.yaml`,
+    );
 }
 
 function flowsAt(
@@ -213,7 +245,7 @@ function flowsAt(
 }
 
 /** @param flowId the only flow that gets them. Default: all on that side of the node. */
-function insertTasks(
+export function insertTasks(
   context: DialectContext,
   scope: ElementDraft,
   node: XmlElement,
@@ -260,9 +292,8 @@ function taskOf(
   const at = made(context, listener, id);
   const task = new ElementDraft(context.make.bpmn('serviceTask', at, { id: at }), []);
   if (isOfCamunda7(listener)) {
-    const [script] = ownChildren(listener, 'script');
-    if (!bindCode(context, task, listener, ownAttribute) && script !== undefined)
-      bindListenerScript(context, task, script);
+    const told = { event: eventTypeOf(context, listener) || 'take', element: attributeOf(node, 'id') ?? '' };
+    bindListener({ ...context, listener: told }, task, listener);
     // It was refused, as code.
     if (task.localName === 'serviceTask' && context.unboundTasks === 'refuse')
       return task.build(context.make, at);

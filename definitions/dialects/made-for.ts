@@ -37,6 +37,13 @@ export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
   return !declares(root, zeebe.namespaces) && (saysSo || hasJuel(root));
 }
 
+/** The file says so itself, with or without a namespace. */
+export function isOfCamunda7Modeler(root: XmlElement): boolean {
+  const saysSo =
+    /^camunda modeler$/i.test(attributeOf(root, 'exporter') ?? '') || platformOf(root) === 'Camunda Platform';
+  return saysSo && isMadeForCamunda7(root, CURRENT_EDITION);
+}
+
 /** M3, M4. */
 function isOnlyForCamunda8(root: XmlElement): boolean {
   const platform = platformOf(root);

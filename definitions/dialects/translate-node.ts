@@ -15,7 +15,9 @@ import {
 } from './camunda7/activities.ts';
 import { mapDataObjects, setInitialValues } from './camunda7/data-object-values.ts';
 import { declareError } from './camunda7/root-references.ts';
-import { bindCamundaWork, bindScript, hasEventDefinition, isBound } from './camunda7/tasks.ts';
+import { bindScriptTask } from './camunda7/scripts.ts';
+import { bindCamundaWork, hasEventDefinition, isBound } from './camunda7/tasks.ts';
+import { addValueTasks } from './camunda7/worker-values.ts';
 import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { checkConditionFilter, mapSignal, mapTerminate, mapThrownCode } from './event-definitions.ts';
@@ -53,7 +55,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   sendTask: bindTask,
   businessRuleTask: bindTask,
   scriptTask: (context, draft) => {
-    if (!bindZeebeWork(context, draft) && !mapZeebeScript(context, draft)) bindScript(context, draft);
+    if (!bindZeebeWork(context, draft) && !mapZeebeScript(context, draft)) bindScriptTask(context, draft);
   },
   userTask: (context, draft, around) => {
     mapUserTask(context, draft);
@@ -84,9 +86,9 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
     addCaught(context, draft, 'escalationCodeVariable', '');
   },
   dataInputAssociation: readConstants,
-  multiInstanceLoopCharacteristics: (context, draft) => {
+  multiInstanceLoopCharacteristics: (context, draft, around) => {
     mapZeebeLoop(context, draft);
-    mapLoop(context, draft);
+    mapLoop(context, draft, around.at(-1) ?? draft.base);
   },
 };
 
@@ -108,6 +110,7 @@ function mapScope(context: DialectContext, draft: ElementDraft): void {
   mapDataObjects(context, draft);
   checkFlowPriorities(context, draft);
   addListenerTasks(context, draft);
+  addValueTasks(context, draft);
 }
 
 function callAsInstance(context: DialectContext, draft: ElementDraft): void {
@@ -180,7 +183,10 @@ function throwMessage(context: DialectContext, draft: ElementDraft): void {
       const text = `${labelOf(draft.base)} has no implementation and sends its message on a channel; in Camunda 7 it does nothing`;
       warnOfDifference(context, made(context, definition, ''), text);
     }
-  } else if (context.unboundTasks === 'external-task') {
+  } else if (
+    context.unboundTasks === 'external-task' &&
+    !(context.translatesScripts && attributeOf(definition, 'messageRef') === null)
+  ) {
     const at = made(context, definition, '');
     const reference = definition.attributes.find(({ localName }) => localName === 'messageRef')?.value;
     const what =

@@ -1,9 +1,3 @@
-/**
- * What vendors write into BPMN files, as what BPMN and the q: vocabulary have.
- *
- * D1 What has no meaning of its own here stays as it is; what would change what runs is translated or refused.
- * D2 Every place in the result is one in the author's file.
- */
 import type { Finding } from '../../base/engine-error.ts';
 import { isDocumentation } from '../bpmn/check/structure.ts';
 import { ElementMaker } from '../bpmn/element-maker.ts';
@@ -15,13 +9,22 @@ import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { Origins, TranslatedDocument } from '../xml/translated-document.ts';
 import { AddedErrors } from './added-errors.ts';
+/**
+ * What vendors write into BPMN files, as what BPMN and the q: vocabulary have.
+ *
+ * D1 What has no meaning of its own here stays as it is; what would change what runs is translated or refused.
+ * D2 Every place in the result is one in the author's file.
+ */
+import { siteOfExpression } from './camunda7/worker-values.ts';
 import { checkNames } from './check-names.ts';
 import type { DialectCode } from './codes.ts';
 import {
   type ChannelRequest,
   type DialectContext,
   type Listeners,
+  isCorrected,
   made,
+  type Runner,
   type UnboundTasks,
 } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
@@ -46,35 +49,55 @@ export interface TranslateOptions {
   readonly listeners?: Listeners;
   /** `historyTimeToLive` of a process is its retention. */
   readonly usesTimeToLive?: boolean;
+  /** Default of both: `worker` if `unboundTasks` allows one, as before they had a translation. */
+  readonly scripts?: Runner | undefined;
+  readonly connectors?: Runner | undefined;
+  readonly codeChannel?: string | undefined;
   /** Default: the current one. */
   readonly edition?: Edition;
 }
 
-export function translateDialects(
-  base: XmlDocument,
-  { unboundTasks = 'refuse', listeners = 'refuse', edition = CURRENT_EDITION }: TranslateOptions,
-): Translation {
-  const origins = new Origins();
-  const report = new Report<DialectCode>(base);
-  const context: DialectContext = {
+function contextOf(base: XmlDocument, origins: Origins, options: TranslateOptions): DialectContext {
+  const {
+    unboundTasks = 'refuse',
+    listeners = 'refuse',
+    edition = CURRENT_EDITION,
+    codeChannel = null,
+  } = options;
+  const isCamunda7 = isMadeForCamunda7(base.root, edition);
+  const isExactJuel =
+    hasBehaviour({ edition }, 'exact-juel') && feelDialectOf(base.root, edition) === 'camunda';
+  const translates = (runner: Runner = unboundTasks === 'refuse' ? 'translate' : 'worker'): boolean =>
+    runner === 'translate' && isCamunda7 && isExactJuel && hasBehaviour({ edition }, 'code-as-work');
+  return {
     document: base,
-    report,
+    report: new Report<DialectCode>(base),
     make: new ElementMaker(origins),
     unboundTasks,
     listeners,
+    translatesScripts: translates(options.scripts),
+    translatesConnectors: translates(options.connectors),
+    codeChannel,
+    workerValues: [],
     edition,
     roots: rootsById(base.root),
     addedRoots: [],
     addedErrors: new AddedErrors(base.root),
     channelRequests: [],
-    required: new RequiredVariables(),
-    isCamunda7: isMadeForCamunda7(base.root, edition),
-    isExactJuel: hasBehaviour({ edition }, 'exact-juel') && feelDialectOf(base.root) === 'camunda',
+    required: new RequiredVariables(hasBehaviour({ edition }, 'variable-names')),
+    isCamunda7,
+    isExactJuel,
     isCamunda8: isMadeForCamunda8(base.root),
     isJbpm: isMadeForJbpm(base.root),
     process: null,
     processId: '',
   };
+}
+
+export function translateDialects(base: XmlDocument, options: TranslateOptions): Translation {
+  const origins = new Origins();
+  const context = contextOf(base, origins, options);
+  const { report } = context;
   if (base.root.namespace !== BPMN_NAMESPACE || base.root.localName !== 'definitions') {
     return {
       document: base,
@@ -84,6 +107,17 @@ export function translateDialects(
       required: context.required,
     };
   }
+  if (
+    hasBehaviour(context, 'exact-juel') &&
+    !context.isExactJuel &&
+    feelDialectOf(base.root, CURRENT_EDITION) === 'camunda'
+  )
+    isCorrected(
+      context,
+      'variable-names',
+      made(context, base.root, ''),
+      'the JUEL of this file follows FEEL’s rules',
+    );
   const marked = withPoolsMarked(context, base.root);
   checkNames(context, marked, isDocumentation);
   const root = translateRoot(context, marked);
@@ -155,7 +189,7 @@ function translateRoot(context: DialectContext, root: XmlElement): XmlElement {
 
 function translated(context: DialectContext, base: XmlElement, around: readonly XmlElement[]): XmlElement {
   if (base.namespace !== BPMN_NAMESPACE || base.localName === 'extensionElements') return base;
-  const expression = translateExpression(context, base);
+  const expression = translateExpression(context, base, () => siteOfExpression(base, around));
   if (expression !== null) return expression;
   const draft = new ElementDraft(
     base,

@@ -1,9 +1,10 @@
+import { shown } from '../xml/shown.ts';
+import { type Written, part, trimmed } from '../xml/source-text.ts';
 /**
  * Tasks whose work is code of another engine, or is not given: refused, or external tasks when package.yaml says so.
  */
-import { shown } from '../xml/shown.ts';
-import { type Written, part, trimmed } from '../xml/source-text.ts';
-import { type DialectContext, labelOf, made } from './dialect-context.ts';
+import { describeCode, type WrittenCode } from './camunda7/code-work.ts';
+import { type DialectContext, isCorrected, labelOf, made } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { makeCall, silence } from './task-drafts.ts';
 
@@ -14,6 +15,10 @@ export interface UnboundWork {
   readonly at: Written;
   /** The channel on which a worker does it; null: one named after the process and the element. */
   readonly channel: Written | null;
+  /** What the worker is told. Absent: the file says nothing. */
+  readonly code?: () => WrittenCode;
+  /** The variable that takes the value of the code. */
+  readonly result?: Written | null;
 }
 
 const REMEDY =
@@ -29,10 +34,18 @@ export function bindUnbound(context: DialectContext, draft: ElementDraft, work: 
     silence(context, draft);
     return false;
   }
-  const channel = work.channel ?? ownChannel(context, draft);
+  const shared = context.codeChannel === null ? null : made(context, draft.base, context.codeChannel);
+  const channel = shared ?? work.channel ?? ownChannel(context, draft);
   const message = `${labelOf(draft.base)} is an external task on the channel ${shown(channel.text)}: a worker does what ${work.what} did`;
   report.warningAt('SUTRA.DIALECT.TASK_UNBOUND', place, message);
   makeCall(context, draft, channel);
+  const { at, result = null } = work;
+  const isDescribed = shared !== null || (context.isCamunda7 && work.code !== undefined);
+  if (isDescribed && isCorrected(context, 'code-as-work', at, 'this task does not describe its code')) {
+    const { facts, operands }: WrittenCode = work.code?.() ?? { facts: { kind: 'other' }, operands: [] };
+    const more = { ...(result && { resultVariable: result.text }), ...context.listener };
+    describeCode(context, draft, at, { facts: { ...facts, ...more }, operands });
+  } else if (result !== null) draft.addExtension(context.make.q('output', result, { variable: result }));
   return true;
 }
 

@@ -101,6 +101,7 @@ export function* decisionSteps(
     files,
     hasBehaviour({ edition }, 'camunda-feel'),
     maxExpressionLength,
+    hasBehaviour({ edition }, 'long-expressions'),
   );
   const marked = byDialect.sources.filter(({ dialect }) => dialect !== 'standard');
   if (marked.length === 0) return { models: byDialect.models, findings: byDialect.findings };
@@ -141,12 +142,13 @@ function* compileFiles(
   files: readonly PackageFile[],
   allowsDialects: boolean,
   maxExpressionLength: number,
+  allowsLong = true,
 ): Steps<CompiledDecisions & { readonly sources: readonly DmnModel[] }> {
   const findings: Finding[] = [];
   const sources: DmnModel[] = [];
   for (const { path, content } of files) {
     yield;
-    const reading = readDmn(path, content, allowsDialects, maxExpressionLength);
+    const reading = readDmn(path, content, allowsDialects, maxExpressionLength, allowsLong);
     findings.push(...reading.findings);
     if (reading.model !== null) sources.push(reading.model);
   }

@@ -113,7 +113,9 @@ export class CheckedProcess {
   #namesFor(role: ExpressionRole): readonly (readonly [string, StaticType])[] {
     switch (role) {
       case 'completionCondition':
-        return loopCounts.map((name) => [name, simple('number')]);
+        return loopCounts
+          .flatMap((name) => [name, ...(this.process.isCamunda7 ? [name.replace('number', 'nr')] : [])])
+          .map((name) => [name, simple('number')]);
       case 'loopCondition':
         return [['loopCounter', simple('number')]];
       case 'activationCondition':

@@ -11,6 +11,9 @@ export const MAX_TOKENS = 3_000;
 /** Different words, those in strings left out. */
 export const MAX_WORDS = 400;
 
+/** Camunda has no limits, and real models have long texts and chains of `if`. Length, tokens and words are this many times the above. */
+export const LONG_FACTOR = 20;
+
 /** A fault at an offset of the analysed text; the caller turns it into line and column. */
 export class SyntaxFault extends Error {
   readonly offset: number;
@@ -32,10 +35,11 @@ const token = /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:\\[^]|[^"\\])*"?|[()[\]{}]|[\p{L}\
 const halfPair = /\p{Surrogate}/u;
 
 /** @throws SyntaxFault */
-export function checkText(text: string): void {
+export function checkText(text: string, isLong = false): void {
+  const times = isLong ? LONG_FACTOR : 1;
   if (text === '') throw new SyntaxFault('the expression is empty', 0);
-  if (text.length > MAX_EXPRESSION_LENGTH) {
-    throw new SyntaxFault(`the expression is longer than ${MAX_EXPRESSION_LENGTH} characters`, 0);
+  if (text.length > MAX_EXPRESSION_LENGTH * times) {
+    throw new SyntaxFault(`the expression is longer than ${MAX_EXPRESSION_LENGTH * times} characters`, 0);
   }
   if (!text.isWellFormed()) {
     throw new SyntaxFault('half of a surrogate pair is no character', text.search(halfPair));
@@ -58,11 +62,26 @@ export function checkText(text: string): void {
     if (wordCount > MAX_NAME_WORDS) {
       throw new SyntaxFault(`a name has more than ${MAX_NAME_WORDS} words`, index);
     }
-    if (tokenCount > MAX_TOKENS) {
-      throw new SyntaxFault(`the expression has more than ${MAX_TOKENS} words and signs`, index);
+    if (tokenCount > MAX_TOKENS * times) {
+      throw new SyntaxFault(`the expression has more than ${MAX_TOKENS * times} words and signs`, index);
     }
-    if (words.size > MAX_WORDS) {
-      throw new SyntaxFault(`the expression has more than ${MAX_WORDS} different names`, index);
+    if (words.size > MAX_WORDS * times) {
+      throw new SyntaxFault(`the expression has more than ${MAX_WORDS * times} different names`, index);
     }
   }
+}
+
+/** Why the text is too large without `LONG_FACTOR`. Null: it is not, or it is refused either way. */
+export function shortLimitFault(text: string): string | null {
+  const faultOf = (isLong: boolean): string | null => {
+    try {
+      checkText(text.replace(/^\s*=?\s*/, '').trimEnd(), isLong);
+      return null;
+    } catch (error) {
+      if (error instanceof SyntaxFault) return error.message;
+      throw error;
+    }
+  };
+  const fault = faultOf(false);
+  return fault !== null && faultOf(true) === null ? fault : null;
 }

@@ -1,4 +1,3 @@
-/** The two readings of FEEL: the standard's, and that of Camunda's engine for files that were made for it. */
 import { builtins } from './builtins/index.ts';
 import { addedFunctions } from './camunda/added-functions.ts';
 import { changedFunctions } from './camunda/changed-functions.ts';
@@ -6,6 +5,8 @@ import { withExactLists } from './camunda/exact-lists.ts';
 import { lenientConversions, strictConversions } from './camunda/juel-conversions.ts';
 import { juelMembers } from './camunda/juel-members.ts';
 import { randomFunctions } from './camunda/random-functions.ts';
+/** The two readings of FEEL: the standard's, and that of Camunda's engine for files that were made for it. */
+import { scriptOperators } from './camunda/script-operators.ts';
 import type { FeelFunction } from './runtime.ts';
 
 export type FeelDialect = 'standard' | 'camunda';
@@ -17,5 +18,6 @@ export const builtinsOf: Readonly<Record<FeelDialect, ReadonlyMap<string, FeelFu
     ...randomFunctions,
     ...strictConversions,
     ...juelMembers,
+    ...scriptOperators,
   ]),
 };

@@ -89,10 +89,10 @@ interface Parsed {
 
 function parse(text: string, top: Top, { knownNames = [], dialect }: ParseOptions): Parsed {
   if (text.trim() === '') throw new SyntaxFault('the expression is empty', 0);
-  checkText(text);
+  checkText(text, dialect === 'camunda');
   const masked = dialect === 'camunda' ? maskCamundaSyntax(text) : text;
   // A quotation mark between backticks hides what follows it from the first check.
-  if (masked !== text) checkText(masked);
+  if (masked !== text) checkText(masked, true);
   const prepared = prepareText(text, masked);
   const known = namesOf(knownNames);
   const words = new Words(prepared.text);

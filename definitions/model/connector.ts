@@ -29,6 +29,8 @@ export interface Connector {
   readonly result: CompiledExpression | null;
   /** By status, as `404`, or by class, as `4xx`. */
   readonly statuses: ReadonlyMap<string, StatusRule>;
+  /** It stands for a connector in a model: `url` is absolute, and every response is text. With `isAnyHost`, `base` is never called. */
+  readonly isOfModel?: true;
 }
 
 /** A delivery carries its method and URL among its headers, under names that no model can give a header. */

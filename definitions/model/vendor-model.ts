@@ -26,6 +26,50 @@ export interface JobDefinition {
   readonly retries: CompiledExpression | null;
   /** Headers that HTTP could not carry, such as values of several lines. Workers get them unchanged. */
   readonly headers: Readonly<Record<string, string>>;
+  readonly code?: CodeWork;
+}
+
+/** The header in which a worker gets the `facts` of `CodeWork` and the values of its operands, as JSON. */
+export const CODE_HEADER = 'sutra-work';
+
+/** In a translated expression, the context of all visible variables. It serves names that are computed. */
+export const ALL_VARIABLES = 'execution.variables';
+
+/** Code of another engine that a task stands for. */
+export interface CodeWork {
+  readonly facts: CodeFacts;
+  readonly operands: readonly CodeOperand[];
+}
+
+/** Workers read these names. */
+export interface CodeFacts {
+  readonly kind: 'class' | 'bean' | 'expression' | 'script' | 'connector' | 'other';
+  readonly class?: string;
+  readonly bean?: string;
+  readonly method?: string;
+  readonly arguments?: readonly [];
+  readonly expression?: string;
+  readonly language?: string;
+  readonly script?: string;
+  readonly resource?: string;
+  readonly connector?: string;
+  readonly outputs?: Readonly<Record<string, string>>;
+  readonly resultVariable?: string;
+  /** Of a listener: `start`, `end` or `take`, and the id of its element. */
+  readonly event?: string;
+  readonly element?: string;
+}
+
+/** An argument of a method, an injected field or an input of a connector. */
+export interface CodeOperand {
+  readonly group: 'arguments' | 'fields' | 'inputs';
+  readonly name: string;
+  /** As the author wrote it. */
+  readonly text: string;
+  /** The variable, if it is nothing else. */
+  readonly variable: string | null;
+  /** Null: it has no translation. */
+  readonly expression: CompiledExpression | null;
 }
 
 /** Of a signal event. */

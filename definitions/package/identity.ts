@@ -1,12 +1,13 @@
+import { createHash } from 'node:crypto';
+import type { Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
 /**
  * Who a package is: its labels, from `package.yaml` or from the folder's name, and its deployment id.
  *
  * I1 The files of a model always hold its labels: for a package without `package.yaml` one is made from
  *    the folder's name. So the id covers the labels, and stored files compile without the folder's name.
  */
-import { createHash } from 'node:crypto';
-import type { Finding } from '../../base/engine-error.ts';
-import { quoteText } from '../../base/quote-text.ts';
+import { channelNameFault } from '../bpmn/q-values.ts';
 import type { TranslateOptions } from '../dialects/translate.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
@@ -27,6 +28,9 @@ export const LABEL_RULE =
   '1 to 63 letters, digits, ".", "_" or "-", with a letter or digit first and last, without "--"';
 
 const newerKeys = [
+  ['scripts', 'code-as-work'],
+  ['connectors', 'code-as-work'],
+  ['code-channel', 'code-as-work'],
   ['searchable', 'searchable'],
   ['retention', 'process-retention'],
   ['history-time-to-live', 'process-retention'],
@@ -43,7 +47,7 @@ const yamlCodes: YamlCodes = {
 
 export interface IdentityReading {
   readonly identity: PackageIdentity | null;
-  /** `unbound-tasks`, `listeners` and `history-time-to-live`. */
+  /** How the models of other engines are read. */
   readonly allowed: TranslateOptions;
   /** `deployed-with`: for files that were carried over, the ids of the deployments that they came with, by path. */
   readonly deployedWith: ReadonlyMap<string, string>;
@@ -103,11 +107,7 @@ function readLabels(
   root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners', 'deployed-with', ...newer]);
   const declared = { searchable: readSearchable(root), retention: readRetention(root) };
   const channels = { environment: readEnvironmentNames(root), isOriginalFormat: readFormat(root) };
-  const allowed: TranslateOptions = {
-    unboundTasks: root?.choice('unbound-tasks', ['refuse', 'external-task'] as const) ?? 'refuse',
-    listeners: root?.choice('listeners', ['refuse', 'ignore'] as const) ?? 'refuse',
-    ...(root?.boolean('history-time-to-live') === true && { usesTimeToLive: true }),
-  };
+  const allowed = readAllowed(root, edition);
   const origins = root?.entry('deployed-with', 'deployed-with');
   const deployedWith = new Map((origins?.keys() ?? []).map((path) => [path, origins?.text(path) ?? '']));
   if (root !== null && !root.has('labels')) root.missing('labels');
@@ -135,6 +135,28 @@ function readLabels(
     yaml.note('warning', 'SUTRA.PACKAGE.LABEL_MISMATCH', message, labels?.offset ?? 0);
   }
   return { identity, allowed, deployedWith, ...declared, findings: yaml.findings, ...channels };
+}
+
+function readAllowed(root: YamlEntry | null, edition: Edition | undefined): TranslateOptions {
+  const newer = hasBehaviour({ edition }, 'kept-listeners') ? (['ignore-unsupported'] as const) : [];
+  const runners = ['translate', 'worker'] as const;
+  const codeChannel = root?.text('code-channel');
+  const unboundTasks = root?.choice('unbound-tasks', ['refuse', 'external-task'] as const) ?? 'refuse';
+  const fault =
+    codeChannel === undefined
+      ? null
+      : unboundTasks === 'refuse'
+        ? 'needs unbound-tasks: external-task'
+        : channelNameFault(codeChannel);
+  if (fault !== null) root?.error('SUTRA.PACKAGE.VALUE_INVALID', `code-channel ${fault}`, 'code-channel');
+  return {
+    unboundTasks,
+    listeners: root?.choice('listeners', ['refuse', 'ignore', ...newer] as const) ?? 'refuse',
+    scripts: root?.choice('scripts', runners),
+    connectors: root?.choice('connectors', runners),
+    codeChannel,
+    ...(root?.boolean('history-time-to-live') === true && { usesTimeToLive: true }),
+  };
 }
 
 /** Whether the package says that it is written in the original format, of which 1 is the only level. */

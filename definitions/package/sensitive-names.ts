@@ -1,14 +1,3 @@
-/**
- * Which names of a package's data are sensitive: the variables that are declared so, and whatever something writes from
- * one of them.
- *
- * N1 In doubt a name is sensitive: what an expression mentions in any way counts as read, and it is not asked where in
- *    the package which variable of a name is visible.
- * N2 Told by names alone. What a peer puts into an answer under a name of its own is not known here.
- * N3 What makes a text or a list of whatever a value holds, `string(order)`, is sensitive: it may hold anything, and its
- *    names are gone.
- * N4 `ANYTHING` is among them when something makes variables from a sensitive one under names that nobody can tell.
- */
 import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
 import {
@@ -27,6 +16,18 @@ import {
   type ThrowDefinition,
   type VariableDeclaration,
 } from '../model/model.ts';
+/**
+ * Which names of a package's data are sensitive: the variables that are declared so, and whatever something writes from
+ * one of them.
+ *
+ * N1 In doubt a name is sensitive: what an expression mentions in any way counts as read, and it is not asked where in
+ *    the package which variable of a name is visible.
+ * N2 Told by names alone. What a peer puts into an answer under a name of its own is not known here.
+ * N3 What makes a text or a list of whatever a value holds, `string(order)`, is sensitive: it may hold anything, and its
+ *    names are gone.
+ * N4 `ANYTHING` is among them when something makes variables from a sensitive one under names that nobody can tell.
+ */
+import { ALL_VARIABLES } from '../model/vendor-model.ts';
 
 /** No variable has this name. */
 export const ANYTHING = '*';
@@ -67,7 +68,7 @@ export function mentionsOf(expression: CompiledExpression): ReadonlySet<string> 
   if (known !== undefined) return known;
   const names = new Set<string>();
   visit(expression.tree, (node) => {
-    if (node.kind === 'name') names.add(node.name);
+    if (node.kind === 'name') names.add(node.name === ALL_VARIABLES ? DISSOLVED : node.name);
     else if (node.kind === 'path') names.add(node.property.name);
     else if (node.kind === 'string') names.add(node.value);
     else if (node.kind === 'invocation' && dissolves(node)) names.add(DISSOLVED);
@@ -197,6 +198,13 @@ function writesOfHeaders(headers: readonly HeaderDefinition[]): readonly Write[]
   return headers.map(({ value }) => write(mentionsOf(value), ['header']));
 }
 
+/** The values go into a header, as text. */
+function writesOfCode({ job }: ServiceTask): readonly Write[] {
+  return job?.code?.operands.some(({ expression }) => expression !== null) === true
+    ? [write([DISSOLVED], ['header'])]
+    : [];
+}
+
 function writesOfParams(params: readonly ParamDefinition[]): readonly Write[] {
   return params.map(({ name, expression }) => write(mentionsOf(expression), [name]));
 }
@@ -242,7 +250,12 @@ function writesOfWork(node: FlowNode): readonly Write[] {
   switch (node.kind) {
     case 'serviceTask':
     case 'businessRuleTask':
-      return [...writesOfParams(node.params), ...writesOfHeaders(node.headers), ...writesOfDecision(node)];
+      return [
+        ...writesOfParams(node.params),
+        ...writesOfHeaders(node.headers),
+        ...writesOfCode(node),
+        ...writesOfDecision(node),
+      ];
     case 'sendTask':
       return writesOfSend(node.send);
     case 'scriptTask':

@@ -22,6 +22,8 @@ export function checkAccess({ identity, channels }: PackageModel, access: Packag
       const found = access.secret(identity, reference);
       if (!found.ok && found.isForbidden) refuse('SUTRA.DEPLOYMENT.SECRET_FORBIDDEN', found.message);
     }
+    // A host that is computed is checked when it is known.
+    if (channel.connector?.isOfModel === true && channel.connector.isAnyHost) continue;
     const isKnown = channel.unresolved === undefined && URL.canParse(channel.bind);
     const isElsewhere = transportKindOf(channel)?.isRemote === true && isKnown;
     const reason = isElsewhere ? access.destinationRefusal(identity, new URL(channel.bind)) : null;

@@ -76,7 +76,8 @@ export function planCompletion(
   };
 }
 
-function withScopes(message: InboundMessage, result: TaskResult | null): InboundMessage {
+function withScopes(given: InboundMessage, result: TaskResult | null): InboundMessage {
+  const message = result?.isNamed === true ? { isNamed: result.isNamed, ...given } : given;
   if (result?.scoped === undefined) return message;
   const { variables, local } = result.scoped;
   return { scoped: { variables: decodeVariables(variables), local: decodeVariables(local) }, ...message };

@@ -22,7 +22,7 @@ export function connectorStimulus(
 ): InstanceTarget['stimulus'] {
   const { status, headers } = answer;
   const rule = statusRuleOf(connector, status);
-  const isSuccess = status < 300 && rule.kind === 'accept';
+  const isSuccess = (status < 300 || connector.isOfModel === true) && rule.kind === 'accept';
   const body = answer.body.length === 0 ? null : isSuccess ? decode() : errorBody(channel, answer);
   const names: Context = { status, header: headers, body };
   const evaluate = (expression: CompiledExpression, what: string): Value => {

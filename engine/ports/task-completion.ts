@@ -6,6 +6,8 @@ export interface TaskResult {
   readonly body: Uint8Array;
   /** Of a Camunda 7 worker that sent local variables: the two JSON objects that the body merges. */
   readonly scoped?: { readonly variables: Uint8Array; readonly local: Uint8Array };
+  /** The worker's API has only named variables, so the body is not one value. */
+  readonly isNamed?: true;
 }
 
 export interface LockProof {

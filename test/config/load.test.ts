@@ -119,6 +119,9 @@ describe('settings from their sources', () => {
         runsCodeAsTasks: false,
         ignoresListeners: false,
         usesTimeToLive: false,
+        translatesScripts: false,
+        translatesConnectors: false,
+        codeTopic: null,
       },
     });
     assert.deepEqual(

@@ -83,7 +83,14 @@ export function duplicateCatches(check: CheckContext, ids: readonly string[], ho
     for (const { code, key, caught } of own) {
       if (seen.has(key)) {
         const message = `${label(draft.element)} catches ${caught}, as another ${host} does`;
-        report(check, code, draft.element, message);
+        // Camunda 7 sorts the handlers of errors, and takes the first that fits.
+        if (check.context.isCamunda7 && code === 'SUTRA.BPMN.ERROR_CATCH_DUPLICATE')
+          check.context.report.warning(
+            code,
+            draft.element,
+            `${message}; as in Camunda 7, the first in the file takes it`,
+          );
+        else report(check, code, draft.element, message);
       }
     }
     own.forEach(({ key }) => seen.add(key));

@@ -17,6 +17,8 @@ export interface QContext {
   readonly report: Report;
   /** The file is in Camunda's FEEL. */
   readonly hasCamundaNames: boolean;
+  /** There a dot is a part of a variable's name. */
+  readonly isCamunda7: boolean;
 }
 
 /** Checks all that stands in the `extensionElements` of the BPMN element `owner`. */
@@ -176,7 +178,8 @@ function checkValue(
     context.report.attributeError('SUTRA.Q.ATTRIBUTE_UNKNOWN', element, attribute, message);
     return;
   }
-  if (row?.kind === 'variable' && context.hasCamundaNames && isCamundaName(attribute.value)) return;
+  const parts = context.isCamunda7 ? attribute.value.split('.') : [attribute.value];
+  if (row?.kind === 'variable' && context.hasCamundaNames && parts.every(isCamundaName)) return;
   const fault = row === undefined ? null : valueFault(row.kind, attribute.value);
   if (fault !== null) {
     context.report.attributeError('SUTRA.Q.VALUE_INVALID', element, attribute, `${name}: ${fault}`);

@@ -80,7 +80,7 @@ function checkEventSubProcess(check: CheckContext, draft: NodeDraft): void {
   const fault =
     draft.incoming.length + draft.outgoing.length > 0
       ? 'is joined by a sequence flow'
-      : draft.boundaryEventIds.length > 0
+      : draft.boundaryEventIds.length > 0 && context.isCamunda7 !== true
         ? 'has boundary events'
         : isForAnotherPurpose(context, element, start)
           ? 'is for compensation, which its start event does not wait for'

@@ -22,8 +22,10 @@ export class StructureCheck {
   readonly #checkedRoots = new Set<XmlElement>();
 
   readonly hasCamundaNames: boolean;
+  readonly isCamunda7: boolean;
 
-  constructor(document: XmlDocument, report: Report, hasCamundaNames = false) {
+  constructor(document: XmlDocument, report: Report, hasCamundaNames = false, isCamunda7 = false) {
+    this.isCamunda7 = isCamunda7;
     this.hasCamundaNames = hasCamundaNames;
     this.document = document;
     this.report = report;

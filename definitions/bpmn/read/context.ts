@@ -23,6 +23,8 @@ export interface ReadContext {
   /** Those of the package, for business rule tasks. */
   readonly decisions: DecisionDirectory;
   readonly edition: Edition;
+  /** What Camunda 7 accepts beyond BPMN is accepted. */
+  readonly isCamunda7?: boolean;
   /** The engine that the file was made for. */
   readonly timerDialect?: TimerDialect | null;
 }

@@ -24,7 +24,11 @@ export function readActivityData(context: ReadContext, element: XmlElement): Act
     index
       .itemsOf(element)
       .flatMap((item) =>
-        isLocal(index, item) && !loopItems.has(item) ? (variableNameOf(index, item) ?? []) : [],
+        isLocal(index, item) && !loopItems.has(item)
+          ? context.isCamunda7 && item.kind === 'dataInput'
+            ? index.nameOf(item)
+            : (variableNameOf(index, item) ?? [])
+          : [],
       ),
   );
   const read = (direction: Direction): readonly DataMapping[] =>

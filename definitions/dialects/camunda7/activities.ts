@@ -1,6 +1,7 @@
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { isCamundaName, isVariableName } from '../../bpmn/q-values.ts';
 import { bpmnChildren } from '../../bpmn/read/context.ts';
+import { noteRead } from '../juel/variables.ts';
 /** Camunda 7: data, calls and loops of activities. */
 import { hasBehaviour } from '../../edition.ts';
 import type { XmlElement } from '../../xml/document.ts';
@@ -34,21 +35,31 @@ import { feelOfHolder } from './values.ts';
 export function mapInputOutput(context: DialectContext, draft: ElementDraft): void {
   const [inputOutput] = camundaElements(draft.base, 'inputOutput');
   if (inputOutput === undefined) return;
-  const inputs = parameters(context, inputOutput, 'inputParameter');
-  const outputs = parameters(context, inputOutput, 'outputParameter');
+  const inputs = parameters(context, inputOutput, 'inputParameter', draft.base);
+  const outputs = parameters(context, inputOutput, 'outputParameter', draft.base);
+  for (const { target } of inputs) {
+    if (context.isCamunda7 && !isVariableName(target.text.trim().split('.')[0] ?? ''))
+      isCorrected(context, 'camunda7-readings', target, 'this input is a variable of the process');
+  }
   if (isEvent(draft) && mapEventData(context, draft, inputOutput, inputs, outputs)) return;
   addInputs(context, draft, inputs);
   addOutputs(context, draft, outputs);
 }
 
-function parameters(
+/** @param node beside which a task may compute a value */
+export function parameters(
   context: DialectContext,
   inputOutput: XmlElement,
   kind: string,
+  node?: XmlElement,
 ): readonly VariableMapping[] {
+  const side = kind === 'inputParameter' ? 'before' : 'after';
   return ownChildren(inputOutput, kind).flatMap((element) => {
     const target = ownAttribute(context, element, 'name');
-    const source = feelOfHolder(context, element);
+    const source = feelOfHolder(
+      { ...context, site: node ? { node, side, parameter: element } : null },
+      element,
+    );
     return target === null || source === null ? [] : [{ target, source, element }];
   });
 }
@@ -98,7 +109,10 @@ export function translateCalled(context: DialectContext, draft: ElementDraft): v
     place: () => context.document.placeOfAttribute(draft.base, called),
     inside: (index: number) => context.document.placeInAttribute(draft.base, called, index),
   };
-  const feel = feelOfJuel(context, written);
+  const feel = feelOfJuel(
+    { ...context, site: { node: draft.base, side: 'before', parameter: draft.base } },
+    written,
+  );
   draft.set(
     context.make.attribute(
       'calledElement',
@@ -115,9 +129,13 @@ function mapDirection(
 ): 'all' | 'some' | 'none' {
   const elements = camundaElements(draft.base, direction);
   const all = elements.filter((element) => ownAttribute(context, element, 'variables')?.text === 'all');
-  const mappings = elements.flatMap((element) => callMapping(context, element) ?? []);
+  const given = elements.flatMap((parameter) => {
+    const site = direction === 'in' ? ({ node: draft.base, side: 'before', parameter } as const) : null;
+    return callMapping({ ...context, site }, parameter) ?? [];
+  });
   if (direction === 'out') keepLocalOutputs(context, draft, elements);
-  else mappings.push(...inheritedKey(context, draft));
+  else given.push(...inheritedKey(context, draft));
+  const mappings = lastOfEach(context, given, all.length > 0);
   const passesLocals =
     direction === 'in' && all.length > 0 && all.every((element) => isLocal(context, element));
   const locals = passesLocals ? localNames(context, draft, mappings) : [];
@@ -138,6 +156,19 @@ function mapDirection(
     );
   }
   return mappings.length + locals.length === 0 ? 'none' : 'some';
+}
+
+/**
+ * Camunda 7 puts the mappings into one map, so the last with a target counts.
+ * @param isInOrder they run one after the other, which earlier releases accepted
+ */
+function lastOfEach(
+  context: DialectContext,
+  mappings: readonly VariableMapping[],
+  isInOrder: boolean,
+): readonly VariableMapping[] {
+  if (isInOrder || !hasBehaviour(context, 'camunda7-readings')) return mappings;
+  return [...new Map(mappings.map((mapping) => [mapping.target.text, mapping])).values()];
 }
 
 function isLocal(context: DialectContext, mapping: XmlElement): boolean {
@@ -234,8 +265,11 @@ export function callMapping(context: DialectContext, element: XmlElement): Varia
 function variableOf(context: DialectContext, name: Written): Written | null {
   if (name.text === 'loopCounter' && hasBehaviour(context, 'camunda7-loop-counter'))
     return feelOfJuel(context, { ...name, text: '${loopCounter}' });
+  if (context.isCamunda7) noteRead(context, name, { kind: 'name', name: name.text, offset: 0 }, 'null');
   if (isFeelName(name.text) || (!context.isExactJuel && isVariableName(name.text))) return name;
-  if (context.isExactJuel && isCamundaName(name.text)) return joined(name, ['`', name, '`']);
+  const parts =
+    context.isCamunda7 && hasBehaviour(context, 'camunda7-readings') ? name.text.split('.') : [name.text];
+  if (context.isExactJuel && parts.every(isCamundaName)) return joined(name, ['`', name, '`']);
   const message = `${shown(name.text)} is no name of a variable: letters, digits and _`;
   return refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', name, message);
 }
@@ -244,7 +278,7 @@ function variableOf(context: DialectContext, name: Written): Written | null {
  * `camunda:collection` and `camunda:elementVariable` of a multi-instance loop. Beside them BPMN's own references say the
  * same once more, or the half of it.
  */
-export function mapLoop(context: DialectContext, draft: ElementDraft): void {
+export function mapLoop(context: DialectContext, draft: ElementDraft, node: XmlElement): void {
   const collection = camundaAttribute(context, draft.base, 'collection');
   const variable = camundaAttribute(context, draft.base, 'elementVariable');
   const [reference] = draft.bpmn('loopDataInputRef');
@@ -254,7 +288,9 @@ export function mapLoop(context: DialectContext, draft: ElementDraft): void {
   const [dataItem] = draft.bpmn('inputDataItem');
   const item = filled(variable) ?? itemName(context, dataItem);
   const name = trimmed(written);
-  const feel = isJuel(name.text) ? feelOfJuel(context, name) : variableOf(context, name);
+  const feel = isJuel(name.text)
+    ? feelOfJuel({ ...context, site: { node, side: 'before' } }, name)
+    : variableOf(context, name);
   const count = cardinalityOf(context, draft);
   const items = feel === null || count === null ? feel : countedItems(written, feel, count);
   const taken = ['loopDataInputRef', 'inputDataItem', ...(count === null ? [] : ['loopCardinality'])];

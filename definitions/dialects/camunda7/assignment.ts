@@ -1,10 +1,11 @@
-/** Expressions and scripts that do nothing but set variables: they become a script with a result. */
 import { hasBehaviour } from '../../edition.ts';
 import { joined, part, stringLiteral, type Written } from '../../xml/source-text.ts';
 import type { DialectContext } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { tryJuel } from '../juel/written.ts';
 import { makeScript } from '../task-drafts.ts';
+/** Expressions and scripts that do nothing but set variables: they become a script with a result. */
+import { inBraces, juelCallOf } from './code-work.ts';
 
 const START = /^\s*[$#]\{\s*execution\.(?:setVariable\(\s*(['"])([^'"`\\]+)\1\s*,|(setProcessBusinessKey)\()/;
 
@@ -13,12 +14,22 @@ export function bindAssignment(context: DialectContext, draft: ElementDraft, exp
   const [start, , name = 'businessKey'] = START.exec(expression.text) ?? [];
   const end = expression.text.lastIndexOf(')');
   // With `unbound-tasks: external-task`, release 0.1.0 gave such a task to a worker.
-  if (start === undefined || !hasBehaviour(context, 'camunda7-assignments')) return false;
+  if (!hasBehaviour(context, 'camunda7-assignments')) return false;
+  if (start === undefined) return context.translatesScripts && bindComputedName(context, draft, expression);
   const value = part(expression, start.length, end);
   if (expression.text.slice(end + 1).trim() !== '}' || /[$#]\{/.test(value.text)) return false;
   const feel = tryJuel(context, joined(expression, ['${', value, '}']));
   if (typeof feel === 'string') return false;
   makeScript(context, draft, feel, { ...expression, text: name });
+  return true;
+}
+
+function bindComputedName(context: DialectContext, draft: ElementDraft, expression: Written): boolean {
+  const call = juelCallOf(expression);
+  if (call?.target !== 'execution' || call.method !== 'setVariable' || call.args.length !== 2) return false;
+  const [name = '', value = ''] = call.args.map((argument) => tryJuel(context, inBraces(argument)));
+  if (typeof name === 'string' || typeof value === 'string') return false;
+  makeScript(context, draft, joined(expression, ['scriptPut({}, ', name, ', ', value, ')']), null);
   return true;
 }
 

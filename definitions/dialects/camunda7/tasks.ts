@@ -2,18 +2,10 @@ import { isEventDefinition } from '../../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
 /** Camunda 7: what does the work of a task. */
 import { hasBehaviour } from '../../edition.ts';
-import { ANY_JOB_TYPE } from '../../model/vendor-model.ts';
+import { ALL_VARIABLES, ANY_JOB_TYPE, type CodeFacts } from '../../model/vendor-model.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
-import {
-  filled,
-  joined,
-  stringLiteral,
-  trimmed,
-  type Written,
-  writtenAttribute,
-  writtenText,
-} from '../../xml/source-text.ts';
+import { filled, joined, stringLiteral, trimmed, type Written, writtenText } from '../../xml/source-text.ts';
 import { camunda7Binding } from '../called-versions.ts';
 import {
   type DialectContext,
@@ -28,7 +20,6 @@ import { feelOfJuel, feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
 import {
   addInputs,
   addOutputs,
-  becomeTask,
   makeCall,
   makeComputedCall,
   makeScript,
@@ -39,23 +30,42 @@ import { bindUnbound, channelOfCode } from '../unbound-work.ts';
 import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from '../vendor-settings.ts';
 import { addPriority } from '../work-priority.ts';
 import { callMapping } from './activities.ts';
-import { bindAssignment, bindLiteralScript } from './assignment.ts';
+import { bindAssignment } from './assignment.ts';
+import { codeOfExpression, fieldOperands, fieldsOf, innerText, type WrittenCode } from './code-work.ts';
+import { bindConnector } from './connector.ts';
 import { feelOfHolder } from './values.ts';
 
 /** Service, send and business rule tasks, and what an event with a message definition does. True: it is bound now. */
 export function bindCamundaWork(context: DialectContext, draft: ElementDraft): boolean {
   const holder = workHolder(draft);
-  const type = camundaAttribute(context, holder, 'type');
-  if (type?.text === 'external' || type?.text === 'external-worker') {
+  const type = said(context, camundaAttribute(context, holder, 'type'));
+  const isExternal =
+    type !== null &&
+    (/^external(?:-worker)?$/.test(type.text) ||
+      (/^external$/i.test(type.text) &&
+        isCorrected(context, 'camunda7-readings', type, 'this is no external task')));
+  if (isExternal) {
     return bindExternal(context, draft, holder, type);
   }
   if (type !== null) {
     const work = { what: `${labelOf(holder)} of the type ${shown(type.text)}`, at: type, channel: null };
-    return bindUnbound(context, draft, work);
+    const code = (): WrittenCode => ({
+      facts: { kind: 'connector', connector: type.text },
+      operands: fieldOperands(context, holder),
+    });
+    return bindUnbound(context, draft, { ...work, code });
   }
-  const decision = camundaAttribute(context, holder, 'decisionRef');
+  const decision = said(context, camundaAttribute(context, holder, 'decisionRef'));
   if (decision !== null) return bindDecision(context, draft, decision);
   return bindCode(context, draft, holder);
+}
+
+/** Modelers leave a blank attribute behind when the kind of implementation is changed. */
+function said(context: DialectContext, attribute: Written | null): Written | null {
+  const isBlank = attribute !== null && attribute.text.trim() === '';
+  return isBlank && isCorrected(context, 'camunda7-readings', attribute, 'this blank attribute counts')
+    ? null
+    : attribute;
 }
 
 /** A throwing event has the settings of its work on its message definition. */
@@ -124,7 +134,8 @@ function addFields(
   holder: XmlElement,
   isUnbound: boolean,
 ): void {
-  for (const field of [...camundaElements(holder, 'field'), ...ownChildren(holder, 'field')]) {
+  const all = [...camundaElements(holder, 'field'), ...ownChildren(holder, 'field')];
+  for (const field of hasBehaviour(context, 'camunda7-readings') ? fieldsOf(holder).values() : all) {
     const name = ownAttribute(context, field, 'name');
     if (name === null) continue;
     const text = ownAttribute(context, field, 'stringValue') ?? ownAttribute(context, field, 'expression');
@@ -138,10 +149,6 @@ function addFields(
       if (value !== null) draft.addExtension(context.make.q('header', value, { name, value }));
     }
   }
-}
-
-function innerText({ document }: DialectContext, field: XmlElement): Written {
-  return trimmed(writtenText(document, field.children[0] ?? field));
 }
 
 /** Why a value is code: it has no translation. Null when it has one, or is a text. */
@@ -224,7 +231,7 @@ function refuseDecisionResult(context: DialectContext, { base }: ElementDraft): 
   }
 }
 
-function resultVariable(context: DialectContext, holder: XmlElement): Written | null {
+export function resultVariable(context: DialectContext, holder: XmlElement): Written | null {
   return filled(
     camundaAttribute(context, holder, 'resultVariable') ??
       camundaAttribute(context, holder, 'resultVariableName'),
@@ -246,99 +253,88 @@ export function bindCode(
   holder: XmlElement,
   attribute = camundaAttribute,
 ): boolean {
+  const result = resultVariable(context, holder);
   const expression = attribute(context, holder, 'expression');
-  if (expression !== null) return bindExpression(context, draft, holder, expression);
-  for (const name of ['class', 'delegateExpression']) {
-    const code = attribute(context, holder, name);
-    if (code === null) continue;
-    const what = `${name} ${shown(code.text)}`;
-    const isBound = bindUnbound(context, draft, { what, at: code, channel: channelOfCode(code) });
-    if (isBound) {
-      addFields(context, draft, holder, true);
-      addResult(context, draft, holder);
-    }
+  const [connector] = camundaElements(holder, 'connector');
+  const others = ['class', 'delegateExpression'].map(
+    (name) => [name, said(context, attribute(context, holder, name))] as const,
+  );
+  const isAlone = connector === undefined && others.every(([, written]) => written === null);
+  if (expression !== null && (isAlone || said(context, expression) !== null)) {
+    bindExpression(context, draft, expression, result);
     return true;
   }
-  const [connector] = camundaElements(holder, 'connector');
-  if (connector === undefined) return false;
-  const at = made(context, connector, '');
-  bindUnbound(context, draft, { what: 'the connector', at, channel: null });
-  return true;
+  for (const [name, written] of others) {
+    if (written === null) continue;
+    const channel = channelOfCode(written);
+    const text = written.text.trim();
+    const facts: CodeFacts =
+      name === 'class'
+        ? { kind: 'class', class: text }
+        : { kind: 'bean', expression: text, ...(channel && { bean: channel.text }) };
+    const code = (): WrittenCode => ({ facts, operands: fieldOperands(context, holder) });
+    const isBound = bindUnbound(context, draft, {
+      what: `${name} ${shown(written.text)}`,
+      at: written,
+      channel,
+      code,
+      result,
+    });
+    if (isBound && !draft.hasSemantics('codeWork')) addFields(context, draft, holder, true);
+    return true;
+  }
+  if (connector !== undefined) bindConnector(context, draft, connector);
+  return connector !== undefined;
 }
 
 const BEAN_CALL = /^\s*[$#]\{\s*(?!execution\b)\w+\.\w+\(/;
 const GETTER_CALL = /^\s*[$#]\{\s*(?!execution\b)\w+\.(?:get[A-Z]|is(?!Empty|Blank)[A-Z])\w*\(/;
 
 /** An expression that FEEL can say is evaluated; one that calls a bean is code. */
-function bindExpression(
+export function bindExpression(
   context: DialectContext,
   draft: ElementDraft,
-  holder: XmlElement,
   expression: Written,
-): boolean {
-  if (resultVariable(context, holder) === null && bindAssignment(context, draft, expression)) return true;
+  result: Written | null,
+): void {
+  if (result === null && bindAssignment(context, draft, expression)) return;
   // As the whole work of a task, a method is that of a bean, even if a string or a getter has its name.
   const callsBean =
     hasBehaviour(context, 'camunda7-assignments') &&
-    (resultVariable(context, holder) === null ? BEAN_CALL : GETTER_CALL).test(expression.text);
+    (result === null ? BEAN_CALL : GETTER_CALL).test(expression.text);
   const juel = callsBean ? 'there are no beans here' : null;
   const feel = isJuel(expression.text) ? (juel ?? tryJuel(context, expression)) : stringLiteral(expression);
-  if (typeof feel !== 'string') {
-    makeScript(context, draft, feel, resultVariable(context, holder));
-    return true;
-  }
-  const what = `expression ${shown(expression.text)} (${feel})`;
-  const isBound = bindUnbound(context, draft, { what, at: expression, channel: null });
-  if (isBound) addResult(context, draft, holder);
-  return true;
-}
-
-const JUEL_SCRIPT = /^juel$/i;
-const FEEL_SCRIPT = /^(?:feel|(?:text|application)\/(?:x-)?feel|https?:\/\/www\.omg\.org\/spec\/.*FEEL\/?)$/i;
-
-/** Script tasks of any file: JUEL is translated; other languages are code. */
-export function bindScript(context: DialectContext, draft: ElementDraft): void {
-  const format = draft.attribute('scriptFormat');
-  const resource = camundaAttribute(context, draft.base, 'resource');
-  if (resource !== null) {
-    const what = `the script in ${shown(resource.text)}`;
-    bindUnbound(context, draft, { what, at: resource, channel: null });
-    return;
-  }
-  if (context.isCamunda7) addResult(context, draft, draft.base);
-  if (format === null || FEEL_SCRIPT.test(format.value.trim())) return;
-  // In a file of ours the reader says what is wrong.
-  if (!context.isCamunda7 && context.unboundTasks === 'refuse') return;
-  const [script] = draft.bpmn('script');
-  const written = writtenAttribute(context.document, draft.base, format);
-  const text = script === undefined ? null : trimmed(writtenText(context.document, script));
+  // A computed name had no translation before scripts had one.
   if (
-    text !== null &&
-    resultVariable(context, draft.base) === null &&
-    bindSettingScript(context, draft, format.value, text)
-  )
-    return;
-  if (JUEL_SCRIPT.test(format.value.trim()) && text !== null) {
-    becomeTask(draft, 'scriptTask');
-    draft.addChildren(
-      context.make.bpmnText('script', feelOfValue(context, text) ?? { ...text, text: 'null' }),
-    );
+    typeof feel !== 'string' &&
+    (context.translatesScripts || !feel.text.includes(`\`${ALL_VARIABLES}\``))
+  ) {
+    makeValue(context, draft, feel, result);
     return;
   }
-  const what = `the script in ${shown(format.value)}`;
-  bindUnbound(context, draft, { what, at: written, channel: null });
+  const what = `expression ${shown(expression.text)}${typeof feel === 'string' ? ` (${feel})` : ''}`;
+  bindUnbound(context, draft, {
+    what,
+    at: expression,
+    channel: null,
+    code: () => codeOfExpression(context, expression),
+    result,
+  });
 }
 
-/** A script that only sets variables. False: it is another, and the draft is unchanged. */
-export function bindSettingScript(
+/** Without a result variable Camunda 7 keeps nothing, where our script would make variables of a context. */
+export function makeValue(
   context: DialectContext,
   draft: ElementDraft,
-  format: string,
-  script: Written,
-): boolean {
-  return JUEL_SCRIPT.test(format.trim())
-    ? bindAssignment(context, draft, script)
-    : bindLiteralScript(context, draft, format, script);
+  feel: Written,
+  result: Written | null,
+): void {
+  const mayBeContext =
+    result === null && context.isCamunda7 && !/^(?:true|false|null|[\d.]+|"[^"]*")$/.test(feel.text);
+  const isDropped =
+    mayBeContext &&
+    isCorrected(context, 'camunda7-readings', feel, 'a context that this gives becomes variables');
+  makeScript(context, draft, isDropped ? joined(feel, ['[', feel, ']']) : feel, result);
 }
 
 /** Whether a task of BPMN says itself what it does. */

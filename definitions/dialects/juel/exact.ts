@@ -2,6 +2,7 @@
  * What the JUEL of a Camunda 7 file becomes where FEEL's own operators and functions would differ from Java's.
  * It calls feel/camunda/juel-members.ts, so the text is in Camunda's FEEL.
  */
+import { ALL_VARIABLES } from '../../model/vendor-model.ts';
 import { TYPE_TAG } from '../../values/camunda-object.ts';
 import { asValue, called, type FeelKind, type FeelText, isFeelName, quoted, written } from './feel-text.ts';
 import { getterName } from './methods.ts';
@@ -103,9 +104,19 @@ function engineCall(
   replacements: Replacements,
 ): FeelText | null {
   const [name, second] = args;
-  if (name?.kind !== 'string' || second !== undefined) return null;
+  if (name === undefined || second !== undefined || !/^(?:get|has)Variable$/.test(method)) return null;
+  if (name.kind !== 'string') {
+    const all = replacements.get(ALL_VARIABLES);
+    if (all === undefined) return null;
+    // At the dot, so that it is not taken for a variable.
+    const [variables, key] = [written(offset - 1, [all]), exactText(name, of(name))];
+    return method === 'getVariable'
+      ? called(offset, 'juelProperty', [variables, key])
+      : called(offset, 'juelMethod', [variables, '"hasProp"', written(offset, ['[', key, ']'])], {
+          kind: 'boolean',
+        });
+  }
   if (method === 'getVariable') return quotedVariable(name.value, name.offset, replacements);
-  if (method !== 'hasVariable') return null;
   const variable = of({ kind: 'name', name: name.value, offset: name.offset });
   const said = { kind: 'boolean', isTotal: true } as const;
   // What stands for a loop's counter is null outside of a loop.

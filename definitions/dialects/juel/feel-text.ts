@@ -152,3 +152,35 @@ const keywords: ReadonlySet<string> = new Set(
 export function isFeelName(name: string): boolean {
   return /^[\p{L}_][\p{L}\p{N}_]*$/u.test(name) && !keywords.has(name) && !name.includes('__proto__');
 }
+
+/**
+ * A context whose values see no other entries. In a literal, an entry hides the variable of its name from the later
+ * ones. The literal is still used where it can be, because only it keeps the Java class of an `Object`.
+ */
+export function contextParts<Text>(
+  entries: ReadonlyMap<string, Text>,
+  textOf: (value: Text) => string,
+): readonly (string | Text)[] {
+  const isHidden = hidesName(entries, textOf);
+  const listed = [...entries].flatMap(([key, value], index) => [
+    index === 0 ? '' : ', ',
+    ...(isHidden ? ['{value: ', value, `, key: ${quoted(key)}}`] : [`${quoted(key)}: `, value]),
+  ]);
+  return isHidden ? ['context([', ...listed, '])'] : ['{', ...listed, '}'];
+}
+
+export function hidesName<Text>(
+  entries: Iterable<readonly [string, Text]>,
+  textOf: (value: Text) => string,
+): boolean {
+  const wordsOf = (text: string): readonly string[] => text.match(/[\p{L}\p{N}_]+/gu) ?? [];
+  const keyWords = new Set<string>();
+  for (const [key, value] of entries) {
+    const names = textOf(value).replaceAll(/`[^`]*`|"(?:\\.|[^"\\])*"/gs, (found) =>
+      found.startsWith('`') ? found : '',
+    );
+    if (wordsOf(names).some((word) => keyWords.has(word))) return true;
+    for (const word of wordsOf(key)) keyWords.add(word);
+  }
+  return false;
+}

@@ -98,11 +98,17 @@ function logical(
   offset: number,
 ): FeelText {
   const [left, right] = [asBoolean(operands[0]), asBoolean(operands[1])];
-  return written(offset, [atLeast(level, left), ` ${sign} `, atLeast(level + 1, right)], {
-    level,
-    kind: 'boolean',
-    isTotal: left.isTotal && right.isTotal,
-  });
+  // FEEL would read `date and time` as one name.
+  const endsInName = /^\.?(?:date|years|days)$/.test(left.pieces.at(-1)?.text ?? '');
+  return written(
+    offset,
+    [atLeast(endsInName ? levels.primary : level, left), ` ${sign} `, atLeast(level + 1, right)],
+    {
+      level,
+      kind: 'boolean',
+      isTotal: left.isTotal && right.isTotal,
+    },
+  );
 }
 
 function arithmetic(

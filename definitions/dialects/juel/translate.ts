@@ -1,3 +1,5 @@
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../edition.ts';
+import { compileExpression, FeelSyntaxError, type FeelDialect } from '../../feel.ts';
 /**
  * JUEL, the expressions of Camunda 7, Activiti, Flowable and Operaton, to FEEL.
  *
@@ -8,8 +10,7 @@
  *
  * Source: JSR 245, Expression Language 2.2, and JUEL 2.2 where that says nothing: methods, escapes, null properties.
  */
-import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../edition.ts';
-import { compileExpression, FeelSyntaxError, type FeelDialect } from '../../feel.ts';
+import { LONG_FACTOR, shortLimitFault } from '../../feel/check-text.ts';
 import { exactly, exactText } from './exact.ts';
 import { JuelFault, type JuelRefusalReason } from './fault.ts';
 import { asValue, called, type FeelPiece, type FeelText, quoted, written } from './feel-text.ts';
@@ -61,7 +62,10 @@ export function translateJuel(
   { replacements = new Map(), edition = CURRENT_EDITION, isExact = false }: JuelOptions = {},
 ): JuelTranslation {
   try {
-    const { pieces } = translation(text, replacements, isExact);
+    const isLong = isExact && hasBehaviour({ edition }, 'long-expressions');
+    const { pieces } = translation(text, replacements, isExact, MAX_LENGTH * (isLong ? LONG_FACTOR : 1));
+    const tooLong = isExact && !isLong ? shortLimitFault(pieces.map((piece) => piece.text).join('')) : null;
+    if (tooLong !== null) throw new JuelFault('size', `in FEEL ${tooLong}`, 0);
     return hasBehaviour({ edition }, 'exact-juel')
       ? compiled(pieces, isExact ? 'camunda' : 'standard')
       : compiledAsStored(pieces);
@@ -72,19 +76,32 @@ export function translateJuel(
   }
 }
 
-function translation(text: string, replacements: Replacements, isExact: boolean): FeelText {
-  if (text.length > MAX_LENGTH) {
-    throw new JuelFault('size', `the text is longer than ${MAX_LENGTH} characters; shorten it`, 0);
+function translation(
+  text: string,
+  replacements: Replacements,
+  isExact: boolean,
+  maxLength: number,
+): FeelText {
+  if (text.length > maxLength) {
+    throw new JuelFault('size', `the text is longer than ${maxLength} characters; shorten it`, 0);
   }
   const end = text.trimEnd().length;
   const start = Math.min(end, text.length - text.trimStart().length);
   const parts = parseJuel(text, start, end);
   const translate = (node: JuelNode): FeelText =>
-    (isExact ? exactly(node, translate, replacements) : null) ?? translated(node, translate, replacements);
+    (isExact ? translateExactly : translated)(node, translate, replacements);
   const [first, second] = parts;
   return first?.kind === 'expression' && second === undefined
     ? translate(first.node)
     : joined(parts, start, (node) => textOf(node, translate(node), isExact));
+}
+
+export function translateExactly(
+  node: JuelNode,
+  of: (inner: JuelNode) => FeelText,
+  replacements: Replacements,
+): FeelText {
+  return exactly(node, of, replacements) ?? translated(node, of, replacements);
 }
 
 /**
@@ -109,7 +126,10 @@ function compiledAsStored(pieces: readonly FeelPiece[]): JuelTranslation {
 }
 
 /** @throws JuelFault when it does not compile: it is too long then, or too deep. */
-function compiled(pieces: readonly FeelPiece[], dialect: FeelDialect = 'standard'): JuelTranslation {
+export function compiled(
+  pieces: readonly FeelPiece[],
+  dialect: FeelDialect = 'standard',
+): Extract<JuelTranslation, { kind: 'feel' }> {
   const text = pieces.map((piece) => piece.text).join('');
   const offsets = pieces.flatMap(({ text: { length }, offset }) => new Array<number>(length).fill(offset));
   offsets.push(offsets.at(-1) ?? 0);

@@ -1,5 +1,6 @@
 import { bpmnChildren } from '../../bpmn/read/context.ts';
 import type { WhenMissing } from '../../bpmn/required-variables.ts';
+import { builtinsOf } from '../../feel/dialect.ts';
 /**
  * The names that a JUEL text of a Camunda 7 file reads.
  *
@@ -7,11 +8,12 @@ import type { WhenMissing } from '../../bpmn/required-variables.ts';
  *    Source: UelExpressionCondition, evaluate and tryEvaluate.
  * V2 What that engine provides and this one does not is null, with a warning.
  * V3 Where a result may differ and no value at run time can tell, the text gets a warning.
+ * V4 A name is that of a variable, whatever FEEL has of the same name.
  */
 import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import type { Written } from '../../xml/source-text.ts';
-import type { DialectContext } from '../dialect-context.ts';
+import { type DialectContext, isCorrected } from '../dialect-context.ts';
 import { camundaAttribute } from '../vendor-settings.ts';
 import { getterOf } from './exact.ts';
 import { parseJuel } from './parse.ts';
@@ -49,9 +51,14 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
     if (member !== null && 'base' in node && node.base.kind === 'name' && node.base.name === 'execution') {
       if (!OF_EXECUTION.includes(member.replace(/^get/, '').toLowerCase()))
         warn(node.offset, `execution.${member}`);
+      if (node.kind === 'method') node.args.forEach(visit);
+      noteRead(context, juel, node, whenMissing);
+    } else if (node.kind === 'function' && node.name.includes(':')) {
+      // Flowable's `vars:get(a)` and its like take names of variables that need not exist.
+      for (const argument of node.args) noteRead(context, juel, argument, 'null');
     } else if (node.kind !== 'name') operandsOf(node).forEach(visit);
     else if (NOT_PROVIDED.includes(node.name)) warn(node.offset, node.name);
-    else if (!isInitiator(context, node.name)) context.required.add(juel.inside(node.offset), whenMissing);
+    else noteRead(context, juel, node, whenMissing);
   };
   const end = juel.text.trimEnd().length;
   const start = Math.min(end, juel.text.length - juel.text.trimStart().length);
@@ -66,6 +73,26 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
         `${node.name} is written as JSON here; Camunda 7 writes a list as [a, b] and a map as {a=1}`,
       );
   }
+}
+
+/** What FEEL has of the same name as a variable, besides its functions. */
+const SHADOWING = /^(?:header|event|payload|numberOf\w*Instances)$/;
+
+/** V1, V4. @param node a name, or a method of `execution` that takes one in quotes */
+export function noteRead(
+  context: DialectContext,
+  text: Written,
+  node: JuelNode,
+  whenMissing: WhenMissing,
+): void {
+  const [argument] = node.kind === 'method' ? node.args : [node];
+  const name = node.kind === 'name' ? node.name : argument?.kind === 'string' ? argument.value : null;
+  if (name === null || argument === undefined) return;
+  const optional = node.kind === 'method' && node.method === 'hasVariable' ? 'asked' : 'null';
+  const how = node.kind === 'name' && !isInitiator(context, name) ? whenMissing : optional;
+  if (SHADOWING.test(name) || (how === 'null' && builtinsOf.camunda.has(name)))
+    isCorrected(context, 'variable-names', text, `${name} may stand for something other than the variable`);
+  context.required.add(text.inside(argument.offset), how);
 }
 
 /** V3. */
@@ -114,10 +141,9 @@ function isInitiator(context: DialectContext, name: string): boolean {
   return starts.some((start) => camundaAttribute(context, start, 'initiator')?.text === name);
 }
 
-/** Functions, such as Flowable's `vars:get(a)`, take names of variables that need not exist. */
 function operandsOf(node: JuelNode): readonly JuelNode[] {
   if (node.kind === 'property') return [node.base];
-  if (node.kind === 'function') return node.name.includes(':') ? [] : node.args;
+  if (node.kind === 'function') return node.args;
   if (node.kind === 'index') return [node.base, node.index];
   if (node.kind === 'method') return [node.base, ...node.args];
   if (node.kind === 'unary') return [node.operand];

@@ -1,8 +1,11 @@
 /** Expressions in JUEL, as texts with places. */
 import type { WhenMissing } from '../../bpmn/required-variables.ts';
+import { hasBehaviour } from '../../edition.ts';
+import { ALL_VARIABLES } from '../../model/vendor-model.ts';
 import { shown } from '../../xml/shown.ts';
 import { rewritten, stringLiteral, type Written } from '../../xml/source-text.ts';
-import type { DialectContext } from '../dialect-context.ts';
+import { type DialectContext, leaveToWorker } from '../dialect-context.ts';
+import type { Replacements } from './paths.ts';
 import { type JuelOptions, translateJuel } from './translate.ts';
 import { noteVariables } from './variables.ts';
 
@@ -13,20 +16,29 @@ export function isJuel(text: string): boolean {
 }
 
 /** What those engines call what is called otherwise here. Their `loopCounter` counts from 0, that of BPMN from 1. */
-const REPLACEMENTS: ReadonlyMap<string, string> = new Map([
-  ['nrOfInstances', 'numberOfInstances'],
-  ['nrOfActiveInstances', 'numberOfActiveInstances'],
-  ['nrOfCompletedInstances', 'numberOfCompletedInstances'],
+const RENAMED = [
   ['loopCounter', 'loopCounter - 1'],
   ['execution.processBusinessKey', 'businessKey'],
   ['execution.businessKey', 'businessKey'],
+] as const;
+const WITH_BPMN_COUNTS: Replacements = new Map([
+  ...RENAMED,
+  ['nrOfInstances', 'numberOfInstances'],
+  ['nrOfActiveInstances', 'numberOfActiveInstances'],
+  ['nrOfCompletedInstances', 'numberOfCompletedInstances'],
 ]);
+/** A process of Camunda 7 knows the counts by their own names, so those of BPMN are free for variables. */
+const OF_CAMUNDA7: Replacements = new Map([...RENAMED, [ALL_VARIABLES, `\`${ALL_VARIABLES}\``]]);
 
-function optionsOf({ edition, isExactJuel }: DialectContext): JuelOptions {
-  return { replacements: REPLACEMENTS, edition, isExact: isExactJuel };
+export function replacementsOf(context: DialectContext): Replacements {
+  return context.isCamunda7 && hasBehaviour(context, 'variable-names') ? OF_CAMUNDA7 : WITH_BPMN_COUNTS;
 }
 
-/** `${…}` as FEEL; null when it has no translation, which was reported. */
+function optionsOf(context: DialectContext): JuelOptions {
+  return { replacements: replacementsOf(context), edition: context.edition, isExact: context.isExactJuel };
+}
+
+/** `${…}` as FEEL; null when it has no translation, which was reported, or sets an output by itself. */
 export function feelOfJuel(
   context: DialectContext,
   juel: Written,
@@ -35,6 +47,9 @@ export function feelOfJuel(
   const translation = tryJuel(context, juel, whenMissing);
   if (typeof translation !== 'string') return translation;
   const refused = translateJuel(juel.text, optionsOf(context));
+  const isCode = refused.kind === 'refused' && ['call', 'bean', 'assignment'].includes(refused.reason);
+  const variable = isCode ? leaveToWorker(context, juel, null) : undefined;
+  if (variable !== undefined) return variable;
   const offset = refused.kind === 'refused' ? refused.offset : 0;
   const message = `${shown(juel.text.trim())} is not translated into FEEL: ${translation}`;
   context.report.at('SUTRA.DIALECT.EXPRESSION_REFUSED', juel.inside(offset), message);

@@ -1,17 +1,11 @@
-/** Camunda 8's task listeners. They run as engine/core/semantics/task-changes.ts says. */
 import { bpmnChildren } from '../../bpmn/read/context.ts';
 import { TASK_LISTENER_EVENTS, type TaskListenerEvent } from '../../model/user-task.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
-import {
-  type DialectContext,
-  isCorrected,
-  labelOf,
-  made,
-  refuse,
-  warnOfDifference,
-} from '../dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
+/** Camunda 8's task listeners. They run as engine/core/semantics/task-changes.ts says. */
+import { refuseListener } from '../listener-tasks.ts';
 import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
 import { constantText } from './expressions.ts';
 import { bindJob } from './jobs.ts';
@@ -50,8 +44,7 @@ export function mapTaskListeners(
     const obstacle =
       event === 'canceling' ? cancelObstacleOf(context, listener, [...around, draft.base]) : null;
     if (event === undefined || obstacle !== null) {
-      const message = `this listener of ${labelOf(draft.base)} is not executed: ${obstacle ?? `its event is ${shown(written)}`}; or say listeners: ignore in package.yaml`;
-      refuse(context, 'SUTRA.DIALECT.CODE_NOT_EXECUTED', at, message);
+      refuseListener(context, draft.base, listener, obstacle ?? `its event is ${shown(written)}`);
       continue;
     }
     const job = new ElementDraft(context.make.bpmn('serviceTask', at), []);

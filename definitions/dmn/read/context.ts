@@ -1,6 +1,7 @@
-/** What every reader of a DMN file shares, and the small questions they ask of elements. */
 import type { Place } from '../../../base/engine-error.ts';
 import { ExpressionCount } from '../../expression-count.ts';
+/** What every reader of a DMN file shares, and the small questions they ask of elements. */
+import { shortLimitFault } from '../../feel/check-text.ts';
 import type { XmlAttribute, XmlElement } from '../../xml/document.ts';
 import { attributeOf, findAttribute } from '../../xml/document.ts';
 import { readBoolean } from '../../xml/schema-values.ts';
@@ -18,13 +19,21 @@ export class ReadContext {
   /** Of expressions that name none; null when it is FEEL or not given. */
   readonly #otherLanguage: string | null;
   readonly #expressions: ExpressionCount;
+  readonly #allowsLong: boolean;
 
   /** More than are compiled; this was reported. */
   get hasTooManyExpressions(): boolean {
     return this.#expressions.isOverLimit;
   }
 
-  constructor(root: XmlElement, report: Report, dialect: DmnDialect, maxExpressionLength: number) {
+  constructor(
+    root: XmlElement,
+    report: Report,
+    dialect: DmnDialect,
+    maxExpressionLength: number,
+    allowsLong: boolean,
+  ) {
+    this.#allowsLong = allowsLong;
     this.#expressions = new ExpressionCount(maxExpressionLength);
     this.dialect = dialect;
     this.report = report;
@@ -76,9 +85,12 @@ export class ReadContext {
     // `${…}` is JUEL also in a file that was migrated to a later DMN.
     const isMarked = this.dialect === 'camunda7' && /^\s*[$#]\{/.test(source.text);
     const mayBeJuel = language === null && !isInputEntry && (this.#isOfEarlyCamunda || isMarked);
-    return isJuel || (mayBeJuel && isOnlyJuel(source))
-      ? feelOfJuel(source, isInputEntry, this.report)
-      : source;
+    const feel =
+      isJuel || (mayBeJuel && isOnlyJuel(source)) ? feelOfJuel(source, isInputEntry, this.report) : source;
+    const tooLong = feel === null || this.#allowsLong ? null : shortLimitFault(feel.text);
+    if (tooLong === null) return feel;
+    this.report.error('SUTRA.DMN.TOO_MANY_EXPRESSIONS', element, tooLong);
+    return null;
   }
 
   /** The FEEL text of a child with unary tests, of a name. */

@@ -41,12 +41,13 @@ export function readDmn(
   content: Uint8Array,
   allowsDialects = true,
   maxExpressionLength = Infinity,
+  allowsLong = true,
 ): DmnResult {
   const { document, findings } = readXml({ path: file, content });
   if (document === null) return { model: null, findings };
   const report = new Report(document);
   const dialect = allowsDialects ? dialectOf(document.root) : 'standard';
-  const model = readDefinitions(document, report, dialect, maxExpressionLength);
+  const model = readDefinitions(document, report, dialect, maxExpressionLength, allowsLong);
   return { model, findings: report.findings };
 }
 
@@ -55,6 +56,7 @@ function readDefinitions(
   report: Report,
   dialect: DmnDialect,
   maxExpressionLength: number,
+  allowsLong: boolean,
 ): DmnModel | null {
   if (!isDmnNamespace(root.namespace) || root.localName !== 'definitions') {
     const message = `the root element is ${shown(root.name)} of the namespace ${shown(root.namespace)}; it must be definitions of DMN 1.1 to 1.5, as of ${NEWEST_DMN_NAMESPACE}`;
@@ -62,7 +64,7 @@ function readDefinitions(
     return null;
   }
   checkStructure(root, report);
-  const context = new ReadContext(root, report, dialect, maxExpressionLength);
+  const context = new ReadContext(root, report, dialect, maxExpressionLength, allowsLong);
   const typeLanguage = findAttribute(root, 'typeLanguage');
   if (typeLanguage !== null && typeLanguage.value.trim() !== '') context.checkLanguage(root, typeLanguage);
   const namespace = readNamespace(context, root);

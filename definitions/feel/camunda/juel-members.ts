@@ -22,7 +22,7 @@ const ITEM_UNITS = 5;
 /** A class that is not of `java.util`, and no array. Its properties are fixed. */
 const BEAN = /^(?!java\.|\[)./;
 
-function fail(message: string): never {
+export function fail(message: string): never {
   throw new FeelEvaluationError(message);
 }
 
@@ -44,7 +44,7 @@ function property(base: FeelValue, name: string, isJson: boolean, run: Run): Fee
 }
 
 /** As `toString`. A list or context that is no Java object is a Spin node, whose text is JSON. */
-function textOf(value: FeelValue, run: Run): string {
+export function textOf(value: FeelValue, run: Run): string {
   if (typeof value !== 'object' || value === null || isFeelNumber(value) || value instanceof Temporal)
     return javaText(value, '', run);
   if (isCamundaObject(value)) throw unreadableObject();

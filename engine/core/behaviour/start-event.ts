@@ -1,7 +1,7 @@
 import type { StartEvent } from '../../../definitions/model/model.ts';
 import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
 import { takeInputs } from '../data/data-mappings.ts';
-import { armEventSubProcesses } from '../semantics/event-waits.ts';
+import { armBoundaryEvents, armEventSubProcesses } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**
@@ -16,6 +16,11 @@ export const startEvent: Behaviour<StartEvent> = {
     // An event sub-process has no frame: its inputs are variables of its own scope.
     if (hasCamunda8Variables(scope)) takeInputs(step, token, parent);
     else armEventSubProcesses(step, scope);
+    if (scope.owner !== null && scope.graph.facts(parent.id).boundaries.length > 0) {
+      // An attempt that failed may have opened some of the waits.
+      step.withdrawWaits(scope.owner);
+      armBoundaryEvents(step, scope.owner);
+    }
     return 'done';
   },
   // See `armNewScope`.

@@ -89,9 +89,11 @@ function urlOf(connector: Connector, compute: Compute): string {
   throw invalid(`the URL has ${url.href.length} characters; the limit is ${MAX_URL_LENGTH}`);
 }
 
-function computedUrl({ isAnyHost }: Connector, value: Value, base: URL): URL {
+function computedUrl({ isAnyHost, isOfModel }: Connector, value: Value, base: URL): URL {
   const url =
-    typeof value === 'string' && value !== '' && URL.canParse(value, base.href) ? new URL(value, base) : null;
+    typeof value === 'string' && value !== '' && URL.canParse(value, isOfModel ? undefined : base.href)
+      ? new URL(value, base)
+      : null;
   if (url === null || !/^https?:$/.test(url.protocol) || url.username !== '' || url.password !== '')
     throw invalid('the url is not an http or https URL without credentials');
   if (!isAnyHost && !isUnder(url, base)) throw invalid("the url is not under the channel's bind");

@@ -1,8 +1,9 @@
-/** Expressions of a model, evaluated at a token. */
 import { MAX_NAME_LENGTH } from '../../../definitions/bpmn/q-values.ts';
 import { TurnBudgetError, type CompiledExpression, type VariableLookup } from '../../../definitions/feel.ts';
 import { toText } from '../../../definitions/feel/number-text.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
+/** Expressions of a model, evaluated at a token. */
+import { ALL_VARIABLES } from '../../../definitions/model/vendor-model.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import { ownProperty, Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
@@ -10,7 +11,7 @@ import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { executionOf, isCamunda7, isUsersCounter, loopCount } from './camunda7-variables.ts';
-import { lookUp } from './scope-variables.ts';
+import { lookUp, visibleContext } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
 /** Values of headers in which no transport may see a line break or another control character. */
@@ -36,8 +37,9 @@ export function siteOf(scope: LiveScope, elementId: string): Site {
 export function resolve(site: Site, name: string): Value | undefined {
   const { message } = site;
   if (isCamunda7(site.scope)) {
-    const variable = camunda7Variable(site, name);
-    if (variable !== undefined) return variable;
+    const variable = name === ALL_VARIABLES ? visibleContext(site.scope) : camunda7Variable(site, name);
+    const value = variable === undefined ? loopCount(site.scope, name) : variable;
+    if (value !== undefined) return value;
   }
   if (message !== null) {
     if (name === 'header') return message.headers;
@@ -53,7 +55,15 @@ function camunda7Variable({ scope, message }: Site, name: string): Value | undef
   if (local !== undefined) return local;
   const value = lookUp(scope, name);
   if (name === 'loopCounter' && typeof value === 'number' && isUsersCounter(scope)) return value + 1;
-  return value === undefined ? loopCount(scope, name) : value;
+  return value;
+}
+
+/** A name that a translated expression reads. Beside the variables there are only the counts of a loop, as `nrOfInstances`. */
+function variableOnly(site: Site, name: string, names: Context | undefined): Value | undefined {
+  const count = name.startsWith('nrOf') ? name.replace('nr', 'number') : null;
+  const counted =
+    count === null ? undefined : ((names && ownProperty(names, count)) ?? loopCount(site.scope, count));
+  return counted ?? camunda7Variable(site, name);
 }
 
 /**
@@ -61,8 +71,10 @@ function camunda7Variable({ scope, message }: Site, name: string): Value | undef
  * @throws ElementFailure for whatever the expression cannot do with the variables
  */
 export function evaluate(step: Step, site: Site, expression: CompiledExpression, names?: Context): Value {
-  const find = (name: string): Value | undefined => {
-    const value = (names === undefined ? undefined : ownProperty(names, name)) ?? resolve(site, name);
+  const find: VariableLookup = (name, isVariable = false) => {
+    const value = isVariable
+      ? variableOnly(site, name, names)
+      : ((names === undefined ? undefined : ownProperty(names, name)) ?? resolve(site, name));
     const isExecution = value === undefined && name === 'execution' && isCamunda7(site.scope);
     if (!isExecution) return value;
     return executionOf(calledInstanceId(step.context.instanceId, site.scope.callId), site.elementId);

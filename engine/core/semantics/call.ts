@@ -1,14 +1,15 @@
-/**
- * Channel calls: a request goes out under a key of its own, and the task waits for what comes home under it.
- *
- * A `registered:` function is the same call on an internal channel, so that there is one way to wait for work.
- */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { isContext, setProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
 import { isCamunda7, loopCounts } from '../data/camunda7-variables.ts';
+/**
+ * Channel calls: a request goes out under a key of its own, and the task waits for what comes home under it.
+ *
+ * A `registered:` function is the same call on an internal channel, so that there is one way to wait for work.
+ */
+import { codeHeaders } from '../data/code-work.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
@@ -129,7 +130,9 @@ function requestOf(
   const { job } = node;
   const channels = channelsAt(step, token.scope);
   const evaluated = evaluateHeaders(step, token, node.headers);
-  const headers = job === undefined ? evaluated : { ...evaluated, ...job.headers };
+  const ofCode =
+    job?.code && codeHeaders(step, token, job.code, channels?.acceptsJobs?.(target.channel) !== false);
+  const headers = job === undefined ? evaluated : { ...evaluated, ...job.headers, ...ofCode };
   const body =
     more === undefined ? requestBody(step, token, node) : { ...requestBody(step, token, node), ...more };
   // A computed type has the priority of the channel that stands for all of them.
@@ -165,8 +168,13 @@ function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
 }
 
 /** Takes the answer over: into the `q:output` variable, else a context property by property. */
-export function takeAnswer({ scope }: LiveToken, node: ServiceTask, answer: Value): void {
-  if (node.outputVariable !== null) assign(scope, node.outputVariable, answer);
+export function takeAnswer({ scope, message }: LiveToken, node: ServiceTask, answer: Value): void {
+  const result = node.job?.code?.facts.resultVariable;
+  if (result !== undefined) {
+    // A worker either names its variables, the result among them, or answers with the result alone.
+    const isNamed = isContext(answer) && (message?.isNamed === true || Object.hasOwn(answer, result));
+    assignAll(scope, isNamed ? { [result]: null, ...answer } : { [result]: answer });
+  } else if (node.outputVariable !== null) assign(scope, node.outputVariable, answer);
   else if (isContext(answer)) assignAll(scope, answer);
   else assign(scope, node.responseSource?.variable ?? 'payload', answer);
 }

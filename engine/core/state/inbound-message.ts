@@ -13,6 +13,8 @@ export interface InboundMessage {
   /** Under which it is recorded, for the history; null: under none. Absent: nobody has said. */
   readonly dedupKey?: DedupKey | null;
   readonly scoped?: ScopedResult;
+  /** The payload is a worker's variables by name, and cannot be one value. */
+  readonly isNamed?: true;
 }
 
 /** The two parts of a Camunda 7 worker's result. The payload has both, for processes that do not tell them apart. */

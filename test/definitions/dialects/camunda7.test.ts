@@ -105,10 +105,10 @@ describe('code of Camunda 7', () => {
       '<camunda:field name="a" stringValue="x"/><camunda:field name="b"><camunda:expression>${bean.next()}</camunda:expression></camunda:field><camunda:field name="c" expression="${bean.x()}"/>';
     const text = vendorFile(node('serviceTask', 'camunda:class="org.example.Pay"', fields));
     const unbound = 'SUTRA.DIALECT.TASK_UNBOUND';
-    const process = vendorProcess(text, { unboundTasks: 'external-task' }, [unbound, unbound, unbound]);
+    const process = vendorProcess(text, { unboundTasks: 'external-task' }, [unbound]);
     assert.deepEqual(
-      nodeOf(process, 'n', 'serviceTask').headers.map(({ name }) => name),
-      ['a'],
+      nodeOf(process, 'n', 'serviceTask').job.code.operands.map(({ name, expression }) => [name, expression !== null]),
+      [['a', true], ['b', false], ['c', false]],
     );
     const external = vendorFile(node('serviceTask', 'camunda:type="external" camunda:topic="pay"', fields));
     assert.equal(compileVendor(external).findings[0]?.code, 'SUTRA.DIALECT.EXPRESSION_REFUSED');
@@ -116,7 +116,7 @@ describe('code of Camunda 7', () => {
 
   test('a script in another language too', () => {
     const text = vendorFile(
-      node('scriptTask', 'scriptFormat="groovy"', '', '<bpmn:script>x = 1</bpmn:script>'),
+      node('scriptTask', 'scriptFormat="groovy"', '', '<bpmn:script>new Pay().run()</bpmn:script>'),
     );
     assert.equal(compileVendor(text).findings[0]?.code, 'SUTRA.DIALECT.CODE_NOT_EXECUTED');
     const process = vendorProcess(text, { unboundTasks: 'external-task' }, ['SUTRA.DIALECT.TASK_UNBOUND']);
@@ -179,9 +179,9 @@ describe('data of Camunda 7', () => {
     assert.deepEqual(mappingsOf(nodeOf(process, 'n', 'task')).outputs, ['"1" -> out']);
   });
 
-  test('a script is refused', () => {
+  test('a script without a translation is refused', () => {
     const input =
-      '<camunda:inputParameter name="a"><camunda:script scriptFormat="groovy">1</camunda:script></camunda:inputParameter>';
+      '<camunda:inputParameter name="a"><camunda:script scriptFormat="groovy">new Date()</camunda:script></camunda:inputParameter>';
     const { processes, findings } = compileVendor(vendorFile(node('userTask', '', io(input))));
     assert.deepEqual(processes, []);
     assert.ok(findings.every(({ code }) => code.startsWith('SUTRA.DIALECT.')));
@@ -284,7 +284,7 @@ describe('a loop of Camunda 7', () => {
     });
   }
 
-  test('counts as BPMN does', () => {
+  test('has the counts by their own names', () => {
     const condition =
       '<bpmn:completionCondition>${nrOfCompletedInstances/nrOfInstances >= 0.5}</bpmn:completionCondition>';
     const text = vendorFile(
@@ -292,7 +292,7 @@ describe('a loop of Camunda 7', () => {
     );
     const task = nodeOf(vendorProcess(text), 'n', 'userTask');
     assert.ok(task.loop?.kind === 'multiInstance');
-    assert.match(task.loop.completionCondition?.text ?? '', /numberOfCompletedInstances.*numberOfInstances/);
+    assert.match(task.loop.completionCondition?.text ?? '', /nrOfCompletedInstances.*nrOfInstances/);
   });
 });
 

@@ -100,7 +100,7 @@ for (const [format, script, expected] of [
     { a: 'x "y"', b: -1, c: true },
   ],
   ['juel', "${execution.setVariable('a', 1 + 1)}", { a: 2 }],
-  ['groovy', 'execution.setVariable("a", "$b")', null],
+  ['groovy', 'execution.setVariable("a", "${b()}")', null],
   ['javascript', 'execution.setVariable("a", 010)', null],
   ['javascript', 'execution.setVariable("a", 1); print(a)', null],
 ] as const) {

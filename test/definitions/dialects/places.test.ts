@@ -32,7 +32,7 @@ const rows: readonly (readonly [what: string, inside: string, code: string])[] =
   ],
   [
     'the name of a variable, found by the reader',
-    node('scriptTask', '', '<zeebe:script expression="=1" ▮resultVariable="a.b"/>'),
+    node('scriptTask', '', '<zeebe:script expression="=1" ▮resultVariable="a@b"/>'),
     'SUTRA.Q.VALUE_INVALID',
   ],
   [

@@ -1,3 +1,8 @@
+import { createHash } from 'node:crypto';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { quoteText } from '../../../../base/quote-text.ts';
+import { runInSlices } from '../../../../base/steps.ts';
+import type { Settings } from '../../../../config/settings.ts';
 /**
  * Builds a package from the files of an upload. Camunda deploys files, but our deployment is a package with an identity.
  *
@@ -8,11 +13,7 @@
  * U3 A file that no package can use is left out with a note, or refused if leaving it out would change what runs.
  * U4 Of the package options that the operator allows, an upload gets the fewest with which it compiles.
  */
-import { createHash } from 'node:crypto';
-import { EngineError } from '../../../../base/engine-error.ts';
-import { quoteText } from '../../../../base/quote-text.ts';
-import { runInSlices } from '../../../../base/steps.ts';
-import type { Settings } from '../../../../config/settings.ts';
+import type { Runner } from '../../../../definitions/dialects/dialect-context.ts';
 import type { TranslateOptions } from '../../../../definitions/dialects/translate.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { parseForm } from '../../../../definitions/forms/parse-form.ts';
@@ -109,13 +110,12 @@ export async function packageOfFiles(
     );
   }
   // Applications upload their models at every start. That must not move a deployment to the current edition.
-  const same = active.find(
-    (model) => !hasBehaviour(model, 'uploaded-forms') && model.identity.version === versionOf(models),
-  );
+  const same = active.find((model) => isEarlierUpload(model, taken, models));
   if (same !== undefined) {
     const reason = 'is a form, which the release that first stored these models did not keep';
     for (const { path } of taken)
-      if (path.startsWith('forms/')) leftOut.push({ fileName: path.slice('forms/'.length), reason });
+      if (path.startsWith('forms/') && !hasBehaviour(same, 'uploaded-forms'))
+        leftOut.push({ fileName: path.slice('forms/'.length), reason });
     return {
       files: same.files,
       folderName: folderNameOf(tenant, same.identity.module, same.identity.version),
@@ -135,7 +135,7 @@ export async function packageOfFiles(
     return { files: all, folderName, model };
   };
   let options = timeToLiveOption(compat, active, version);
-  let probe = await compile('probe', options);
+  let probe = await compile('probe', { ...options, ...leftToWorkers(compat) });
   for (const more of allowedOptions(compat)) {
     if (probe.model !== null) break;
     options = { ...options, ...more };
@@ -155,23 +155,42 @@ function timeToLiveOption(
   return usesTimeToLive === true ? { usesTimeToLive } : {};
 }
 
-function allowedOptions({
-  runsCodeAsTasks,
-  ignoresListeners,
-}: Settings['compat']): readonly TranslateOptions[] {
+function isEarlierUpload(model: PackageModel, all: readonly PackageFile[], models: readonly PackageFile[]): boolean {
+  return !hasBehaviour(model, 'code-as-work') && model.identity.version === versionOf(hasBehaviour(model, 'uploaded-forms') ? all : models);
+}
+
+/** With code as tasks, a script or connector is a worker's unless the operator says otherwise. */
+function leftToWorkers(compat: Settings['compat']): TranslateOptions {
+  const runner = (translates?: boolean): Runner | undefined =>
+    compat.runsCodeAsTasks === true && translates !== true ? 'worker' : undefined;
+  return { scripts: runner(compat.translatesScripts), connectors: runner(compat.translatesConnectors) };
+}
+
+function allowedOptions(compat: Settings['compat']): readonly TranslateOptions[] {
+  const codeAsTasks: TranslateOptions = {
+    unboundTasks: 'external-task',
+    scripts: compat.translatesScripts === true ? 'translate' : undefined,
+    connectors: compat.translatesConnectors === true ? 'translate' : undefined,
+    codeChannel: compat.codeTopic ?? undefined,
+  };
   return [
-    ...(runsCodeAsTasks === true ? [{ unboundTasks: 'external-task' } as const] : []),
-    ...(ignoresListeners === true ? [{ listeners: 'ignore' } as const] : []),
+    ...(compat.runsCodeAsTasks === true ? [codeAsTasks] : []),
+    ...(compat.ignoresListeners === true ? [{ listeners: 'ignore-unsupported' } as const] : []),
   ];
 }
 
-/** A `package.yaml` with these keys that allows whatever one of `options` allows. */
+/** A `package.yaml` with these keys that allows whatever one of `options` allows. The first that says something wins. */
 export function manifestOf(keys: object, options: readonly TranslateOptions[]): PackageFile {
+  const said = (key: keyof TranslateOptions): unknown =>
+    options.map((each) => each[key]).find((value) => value !== undefined && value !== 'refuse');
   const manifest = {
     ...keys,
-    'unbound-tasks': options.find(({ unboundTasks }) => unboundTasks === 'external-task')?.unboundTasks,
-    listeners: options.find(({ listeners }) => listeners === 'ignore')?.listeners,
-    'history-time-to-live': options.find(({ usesTimeToLive }) => usesTimeToLive === true)?.usesTimeToLive,
+    'unbound-tasks': said('unboundTasks'),
+    listeners: said('listeners'),
+    scripts: said('scripts'),
+    connectors: said('connectors'),
+    'code-channel': said('codeChannel'),
+    'history-time-to-live': said('usesTimeToLive'),
   };
   return { path: PACKAGE_FILE, content: new TextEncoder().encode(`${JSON.stringify(manifest, null, 2)}\n`) };
 }

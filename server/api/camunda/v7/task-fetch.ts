@@ -1,13 +1,14 @@
+import { traceOf } from '../../../../base/trace-context.ts';
+import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
+import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 /**
  * `POST external-task/fetchAndLock`: the task service's fetch, with Camunda's request and response fields.
  *
  * F1 A poll without `asyncResponseTimeout` is answered at once. Any other ends by that timeout.
  * F2 A task that does not reach the client is unlocked.
  */
-import { traceOf } from '../../../../base/trace-context.ts';
-import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
-import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
-import { hasBehaviour } from '../../../../definitions/edition.ts';
+import { CODE_HEADER } from '../../../../definitions/model/vendor-model.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../../../../definitions/values/value.ts';
 import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
@@ -124,6 +125,7 @@ async function lockedViews(
     const variables =
       topic?.wantsLocalVariables === true ? localVariablesOf(model, task.elementId, all) : all;
     const properties = topic?.wantsProperties === true ? model.process?.extensionProperties : undefined;
+    const code = task.headers[CODE_HEADER];
     const deserialises =
       topic?.wantsDeserialised === true && hasBehaviour(model.process, 'camunda7-deserialised-values');
     return {
@@ -131,7 +133,11 @@ async function lockedViews(
       errorDetails: lastErrorDetails,
       variables: writeVariables(variables, topic?.variables, deserialises),
       // The only strings besides the variables that Camunda's clients hand to a handler.
-      extensionProperties: { ...traceOf(task.headers), ...properties?.get(task.elementId) },
+      extensionProperties: {
+        ...traceOf(task.headers),
+        ...(code !== undefined && { [CODE_HEADER]: code }),
+        ...properties?.get(task.elementId),
+      },
     };
   });
 }

@@ -90,7 +90,7 @@ async function completionOf(
 ): Promise<TaskCompletion> {
   const variables = await reported(services, lock, fields, 'variables');
   const local = await reported(services, lock, fields, 'localVariables');
-  const result = jsonResult(mergeContext(variables, local));
+  const result = { isNamed: true, ...jsonResult(mergeContext(variables, local)) } as const;
   if (Object.keys(local).length === 0) return { completionId: null, result, ...lock };
   const scoped = { variables: jsonResult(variables).body, local: jsonResult(local).body };
   return { completionId: null, result: { scoped, ...result }, ...lock };
