@@ -12,6 +12,7 @@ const loaders: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['lint', async () => (await import('./lint-command.ts')).lintCommand()],
   ['simulate', async () => (await import('./simulate-command.ts')).simulateCommand()],
   ['convert', async () => (await import('./convert-command.ts')).convertCommand()],
+  ['assess', async () => (await import('./assess/assess-command.ts')).assessCommand()],
   ['decide', async () => (await import('./decide-command.ts')).decideCommand()],
   ['deploy', async () => (await import('./deploy-command.ts')).deployCommand()],
   ['import-instances', async () => (await import('./import/import-command.ts')).importCommand()],

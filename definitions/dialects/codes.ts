@@ -24,14 +24,14 @@ export const dialectCodes = {
   ),
   'SUTRA.DIALECT.CODE_NOT_EXECUTED': row(
     'A task or listener is code of another engine: a Java class, a bean, a script in another language.',
-    'Make the task an external task and run its code in a worker, or say `unbound-tasks: external-task` in package.yaml.',
+    'Make the task an external task and run its code in a worker, or say `unbound-tasks: external-task` in package.yaml. `sutra assess` names the settings that a project needs.',
   ),
   'SUTRA.DIALECT.TASK_UNBOUND': warning(
     'The work of a task is code of another engine or not given, and package.yaml makes it an external task (a warning).',
     'Let a worker fetch the channel that the finding names.',
   ),
   'SUTRA.DIALECT.LISTENER_IGNORED': warning(
-    'A listener of another engine is left out, because package.yaml says `listeners: ignore` (a warning).',
+    'A listener of another engine is left out, because `listeners` in package.yaml or `sutra.compat.ignore-listeners` allows that (a warning).',
     'See that nothing of the process depends on what it did.',
   ),
   'SUTRA.DIALECT.RESULT_DIFFERS': warning(

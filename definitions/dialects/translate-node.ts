@@ -6,6 +6,7 @@ import { shown } from '../xml/shown.ts';
 import { filled, writtenAttribute } from '../xml/source-text.ts';
 import {
   addIndexVariable,
+  dropLoopMarker,
   hasCallMapping,
   mapCall,
   mapCallBinding,
@@ -100,6 +101,7 @@ export function translateNode(
   const translate = Object.hasOwn(TRANSLATORS, draft.localName) ? TRANSLATORS[draft.localName] : undefined;
   translate?.(context, draft, around);
   addIndexVariable(context, draft);
+  dropLoopMarker(context, draft);
   mapIo(context, draft);
   mapInputOutput(context, draft);
   addFirstEditionOutput(context, draft);

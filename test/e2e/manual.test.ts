@@ -102,6 +102,16 @@ describe('the manual', () => {
   }
 
   if (hasCurl) {
+    it('assesses, deploys and serves a Camunda project, as the page on coming from Camunda says', async (t) => {
+      const session = await PageSession.open();
+      t.after(() => session.close());
+      await session.install('.bin');
+      await session.follow({ kind: 'file', path: 'package.json', text: '{"type": "module"}' });
+      const steps = stepsOf(read('docs/camunda.md'));
+      assert.match(steps.at(-1).output, /24 of bolt/);
+      for (const step of steps) await session.follow(step);
+    });
+
     it('correlates two payments and asks a person, as the page on messages and people says', async () => {
       assert.match(await follow(stepsOf(read('docs/messages-and-people.md'))), /messageUnbuffered/);
     });

@@ -1,4 +1,5 @@
 /** Writes `docs/reference/models.md`: every extension of the modelers that we know, and what becomes of it. */
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { dialectRegistries } from '../../definitions/dialects/check-names.ts';
 import type { DialectRegistry, ExtensionRow, ExtensionStatus } from '../../definitions/dialects/registry.ts';
 import { GENERATED, line } from './markdown.ts';
@@ -26,146 +27,144 @@ export function modelsPage(): string {
     [
       '# Models of other engines',
       GENERATED,
-      `You can deploy files from the modelers of Camunda 8 (Zeebe), Camunda 7, its forks and jBPM unchanged. Sutra translates their
-extensions into BPMN and its own \`q:\` vocabulary; findings still point at the line that the author wrote. An extension that
-cannot be translated is refused with a code ([errors.md](errors.md)), a place and a remedy. Where an element runs with a known
-difference, a warning says so. A name in a vendor's namespace that is not listed here is not executed, and gets a warning because
-the vendor's engine may act on it. Other namespaces are ignored. A package stored by an earlier release keeps the meaning that it
-had then ([packages.md](packages.md#versions)). The tables below give each extension one of these statuses:
-
-- **executed**: it has the same meaning as in the vendor's engine.
-- **kept**: it is meant for people and tools. It stays in the file, and the engine does not read it.
-- **accepted**: it has no effect, because Sutra already behaves that way or the setting does not apply.
-- **code**: it names code for another engine. It is refused, or becomes an external task if the package allows that.
-- **listener**: it is refused, or skipped if the package allows that.
-- **refused**: the package is not deployed. A blank value, or one that switches the feature off, is accepted.
-
-${BEHAVIOUR}`,
+      BEHAVIOUR,
       publicModelsSection(),
+      `## Extensions\n\n${STATUSES}`,
       ...dialectRegistries.map(registrySection),
     ].join('\n\n') + '\n'
   );
 }
 
-const BEHAVIOUR = `## Work
+const BEHAVIOUR = `Files from the modelers of Camunda 7, its forks, Camunda 8 (Zeebe) and jBPM deploy unchanged. What cannot be translated is refused
+with its line and a remedy, and a known difference gets a warning. [Coming from Camunda](../camunda.md) is the guide. A package that an
+earlier release stored keeps [the meaning that it had](editions.md).
 
-A topic or job type becomes a pull channel of the same name, which workers use like any other
-([external-tasks.md](external-tasks.md)). If \`channels.yaml\` does not declare the channel, Sutra adds it with the operator's
-defaults and warns with \`SUTRA.PACKAGE.CHANNEL_ADDED\`.
+A file counts as Camunda 7's if it declares a namespace of that engine or a fork. Without a Zeebe namespace, it also counts by its
+\`modeler:executionPlatform\`, by a target namespace of one of those projects, or by conditions in \`\${…}\`. It never counts if it declares
+\`urn:sutra:q:1.0\` or its platform is \`Camunda Cloud\`, or if it names no platform and has Zeebe jobs but no such conditions.
 
-A job type or topic may be an expression, which is evaluated when the task begins, after its input mappings. The package then
-gets the pull channel \`*\`, and workers fetch its tasks under whatever name the expression gives. Declare \`*\` in
-\`channels.yaml\` to give these tasks a policy; the list of topics does not count them. A job's \`retries\` come from \`task: retries\` of its channel, else from the
-model, else from the operator's default. More than \`sutra.external-task.max-retries\` is an error.
+## Work
 
-Java classes, beans and scripts in other languages are not run. A task that needs one is refused, unless \`package.yaml\` says
+A topic or job type becomes a [pull channel](external-tasks.md) of that name, which is added if \`channels.yaml\` does not declare it.
+One that is an expression is evaluated after the input mappings. Its tasks take their policy from the channel \`*\`, and the list of topics
+does not count them. A job's \`retries\` come from \`task: retries\` of its channel, else from the model, else from the operator's default.
+More than \`sutra.external-task.max-retries\` is an error.
 
-\`\`\`yaml
-labels: { tenant: acme, module: billing, version: '1.0.0' }
-unbound-tasks: external-task
-listeners: ignore
-\`\`\`
+## Code
 
-Both settings default to \`refuse\`, because such a task waits for ever unless somebody has written its worker. For uploads through
-a Camunda API, the operator sets \`sutra.compat.code-as-tasks\` and \`sutra.compat.ignore-listeners\` instead.
+The engine runs no Java and evaluates no script as code. A model with code that has no translation is refused, because its task would wait
+for ever without a worker. These options change that. An upload gets those of the operator's settings that it needs.
 
-- \`unbound-tasks: external-task\` turns such tasks, and tasks without an implementation, into external tasks. The channel is
-  named after the class or bean, else \`<process id>.<element id>\`. A warning names each channel. The task waits until a worker
-  completes it. The fields of a class become task headers; a field that is itself code is left out, with a warning.
-- \`listeners: ignore\` skips listeners, with a warning for each. Their code does not run.
+| in \`package.yaml\` | \`sutra.compat.…\` | effect |
+| --- | --- | --- |
+| \`unbound-tasks: external-task\` | \`code-as-tasks\` | Code, and a task without an implementation, becomes a worker's task. Its channel is named after the class or bean, else \`<process id>.<element id>\`. |
+| \`code-channel: NAME\` | \`code-topic\` | All those tasks are on this one channel. |
+| \`scripts: translate\` | \`translate-scripts\` | The engine evaluates [simple scripts](#scripts) of tasks and listeners. This is the default without \`unbound-tasks\`; with it, the default is \`worker\`. |
+| \`connectors: translate\` | \`translate-connectors\` | The same for [HTTP connectors](#connectors). |
+| \`listeners: ignore-unsupported\` | \`ignore-listeners\` | [Listeners](#listeners) that cannot run are left out, each with a warning. |
+| \`listeners: ignore\` | | So are those that need a worker. |
 
-An execution listener of Camunda 8 runs as a service task before or after its element, with the id \`<element>.before.1\` or
-\`<element>.after.1\`. Unlike there, the variables that it returns are not local to the element, and the element's boundary
-events do not interrupt it. An activity with input mappings or a loop runs with its listeners in a sub-process
-\`<element>.scope\`, so they see the inputs and run for each instance. A listener is refused at the end of a process, and where no
-task can stand for it ([camunda8.md](camunda8.md#differences-in-models) lists the cases).
+### What a worker is told
 
-An execution listener of Camunda 7 runs as a task in the same way, or as \`<flow>.take.1\` on a flow. The rules for tasks apply:
-\`\${execution.setVariable('name', value)}\` is evaluated, and a class or bean needs \`unbound-tasks: external-task\`. It is
-refused on an activity with a loop, or with mappings unless it only sets variables that they do not use. Task listeners are refused.
+The header \`sutra-work\` of a task for Camunda 7 code is a JSON object. A Camunda 7 client finds it in \`extensionProperties\`.
+
+| property | value |
+| --- | --- |
+| \`kind\` | \`class\`, \`bean\` (a delegate expression), \`expression\`, \`script\`, \`connector\` or \`other\` |
+| \`class\`, \`bean\`, \`method\`, \`arguments\` | What to call: a delegate, an expression that is one call of a bean, or a script that only makes an object and calls it once |
+| \`fields\` | The injected fields, by name. One with a plain value of one line is a header too |
+| \`expression\`; \`language\` with \`script\` or \`resource\` | The code as it was written |
+| \`connector\`, \`inputs\`, \`outputs\` | The connector's id and input parameters, and the texts of the output parameters, which the worker sets |
+| \`resultVariable\` | The variable for the result |
+| \`event\`, \`element\` | Of a listener |
+
+An argument, field or input has its \`text\`, its \`value\`, and \`variable\` if it is only a variable. It has \`error\` in place of \`value\` if the
+engine cannot evaluate it, as for \`execution\` or a bean, or if the task's values would exceed 32,000 characters.
+
+The variables that the worker returns are set, and the result is the one that \`resultVariable\` names. Outside the Camunda 7 API, an answer
+that has no such property is the result as a whole.
+
+With \`unbound-tasks\`, code may also stand in a flow's condition, a parameter, \`camunda:in\`, \`calledElement\`, a loop's collection or cardinality,
+or a timer. A task \`<element>.before.value.1\` then computes it into a variable; for an output, or a condition after an activity, the
+task follows the element. Unlike in Camunda, all such conditions of a gateway are computed. The code is refused where no task can stand, as before
+a join, or if it needs the element's own inputs or the item of its loop.
+
+### Scripts
+
+Simple Groovy and JavaScript is translated into FEEL, with that language's rules for truth, comparison and \`+\`. Numbers are exact decimals.
+
+- Values: literals, lists, maps, variables, properties, indexes, and Groovy's \`"\${order.id}"\`.
+- Operators: arithmetic, comparisons, \`&&\`, \`||\`, \`!\`, \`? :\`, \`?:\` and \`?.\`.
+- Statements: local variables, \`if\`, \`return\`, and \`execution.setVariable\`.
+- Calls: \`getVariable\` and \`hasVariable\` of \`execution\` or \`connector\`, [JUEL's methods](camunda7.md#expressions) and Spin's \`S\`, \`JSON.parse\` and \`JSON.stringify\`.
+
+Conditions and parameters are always translated. So are a script that only sets variables to literals, a JUEL expression or script task,
+and \`\${execution.setVariable('name', value)}\` or \`setProcessBusinessKey\`. A script task without \`scriptFormat\` is JUEL, unless it begins with \`=\`.
+
+### Connectors
+
+\`http-connector\` and \`soap-http-connector\` become an [outbound HTTP channel](http-channel.md#calling-a-rest-api) named
+\`<process id>.<element id>\`. The inputs are \`url\`, \`method\`, \`payload\`, \`contentType\` and a map of \`headers\`. The outputs see \`statusCode\`, \`response\`
+and \`headers\`, whose names are in lower case. Any status is an answer, a redirect is not followed, and a failed connection is retried. A payload
+of a JSON type must be valid JSON. A host that is computed must be listed in \`sutra.outbound.allow\`. A connector with other inputs, a
+computed content type or a parameter without a translation is code for a worker.
+
+### Listeners
+
+An execution listener runs as a task beside its element, with the id \`<element>.before.1\`, \`<element>.after.1\` or \`<flow>.take.1\`. The
+variables that it sets are not local, and the element's boundary events do not interrupt it. It cannot run at the end of a process, or
+where no task can stand ([camunda8.md](camunda8.md#differences-in-models) lists the cases).
+
+In Camunda 8, an activity with input mappings or a loop runs with its listeners in a sub-process \`<element>.scope\`. In Camunda 7 a listener cannot run
+on an activity with a loop, or with mappings unless it only sets variables that they do not use. Nor can a task listener of Camunda 7.
 
 ## Messages
 
-A message event or task without \`q:source\` or \`q:send\` uses the channel with its message's name, with \`-\` for each space.
-If \`channels.yaml\` does not declare that channel, Sutra adds one. Two names in a package that give the same channel get a warning.
+A message without \`q:source\` or \`q:send\` uses the channel of its name, with \`-\` for each space. If \`channels.yaml\` lacks it, it is added:
 
 | the package's models      | the channel                                                                  |
 | ------------------------- | ---------------------------------------------------------------------------- |
 | only wait for the message | http, \`POST /channels/<tenant>/<module>/<name>\`, answered when it is stored |
-| only send it              | pull: a worker takes it to whom it is for                                    |
+| only send it              | pull: a worker takes it to its receiver                                      |
 | do both                   | local, from process to process of the module                                 |
 
-The properties of the message's payload become variables. A message finds its waiting instance in one of two ways:
+The properties of the payload become variables. A message finds its instance by the \`correlationKey\` of a Zeebe subscription, or else by the
+variable \`businessKey\`. It carries the value in the header \`correlation-key\` or \`business-key\`, or in the property of that name.
+A name may be an expression, except where a message is sent or starts a process. A Camunda 7 receive task without a message is completed like a user task.
 
-- With a Zeebe subscription, by its \`correlationKey\`. The message carries the value in the header \`correlation-key\` or the
-  payload property \`correlationKey\`.
-- Otherwise, by the variable \`businessKey\`. The message carries the value in the header \`business-key\` or the payload
-  property \`businessKey\`.
+## Events and gateways
 
-To start a process whose start event has no trigger, call \`POST /sutra/processes/<id>/start\` with variables and a business key.
-An instance of a Camunda 7 model that starts with a \`businessKey\` variable gets an alias of that name.
-
-A message name that is an expression is refused, unless it is a constant.
-
-A Camunda 7 receive task without a message waits until it is triggered. Complete it like a user task.
-
-## Errors
-
-In a model of Camunda 7 or a fork, an \`errorRef\` that matches no \`bpmn:error\` is taken as the error code itself, both for
-throwing and for catching. References to messages and signals must match an element. Camunda 7 has the same rules.
-
-The code of a thrown error or escalation in Camunda 8, and the name of a signal in Camunda 7 and 8, may be an expression. It is
-evaluated when the event is reached. The signal of a process's start event needs a fixed name.
-
-## Gateways
-
-- The condition of a default flow is ignored, as BPMN says, with a warning. This holds for every file.
-- In a Camunda 7 file, the only flow without a condition out of an exclusive gateway that has no default flow is the default,
-  with a warning. Camunda 7 announces the same, but at run time it takes that flow without evaluating the flows that follow it
-  in the file. The warning says when that can matter.
-- In a Camunda 7 file, a flow without a condition out of an inclusive gateway is always taken.
-- In Camunda 7 and 8 files, a flow's condition or a completion condition that gives null is an incident.
-- In Camunda 7 and 8 files, conditions after a parallel or event-based gateway are ignored, with a warning.
+- In Camunda 7, an \`errorRef\` that matches no \`bpmn:error\` is the error code itself. Of two handlers for the same error, the first in the file
+  takes it. An event sub-process may have boundary events, which wait while it runs. An activity whose loop marker has no condition runs once.
+- The code of a thrown error or escalation in Camunda 8, and the name of a signal that starts no process, may be an expression.
+- The condition of a default flow is ignored, with a warning. So is one after a parallel or event-based gateway in a Camunda file.
+- In Camunda 7, a flow without a condition is always taken out of an inclusive gateway. Out of an exclusive one without a default flow, it is the default.
+- In a Camunda file, a condition that gives null is an incident.
 
 ## Expressions
 
-Zeebe's expressions are already FEEL. Camunda 7's JUEL (\`\${…}\`, \`#{…}\`) is translated into FEEL where FEEL has an equivalent:
-operators, properties, indexes and some methods. An expression that calls a bean or a Java class is refused. JUEL's type
-conversions apply, and \`loopCounter\` counts from 0 ([camunda7.md](camunda7.md#expressions)).
-A variable that does not exist is an incident, but only makes the condition of a conditional event false.
-\`execution.getVariable('name')\` gives null instead.
-As in Camunda 7, \`language="http://www.w3.org/1999/XPath"\` is ignored.
-
-A file counts as a Camunda 7 model if it declares a namespace of Camunda 7 or a fork. A file that declares no Zeebe namespace
-also counts if its \`modeler:executionPlatform\` is \`Camunda Platform\`, if its target namespace is at camunda.org, activiti.org, flowable.org
-or operaton.org, or if it has conditions in \`\${…}\`. A file that declares \`urn:sutra:q:1.0\`, or whose platform is
-\`Camunda Cloud\`, never counts. Nor does one that names no platform, has a \`zeebe:taskDefinition\` and has no conditions in \`\${…}\`.
+JUEL (\`\${…}\`, \`#{…}\`) is translated into FEEL, with [its conversions and methods](camunda7.md#expressions). A name always means the variable,
+even if FEEL has a function of that name. A variable that does not exist is an incident, but only makes the condition of a conditional event false.
+\`execution.getVariable(name)\` gives null instead, and its name may be computed. \`loopCounter\` counts from 0. As in Camunda 7,
+\`language="http://www.w3.org/1999/XPath"\` is ignored. An expression of a Camunda file may be twenty times as long as [others](limits.md).
 
 ## Data
 
-Input mappings create local variables of the activity. Output mappings run when its work is done and write to the scope around
-it. In Camunda 7 every variable of the result leaves the activity as well, except a worker's \`localVariables\`.
+Input mappings create local variables of the activity. Output mappings write to the scope around it. In Camunda 7 every variable of the result
+leaves the activity as well, except a worker's \`localVariables\`. Of several \`camunda:in\` or \`camunda:out\` with one target, the last counts. A loop's
+cardinality beside a collection counts the instances. In jBPM, an input without a source is the text that is written, with \`#{…}\` as JUEL.
 
 A file that uses Zeebe's extensions follows Camunda 8's rules:
 
-- With output mappings, only the mapped values leave a task or an event. The rest of a job's result, or of the payload of a
-  message, signal or error, is dropped. If a mapping of an event fails, the payload waits for the retry in a variable named
-  \`payload of <element> <token>\`.
+- With output mappings, only the mapped values leave a task or an event. If a mapping of an event fails, the payload waits for the retry in a
+  variable named \`payload of <element> <token>\`.
 - Mappings run in order, and each sees the results of those before it. A mapping without a source gives null.
-- An input with the target \`address.zip\` creates a local \`address\` with only the mapped properties. An output with that
-  target keeps the other properties.
+- An input with the target \`address.zip\` creates a local \`address\` with only the mapped properties. Such an output keeps the other properties.
 - The variables of a BPMN error go to the event that catches it.
-- If a loop's \`outputElement\` is a variable or a property of one, that variable is local to each instance.
+- If a loop's \`outputElement\` is a variable or a property of one, that variable is local to each instance.`;
 
-In Camunda 7 a loop may have a cardinality beside a collection: the cardinality counts the instances, and each takes the item of
-its number. In a file of jBPM (\`http://www.jboss.org/drools\`) an input without a source is set to the text that is written,
-whatever the language of the file; \`#{…}\` in it is translated as JUEL is.`;
-
-const APPLICATION_SAMPLE = `Those are mostly test models. Of a small sample of application files, 12 of 15 executable BPMN files compile by default, 14 with
-\`unbound-tasks: external-task\`, and 5 of 5 DMN files. Two BPMN files have Java delegates, and one has conditions in the syntax of Zeebe
-before 0.23. The sample is every third \`src/main/resources/order-process.bpmn\` and every second \`src/main/resources/decision.dmn\` in an index of GitHub,
-and every eighth model of camunda-community-hub/camunda-8-examples, less one drawing. A language model retyped the files with their
-structure, settings and expressions but without diagrams and labels, so the figures are an estimate.`;
+const STATUSES = `An extension is *executed* as in its own engine, *kept* for people and tools, *accepted* without an effect, [*code*](#code), a [*listener*](#listeners), or
+*refused* unless its value is blank or switches it off. Any other name in a vendor's namespace gets a warning, and other namespaces are ignored.`;
 
 function publicModelsSection(): string {
   const { alone, allowed, withDecisions, runElsewhere } = publicShares();
@@ -179,13 +178,12 @@ function publicModelsSection(): string {
   return [
     '## How many public models run',
     `The tests deploy ${readPublicModels().length} files published by engines, modelers, linters and the BPMN Model Interchange Working
-Group ([sources](../../CONTRIBUTING.md#the-public-corpus)). ${withDecisions.of} of them are marked as executable. This many of those deploy:`,
+Group ([sources](../../CONTRIBUTING.md#the-public-corpus)). ${withDecisions.of} of them are marked as executable. Most test an engine, and are no applications. This many of those deploy:`,
     [
       line('', 'models', 'share'),
       line('---', '---', '---'),
       share('with the default package settings', alone),
       share('with `unbound-tasks: external-task` and `listeners: ignore`', allowed),
-      share('the same, with stand-ins for decisions whose DMN files are missing', withDecisions),
       share(
         'the same, not counting negative tests and drawings, which their own engine does not run',
         runElsewhere,
@@ -194,33 +192,40 @@ Group ([sources](../../CONTRIBUTING.md#the-public-corpus)). ${withDecisions.of} 
     `The others are refused for these reasons. In the repository, \`${REFUSALS_FILE}\` has the model-labelled
 reason for each file.`,
     [line('class', 'models', 'what it means'), line('---', '---', '---'), ...classes].join('\n'),
-    APPLICATION_SAMPLE,
   ].join('\n\n');
 }
 
 function registrySection(registry: DialectRegistry): string {
   const namespaces = registry.namespaces.map((namespace) => `\`${namespace}\``).join(', ');
   return [
-    `## ${registry.name}`,
+    `### ${registry.name}`,
     `Namespaces: ${namespaces}.`,
     [
       line('extension', 'on or in', 'what we do', 'notes'),
       line('---', '---', '---', '---'),
-      ...registry.rows.toSorted(byName).map((row) => extensionLine(registry, row)),
+      ...extensionLines(registry),
     ].join('\n'),
   ].join('\n\n');
 }
 
-function byName(one: ExtensionRow, other: ExtensionRow): number {
-  return one.name.localeCompare(other.name) || one.kind.localeCompare(other.kind);
+/** Names that have the same status and note share a line. */
+function extensionLines({ prefix, rows }: DialectRegistry): readonly string[] {
+  const groups = new Map<string, ExtensionRow[]>();
+  for (const row of rows.toSorted((one, other) => one.name.localeCompare(other.name)))
+    getOrAdd(groups, `${row.status} ${row.note}`, () => []).push(row);
+  return [...groups.values()].flatMap((group) => {
+    const names = group.map(({ kind, name }) =>
+      kind === 'element' ? `\`<${prefix}:${name}>\`` : `\`${prefix}:${name}\``,
+    );
+    const owners = ownersInWords(group.map(({ on }) => on));
+    return group
+      .slice(0, 1)
+      .map(({ status, note }) => line([...new Set(names)].join(', '), owners, STATUS_WORDS[status], note));
+  });
 }
 
-function extensionLine({ prefix }: DialectRegistry, { kind, name, on, status, note }: ExtensionRow): string {
-  const written = kind === 'element' ? `\`<${prefix}:${name}>\`` : `\`${prefix}:${name}\``;
-  return line(written, ownersInWords(on), STATUS_WORDS[status], note);
-}
-
-function ownersInWords(on: readonly string[] | null): string {
-  if (on === null) return 'any';
-  return on.length > 12 ? 'flow nodes' : on.map((owner) => `\`${owner}\``).join(', ');
+function ownersInWords(lists: readonly (readonly string[] | null)[]): string {
+  const owners = [...new Set(lists.flatMap((on) => on ?? []))];
+  if (lists.includes(null)) return 'any';
+  return owners.length > 12 ? 'flow nodes' : owners.map((owner) => `\`${owner}\``).join(', ');
 }

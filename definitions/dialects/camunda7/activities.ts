@@ -4,7 +4,7 @@ import { bpmnChildren } from '../../bpmn/read/context.ts';
 import { noteRead } from '../juel/variables.ts';
 /** Camunda 7: data, calls and loops of activities. */
 import { hasBehaviour } from '../../edition.ts';
-import type { XmlElement } from '../../xml/document.ts';
+import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import {
   filled,
@@ -16,7 +16,14 @@ import {
   writtenText,
 } from '../../xml/source-text.ts';
 import { camunda7Binding } from '../called-versions.ts';
-import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
+import {
+  type DialectContext,
+  isCorrected,
+  labelOf,
+  made,
+  refuse,
+  warnOfDifference,
+} from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { isFeelName } from '../juel/feel-text.ts';
 import { feelOfJuel, feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
@@ -298,6 +305,19 @@ export function mapLoop(context: DialectContext, draft: ElementDraft, node: XmlE
   draft.addExtension(
     context.make.q('loop', written, { collection: items ?? { ...written, text: 'null' }, item }),
   );
+}
+
+/** Camunda 7 does not read the loop marker, and its Modeler draws one without a condition. */
+export function dropLoopMarker(context: DialectContext, draft: ElementDraft): void {
+  const [marker] = draft.bpmn('standardLoopCharacteristics');
+  if (marker === undefined || !context.isCamunda7 || !hasBehaviour(context, 'camunda7-readings')) return;
+  if (bpmnChildren(marker, 'loopCondition').length > 0 || attributeOf(marker, 'loopMaximum') !== null) return;
+  warnOfDifference(
+    context,
+    made(context, marker, ''),
+    `${labelOf(draft.base)} has a loop marker without a condition, and runs once, as in Camunda 7`,
+  );
+  draft.dropChildren((child) => child === marker);
 }
 
 /** `elementIndexVariable` of Activiti and Flowable. Called for the activity around the loop. */

@@ -12,8 +12,7 @@ const NODES = `${ACTIVITIES} ${EVENTS} ${GATEWAYS}`;
 const DURABLE = 'every step is durable here';
 const BINDING =
   '`q:call`: `latest` (the default), `deployment`, `version` or `versionTag`; a version or tag may be JUEL';
-const UNBOUND =
-  'code of another engine: make the task an external task, `camunda:type="external" camunda:topic="…"`, and run the code in a worker; or `unbound-tasks: external-task` in `package.yaml`';
+const UNBOUND = 'work for a worker, unless it has a translation';
 const LISTENER = 'a listener would not run: make what it does a task of the process';
 const HISTORY = 'history is kept as `sutra.instance.retention` says';
 const FORM =
@@ -35,7 +34,7 @@ export const camunda7: DialectRegistry = {
       [],
       'conditionExpression condition',
       'resource',
-      'scripts are not run: write the condition as an expression',
+      'a script in a file is not read: write the condition into the model',
     ),
     ...rows('element', 'refused', 'startEvent endEvent', 'in out', 'map the variables on the call activity'),
     ...rows(
@@ -265,9 +264,9 @@ export const camunda7: DialectRegistry = {
       'code',
       'inputParameter outputParameter list entry executionListener taskListener',
       'script',
-      'FEEL and JUEL in a parameter are evaluated; other languages are not run',
+      UNBOUND,
     ),
-    ...rows('attribute', 'code', 'script', 'scriptFormat resource', 'scripts are not run'),
+    ...rows('attribute', 'code', 'script', 'scriptFormat resource', UNBOUND),
     ...rows(
       'element',
       'mapped',
@@ -307,19 +306,13 @@ export const camunda7: DialectRegistry = {
     ),
     ...rows('element', 'code', CALLS, 'connector', UNBOUND),
     ...rows('element', 'code', 'connector', 'connectorId', UNBOUND),
-    ...rows(
-      'element',
-      'code',
-      'connector',
-      'inputOutput',
-      'part of the connector; a worker that replaces it does not get these',
-    ),
+    ...rows('element', 'code', 'connector', 'inputOutput', UNBOUND),
     ...rows(
       'element',
       'mapped',
       `${CALLS} connector executionListener taskListener`,
       'field',
-      'a header of the external task that the task becomes; else with its class',
+      'a header of the task, and a field of its code',
     ),
     ...rows(
       'attribute',

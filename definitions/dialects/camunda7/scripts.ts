@@ -47,7 +47,7 @@ export function bindScriptTask(context: DialectContext, draft: ElementDraft): vo
 
 /** Source: ScriptingEngines.DEFAULT_SCRIPTING_LANGUAGE. After `=` it is FEEL, as in a condition. */
 function isDefaultJuel(context: DialectContext, draft: ElementDraft, script: Written): boolean {
-  if (!context.isCamunda7 || /^(?:=|$)/.test(script.text)) return false;
+  if (!context.isCamunda7 || script.text.startsWith('=') || draft.bpmn('script').length === 0) return false;
   if (!isCorrected(context, 'camunda7-readings', script, 'this script is read as FEEL')) return false;
   const message = `${labelOf(draft.base)} names no scriptFormat, so its script is JUEL, and without \${…} only a text, as in Camunda 7`;
   if (!isJuel(script.text)) warnOfDifference(context, script, message);
@@ -70,8 +70,8 @@ export function bindScript(context: DialectContext, draft: ElementDraft, script:
   )
     return;
   // Earlier releases gave a worker the JUEL script of a listener, and refused a bean in that of a task.
-  const isOfTask = draft.base.localName === 'scriptTask';
-  if (isJuelScript && text.text !== '' && (isOfTask || context.translatesScripts)) {
+  const isOfTask = draft.bpmn('script').length > 0;
+  if (isJuelScript && (isOfTask || (context.translatesScripts && text.text !== ''))) {
     const isCode =
       context.isCamunda7 &&
       hasBehaviour(context, 'code-as-work') &&

@@ -14,42 +14,87 @@ const listening = inARow({
   ask: '<bpmn:userTask id="ask"><bpmn:extensionElements><camunda:taskListener event="create" class="a.B"/></bpmn:extensionElements></bpmn:userTask>',
 });
 
-const simple = (id) => element('scriptTask', id, 'scriptFormat="groovy"', '', '<bpmn:script>execution.setVariable("b", a + 1)</bpmn:script>');
+const simple = (id) =>
+  element(
+    'scriptTask',
+    id,
+    'scriptFormat="groovy"',
+    '',
+    '<bpmn:script>execution.setVariable("b", a + 1)</bpmn:script>',
+  );
 
 function connector(id, url) {
   const headers = `<camunda:map><camunda:entry key="Content-Type">application/json</camunda:entry><camunda:entry key="Authorization">Bearer \${token}</camunda:entry></camunda:map>`;
-  const inputs = input('url', url) + input('method', 'PUT') + input('headers', headers) + input('payload', '{"b": ${b}}');
-  const outputs = output(`${id}Status`, '${statusCode}') + output(`${id}Why`, script('javascript', 'S(response).prop("why").stringValue();'));
-  return element('serviceTask', id, '', `<camunda:connector>${io(inputs + outputs)}<camunda:connectorId>http-connector</camunda:connectorId></camunda:connector>`);
+  const inputs =
+    input('url', url) + input('method', 'PUT') + input('headers', headers) + input('payload', '{"b": ${b}}');
+  const outputs =
+    output(`${id}Status`, '${statusCode}') +
+    output(`${id}Why`, script('javascript', 'S(response).prop("why").stringValue();'));
+  return element(
+    'serviceTask',
+    id,
+    '',
+    `<camunda:connector>${io(inputs + outputs)}<camunda:connectorId>http-connector</camunda:connectorId></camunda:connector>`,
+  );
 }
 
 for (const target of testDatabases()) {
   test(`one worker serves all code, and the engine runs scripts and connectors, on ${target.name}`, async (t) => {
     const requests = [];
-    const peer = createServer(async (request, response) => {
+    const peer = createServer((request, response) => void answer(request, response));
+    const answer = async (request, response) => {
       requests.push([request.method, request.url, request.headers.authorization, await text(request)]);
-      response.writeHead(request.url === '/orders/7' ? 200 : 503, { 'content-type': 'application/json' }).end('{"why": "so"}');
-    });
+      response
+        .writeHead(request.url === '/orders/7' ? 200 : 503, { 'content-type': 'application/json' })
+        .end('{"why": "so"}');
+    };
     await new Promise((resolve) => peer.listen(0, '127.0.0.1', resolve));
     const origin = `http://127.0.0.1:${peer.address().port}`;
     const database = await target.open();
-    const settings = ['CAMUNDA7', 'CODE_AS_TASKS', 'TRANSLATE_SCRIPTS', 'TRANSLATE_CONNECTORS', 'IGNORE_LISTENERS'];
+    const settings = [
+      'CAMUNDA7',
+      'CODE_AS_TASKS',
+      'TRANSLATE_SCRIPTS',
+      'TRANSLATE_CONNECTORS',
+      'IGNORE_LISTENERS',
+    ];
     const env = Object.fromEntries(settings.map((name) => [`SUTRA_COMPAT_${name}`, 'true']));
-    const engine = await TestEngine.start({ database, env: { ...env, SUTRA_COMPAT_CODE_TOPIC: 'java', SUTRA_OUTBOUND_ALLOW: origin } });
+    const engine = await TestEngine.start({
+      database,
+      env: { ...env, SUTRA_COMPAT_CODE_TOPIC: 'java', SUTRA_OUTBOUND_ALLOW: origin },
+    });
     t.after(async () => {
       await engine.stop();
       await database.close();
       peer.close();
     });
-    const ask = element('serviceTask', 'ask', 'camunda:expression="${stock.has(b)}" camunda:resultVariable="has"');
-    const tasks = simple('add') + connector('fixed', `${origin}/orders/\${id}`) + connector('computed', '${base}/down') + ask + external('last');
+    const ask = element(
+      'serviceTask',
+      'ask',
+      'camunda:expression="${stock.has(b)}" camunda:resultVariable="has"',
+    );
+    const tasks =
+      simple('add') +
+      connector('fixed', `${origin}/orders/\${id}`) +
+      connector('computed', '${base}/down') +
+      ask +
+      external('last');
     const rest = new CamundaRest(engine);
-    await rest.deploy({ 'all.bpmn': seven('all', 'add', tasks + chain('add', 'fixed', 'computed', 'ask', 'last')) });
+    await rest.deploy({
+      'all.bpmn': seven('all', 'add', tasks + chain('add', 'fixed', 'computed', 'ask', 'last')),
+    });
     const api = clientOf(engine);
     await api.start('all', { a: 1, id: 7, token: 't', base: origin });
     const next = async (topicName) => {
       const topics = [{ topicName, lockDuration: 60_000 }];
-      return (await api.rest('POST', 'external-task/fetchAndLock', { workerId: 'w', maxTasks: 1, asyncResponseTimeout: 20_000, topics }))[0];
+      return (
+        await api.rest('POST', 'external-task/fetchAndLock', {
+          workerId: 'w',
+          maxTasks: 1,
+          asyncResponseTimeout: 20_000,
+          topics,
+        })
+      )[0];
     };
     const task = await next('java');
     assert.deepEqual(requests, [
@@ -58,10 +103,22 @@ for (const target of testDatabases()) {
     ]);
     const { bean, method, arguments: args } = JSON.parse(task.extensionProperties['sutra-work']);
     assert.deepEqual([bean, method, args[0].value], ['stock', 'has', 2]);
-    await api.rest('POST', `external-task/${task.id}/complete`, { workerId: 'w', variables: typed({ other: 1 }) });
-    const { a, id, token, base, b, ...more } = Object.fromEntries(Object.entries((await next('last')).variables).map(([name, { value }]) => [name, value]));
+    await api.rest('POST', `external-task/${task.id}/complete`, {
+      workerId: 'w',
+      variables: typed({ other: 1 }),
+    });
+    const { a, id, token, base, b, ...more } = Object.fromEntries(
+      Object.entries((await next('last')).variables).map(([name, { value }]) => [name, value]),
+    );
     assert.deepEqual([a, id, token, base, b], [1, 7, 't', origin, 2]);
-    assert.deepEqual(more, { fixedStatus: 200, fixedWhy: 'so', computedStatus: 503, computedWhy: 'so', has: null, other: 1 });
+    assert.deepEqual(more, {
+      fixedStatus: 200,
+      fixedWhy: 'so',
+      computedStatus: 503,
+      computedWhy: 'so',
+      has: null,
+      other: 1,
+    });
   });
 
   test(`a delegate of an upload is a task for workers, with a warning, on ${target.name}`, async (t) => {

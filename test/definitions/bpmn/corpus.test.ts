@@ -34,7 +34,7 @@ const MODEL = 'bpmn/model.bpmn';
 const ALLOWED = 'unbound-tasks: external-task\nlisteners: ignore\n';
 
 /** Of the models that the manifest calls executable, how many deploy at least. More is better: raise them. */
-const LEAST = { alone: 200, allowed: 266, withDecisions: 266 };
+const LEAST = { alone: 204, allowed: 273, withDecisions: 273 };
 /** Per cent, of all executable models, and of those that the engine they were made for runs. */
 const LEAST_PERCENT = { ofAll: 79, ofThoseThatRunElsewhere: 85 };
 

@@ -60,6 +60,13 @@ describe('as in Camunda 7', () => {
     assert.equal(instanceOf(text).start({ variables: { a: 1, 'b.c': 2 } }).variables['y.z'], 2);
   });
 
+  test('an activity with a bare loop marker runs once', () => {
+    assert.equal(
+      started(node('userTask', '', '', '<bpmn:standardLoopCharacteristics/>')).complete('n').status,
+      'completed',
+    );
+  });
+
   test('an input is local whatever its name', () => {
     const task = external('n', io(input('request-id', '7')));
     assert.deepEqual(started(task).answer('n').variables, {});

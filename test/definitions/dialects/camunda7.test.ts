@@ -107,8 +107,15 @@ describe('code of Camunda 7', () => {
     const unbound = 'SUTRA.DIALECT.TASK_UNBOUND';
     const process = vendorProcess(text, { unboundTasks: 'external-task' }, [unbound]);
     assert.deepEqual(
-      nodeOf(process, 'n', 'serviceTask').job.code.operands.map(({ name, expression }) => [name, expression !== null]),
-      [['a', true], ['b', false], ['c', false]],
+      nodeOf(process, 'n', 'serviceTask').job.code.operands.map(({ name, expression }) => [
+        name,
+        expression !== null,
+      ]),
+      [
+        ['a', true],
+        ['b', false],
+        ['c', false],
+      ],
     );
     const external = vendorFile(node('serviceTask', 'camunda:type="external" camunda:topic="pay"', fields));
     assert.equal(compileVendor(external).findings[0]?.code, 'SUTRA.DIALECT.EXPRESSION_REFUSED');

@@ -25,7 +25,9 @@ describe('the registry of extensions', () => {
         const written =
           kind === 'element' ? `\`<${registry.prefix}:${name}>\`` : `\`${registry.prefix}:${name}\``;
         const escaped = note.replaceAll('|', '\\|');
-        const found = lines.filter((line) => line.startsWith(`| ${written} |`) && line.includes(escaped));
+        const found = lines.filter(
+          (line) => line.split(' | ')[0].includes(written) && line.includes(escaped),
+        );
         assert.ok(found.length >= 1, `${written}: ${note}`);
       }
     });

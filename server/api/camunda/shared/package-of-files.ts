@@ -155,8 +155,15 @@ function timeToLiveOption(
   return usesTimeToLive === true ? { usesTimeToLive } : {};
 }
 
-function isEarlierUpload(model: PackageModel, all: readonly PackageFile[], models: readonly PackageFile[]): boolean {
-  return !hasBehaviour(model, 'code-as-work') && model.identity.version === versionOf(hasBehaviour(model, 'uploaded-forms') ? all : models);
+function isEarlierUpload(
+  model: PackageModel,
+  all: readonly PackageFile[],
+  models: readonly PackageFile[],
+): boolean {
+  return (
+    !hasBehaviour(model, 'code-as-work') &&
+    model.identity.version === versionOf(hasBehaviour(model, 'uploaded-forms') ? all : models)
+  );
 }
 
 /** With code as tasks, a script or connector is a worker's unless the operator says otherwise. */

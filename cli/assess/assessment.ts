@@ -1,0 +1,237 @@
+/** What a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
+import type { Finding } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { lintFile } from '../../definitions/lint/file.ts';
+import { findingCodes } from '../../definitions/lint/finding-codes.ts';
+import { remedyOf } from '../../definitions/lint/format.ts';
+import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import type { CodeFacts, CodeWork } from '../../definitions/model/vendor-model.ts';
+import { callsOf } from '../../definitions/package/calls.ts';
+import type { CompiledPackage } from '../../definitions/package/package.ts';
+import { compileSavedPackage } from '../../definitions/package/standard-names.ts';
+import { isDecisionFile } from './project-files.ts';
+
+export const CODE_CHANNEL = 'camunda-code';
+
+/** Keys of `package.yaml`, each with the setting for uploads that has the same effect. */
+type Options = readonly (readonly [
+  key: string,
+  value: string,
+  setting: string,
+  settingValue: string | true,
+])[];
+
+const FOR_CODE: Options = [
+  ['unbound-tasks', 'external-task', 'sutra.compat.code-as-tasks', true],
+  ['code-channel', CODE_CHANNEL, 'sutra.compat.code-topic', CODE_CHANNEL],
+  ['scripts', 'translate', 'sutra.compat.translate-scripts', true],
+  ['connectors', 'translate', 'sutra.compat.translate-connectors', true],
+];
+const FOR_LISTENERS: Options = [['listeners', 'ignore-unsupported', 'sutra.compat.ignore-listeners', true]];
+
+export interface Note {
+  readonly code: string;
+  readonly message: string;
+  readonly remedy: string | null;
+  readonly line: number | null;
+  readonly element: string | null;
+}
+
+export interface AssessedModel {
+  readonly file: string;
+  readonly status: 'runs' | 'needs-settings' | 'refused' | 'not-executable';
+  readonly errors: readonly Note[];
+  /** Listeners that the settings leave out. */
+  readonly dropped: readonly Note[];
+  readonly differences: readonly Note[];
+}
+
+export interface Use {
+  readonly file: string;
+  readonly line: number | null;
+  readonly process: string;
+  readonly element: string;
+  readonly name: string | null;
+  /** What the task tells its worker, with the texts of arguments, fields and inputs in place of their values. */
+  readonly work: CodeFacts;
+  readonly operands: readonly { readonly group: string; readonly name: string; readonly text: string }[];
+}
+
+export interface Handler {
+  /** The class or bean with its method, or else the process and the element. */
+  readonly key: string;
+  /** The class, bean or process. */
+  readonly owner: string;
+  readonly uses: Use[];
+}
+
+export interface Assessment {
+  readonly summary: Readonly<Record<AssessedModel['status'], number>>;
+  readonly settings: {
+    readonly package: Record<string, string>;
+    readonly engine: Record<string, string | true>;
+  };
+  readonly models: readonly AssessedModel[];
+  /** To be written. */
+  readonly handlers: readonly Handler[];
+  /** Of external tasks, whose workers can stay. */
+  readonly topics: readonly string[];
+  /** Which HTTP connectors call. `*`: a host is computed. */
+  readonly hosts: readonly string[];
+  /** Processes and decisions that are called, and that no file of the folder has. */
+  readonly missing: readonly string[];
+}
+
+const MODEL = 'bpmn/model.bpmn';
+const SAID_ELSEWHERE = /\.(?:CHANNEL_ADDED|TASK_UNBOUND|LISTENER_IGNORED)$/;
+
+export function assess(files: readonly PackageFile[]): Assessment {
+  const decisions = files.filter(({ path }) => isDecisionFile(path));
+  const processes = files.filter((file) => !decisions.includes(file));
+  const asTheyAre = new Map(processes.map((file) => [file, compile(file, [], decisions)]));
+  const all = [...FOR_CODE, ...FOR_LISTENERS];
+  const allowed = new Map(processes.map((file) => [file, compile(file, all, decisions)]));
+  const helped = processes
+    .filter((file) => asTheyAre.get(file)?.model === null)
+    .flatMap((file) => allowed.get(file)?.findings ?? []);
+  const needs = (code: string): boolean => helped.some((finding) => finding.code === code);
+  const options = [
+    ...(needs('SUTRA.DIALECT.TASK_UNBOUND') ? FOR_CODE : []),
+    ...(needs('SUTRA.DIALECT.LISTENER_IGNORED') ? FOR_LISTENERS : []),
+  ];
+  const known = options.length === all.length ? allowed : options.length === 0 ? asTheyAre : null;
+  const packages = new Map<string, PackageModel>();
+  const models = files.map((file) => {
+    if (decisions.includes(file)) return assessed(file.path, lintFile(file) ?? [], 'runs');
+    const { model, findings } = known?.get(file) ?? compile(file, options, decisions);
+    if (model !== null) packages.set(file.path, model);
+    const status =
+      model?.processes.size === 0
+        ? 'not-executable'
+        : asTheyAre.get(file)?.model === null
+          ? 'needs-settings'
+          : 'runs';
+    return assessed(file.path, findings, status);
+  });
+  const count = (status: AssessedModel['status']): number =>
+    models.filter((model) => model.status === status).length;
+  const channels = [...packages.values()].flatMap((model) => [...model.channels.values()]);
+  return {
+    summary: {
+      runs: count('runs'),
+      'needs-settings': count('needs-settings'),
+      refused: count('refused'),
+      'not-executable': count('not-executable'),
+    },
+    settings: {
+      package: Object.fromEntries(options.map(([key, value]) => [key, value])),
+      engine: Object.fromEntries(options.map(([, , setting, value]) => [setting, value])),
+    },
+    models,
+    handlers: handlersOf(packages),
+    topics: sorted(
+      channels.flatMap(({ name, transport }) => (transport === 'pull' && name !== CODE_CHANNEL ? name : [])),
+    ),
+    hosts: sorted(
+      channels.flatMap(({ connector }) =>
+        connector === undefined ? [] : connector.isAnyHost ? '*' : connector.base,
+      ),
+    ),
+    missing: missingIn([...packages.values()], files),
+  };
+}
+
+function sorted(names: readonly string[]): readonly string[] {
+  return [...new Set(names)].sort();
+}
+
+function compile(file: PackageFile, options: Options, decisions: readonly PackageFile[]): CompiledPackage {
+  const manifest = {
+    labels: { tenant: 'default', module: 'assessed', version: '1' },
+    ...Object.fromEntries(options.map(([key, value]) => [key, value])),
+  };
+  const own = [
+    { path: 'package.yaml', content: Buffer.from(JSON.stringify(manifest)) },
+    { path: MODEL, content: file.content },
+  ];
+  const alone = compileSavedPackage(own);
+  if (!alone.findings.some(({ code }) => code === 'SUTRA.BPMN.DECISION_UNKNOWN')) return alone;
+  // A decision that is bound to the deployment must be in the package.
+  const named = [...textOf(file).matchAll(/decision(?:Ref|Id)=["']([^"']+)/g)].map(([, id = '']) => id);
+  const needed = new Set(
+    named.flatMap((id) => decisions.find((decision) => idsIn(decision).includes(id)) ?? []),
+  );
+  return compileSavedPackage([
+    ...own,
+    ...[...needed].map(({ content }, index) => ({ path: `rules/${index}.dmn`, content })),
+  ]);
+}
+
+function textOf({ content }: PackageFile): string {
+  return Buffer.from(content).toString();
+}
+
+/** Of processes and decisions, also in a file that is refused. */
+function idsIn(file: PackageFile): readonly string[] {
+  return [...textOf(file).matchAll(/<(?:\w+:)?(?:process|decision)(?:\s[^<>]*?)?\sid=["']([^"']+)/g)].map(
+    ([, id = '']) => id,
+  );
+}
+
+function missingIn(packages: readonly PackageModel[], files: readonly PackageFile[]): readonly string[] {
+  const ids = new Set(files.flatMap(idsIn));
+  const calls = packages.flatMap(({ processes }) => [...processes.values()].flatMap(callsOf));
+  return sorted(calls.flatMap(({ kind, id }) => (id === null || ids.has(id) ? [] : `${kind} ${id}`)));
+}
+
+function assessed(
+  file: string,
+  findings: readonly Finding[],
+  status: AssessedModel['status'],
+): AssessedModel {
+  const notes = (isWanted: (finding: Finding) => boolean): readonly Note[] =>
+    findings.filter(isWanted).map(({ code, severity, message, place }) => ({
+      code,
+      message,
+      remedy: severity === 'error' ? remedyOf(code, findingCodes) : null,
+      line: place.line ?? null,
+      element: place.elementId ?? null,
+    }));
+  const errors = notes(({ severity }) => severity === 'error');
+  return {
+    file,
+    status: errors.length > 0 ? 'refused' : status,
+    errors,
+    dropped: notes(({ code }) => code === 'SUTRA.DIALECT.LISTENER_IGNORED'),
+    differences: notes(({ code, severity }) => severity === 'warning' && !SAID_ELSEWHERE.test(code)),
+  };
+}
+
+function handlersOf(packages: ReadonlyMap<string, PackageModel>): readonly Handler[] {
+  const handlers = new Map<string, Handler>();
+  for (const [file, { processes }] of packages) {
+    for (const process of processes.values()) {
+      for (const node of process.nodes.values()) {
+        const code: CodeWork | undefined = 'job' in node ? node.job.code : undefined;
+        if (code === undefined) continue;
+        const { facts } = code;
+        // The worker of worker-skeletons.ts finds a handler in the same way.
+        const target = facts.class ?? facts.bean;
+        const key =
+          target === undefined ? `${process.id}/${node.id}` : [target, facts.method ?? []].flat().join('#');
+        const operands = code.operands.map(({ group, name, text }) => ({ group, name, text }));
+        const use = {
+          file,
+          line: node.place.line ?? null,
+          process: process.id,
+          element: node.id,
+          name: node.name,
+          work: facts,
+          operands,
+        };
+        getOrAdd(handlers, key, () => ({ key, owner: target ?? process.id, uses: [] })).uses.push(use);
+      }
+    }
+  }
+  return [...handlers.values()].sort((one, other) => (one.key < other.key ? -1 : 1));
+}

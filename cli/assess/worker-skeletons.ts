@@ -1,0 +1,97 @@
+/** The TypeScript of one worker for all code of a project, with a file of handlers for each class, bean or process. */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { CODE_HEADER } from '../../definitions/model/vendor-model.ts';
+import { CODE_CHANNEL, type Handler } from './assessment.ts';
+import { oneLine, useLines } from './report.ts';
+
+const TYPES = `import type { Task } from 'sutra-engine/worker';
+
+/** An argument, field or input. It has an error in place of a value if the engine could not evaluate it. */
+export interface Operand {
+  readonly text: string;
+  readonly variable?: string;
+  readonly value?: unknown;
+  readonly error?: string;
+}
+
+export interface Work {
+  readonly kind: string;
+  readonly class?: string;
+  readonly bean?: string;
+  readonly method?: string;
+  readonly arguments?: readonly Operand[];
+  readonly fields?: Readonly<Record<string, Operand>>;
+  readonly inputs?: Readonly<Record<string, Operand>>;
+  readonly resultVariable?: string;
+}
+
+export type Variables = Record<string, unknown>;
+
+/** The task's body has the variables. Return those to set, with the result under the name in resultVariable. */
+export type Handlers = Record<string, (task: Task<Variables>, work: Work) => Promise<Variables>>;
+`;
+
+/** By their paths. */
+export function workerFiles(handlers: readonly Handler[]): ReadonlyMap<string, string> {
+  const byOwner = new Map<string, Handler[]>();
+  for (const handler of handlers) getOrAdd(byOwner, handler.owner, () => []).push(handler);
+  const files = new Map<string, string>();
+  for (const [owner, own] of byOwner) {
+    const name =
+      owner
+        .replaceAll(/([a-z\d])([A-Z])/g, '$1-$2')
+        .toLowerCase()
+        .replaceAll(/[^a-z\d]+/g, '-')
+        .slice(-80)
+        .replaceAll(/^-|-$/g, '') || 'code';
+    const path = `handlers/${name}${files.has(`handlers/${name}.ts`) ? `.${files.size}` : ''}.ts`;
+    files.set(path, handlersText(own));
+  }
+  return new Map([['worker.ts', workerText([...files.keys()])], ['work.ts', TYPES], ...files]);
+}
+
+function handlersText(handlers: readonly Handler[]): string {
+  const entries = handlers.map(({ key, uses }) =>
+    [
+      ...uses.flatMap(useLines).map((line) => `  // ${oneLine(line)}`.trimEnd()),
+      `  [${JSON.stringify(key)}]: async (_task, _work) => {`,
+      `    throw new NonRetryableError(${JSON.stringify(`${key} is not written yet`)});`,
+      '  },',
+    ].join('\n'),
+  );
+  return `import { NonRetryableError } from 'sutra-engine/worker';
+import type { Handlers } from '../work.ts';
+
+export const handlers: Handlers = {
+${entries.join('\n\n')}
+};
+`;
+}
+
+function workerText(paths: readonly string[]): string {
+  return `import { NonRetryableError, stopOnSignals, type Task, Worker } from 'sutra-engine/worker';
+${paths.map((path, index) => `import { handlers as handlers${index} } from './${path}';`).join('\n')}
+import type { Variables, Work } from './work.ts';
+
+const handlers = new Map([${paths.map((_, index) => `handlers${index}`).join(', ')}].flatMap((each) => Object.entries(each)));
+
+async function handle(task: Task): Promise<Variables> {
+  const work = JSON.parse(task.headers['${CODE_HEADER}'] ?? '{}') as Work;
+  const target = work.class ?? work.bean;
+  const key = target === undefined ? \`\${task.processId}/\${task.elementId}\` : [target, work.method ?? []].flat().join('#');
+  const handler = handlers.get(key);
+  if (handler === undefined) throw new NonRetryableError(\`there is no handler for \${key}\`);
+  const variables = await handler(task as Task<Variables>, work);
+  return work.resultVariable === undefined ? variables : { [work.resultVariable]: null, ...variables };
+}
+
+const worker = new Worker({
+  baseUrl: process.env.ENGINE_URL ?? 'http://127.0.0.1:8080',
+  channels: { '${CODE_CHANNEL}': handle },
+});
+worker.on('failed', ({ task, error }) => console.error(\`\${task.processId}/\${task.elementId}:\`, error));
+stopOnSignals(worker);
+await worker.start();
+console.log('The worker is ready.');
+`;
+}
