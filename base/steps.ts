@@ -3,9 +3,10 @@
  * Commands and tests run them in one go.
  */
 import { setImmediate as nextRound } from 'node:timers/promises';
+import { InvariantError } from './invariant-error.ts';
 
-/** A computation that yields wherever it may pause. */
-export type Steps<Result> = Generator<void, Result, void>;
+/** A computation that yields wherever it may pause. It yields a promise when it cannot go on before that has settled. */
+export type Steps<Result> = Generator<Promise<void> | void, Result, void>;
 
 /** The time that requests wait for a slice. A guess. */
 const SLICE_MS = 20;
@@ -14,6 +15,7 @@ export function runAtOnce<Result>(steps: Steps<Result>): Result {
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
+    if (step.value !== undefined) throw new InvariantError('a computation that must wait was run at once');
   }
 }
 
@@ -25,6 +27,7 @@ export function runInSlices<Result>(steps: Steps<Result>): Promise<Result> {
     for (let since = performance.now(); ;) {
       const step = steps.next();
       if (step.done === true) return step.value;
+      if (step.value !== undefined) await step.value;
       if (performance.now() - since < SLICE_MS) continue;
       await nextRound();
       since = performance.now();

@@ -169,8 +169,8 @@ export const definitionsCodes = {
   },
   'SUTRA.PACKAGE.NOT_EXECUTED': {
     ...refused,
-    meaning: 'The package holds a kind of file that this build of the engine does not run.',
-    remedy: 'Remove the file, or use a build that runs it.',
+    meaning: 'A warning: the package has a template that nothing renders.',
+    remedy: 'Name it in a task, or remove the file.',
   },
   'SUTRA.PACKAGE.TOO_LARGE': {
     ...refused,
@@ -265,6 +265,34 @@ export const definitionsCodes = {
     ...refused,
     meaning: 'A JSON Schema cannot be read or compiled.',
     remedy: 'Correct the schema (draft 2020-12).',
+  },
+  'SUTRA.CONFIG.SCHEMA.INVALID': {
+    ...refused,
+    meaning:
+      'An XSD file or a codec’s manifest cannot be used, or it imports a file from outside the package.',
+    remedy: 'Correct the file at the reported line.',
+  },
+  'SUTRA.RESOLVE.TEMPLATE.UNKNOWN': {
+    ...refused,
+    meaning: 'A task names a template that the package does not have.',
+    remedy: 'Add the file to templates/, or for a script to scripts/.',
+  },
+  'SUTRA.VALIDATE.REDACTOR_NOT_FOUND': {
+    ...refused,
+    meaning: 'A model names a redactor that the package does not have.',
+    remedy: 'Add the file to redactors/.',
+  },
+  'SUTRA.TEMPLATE.INVALID': {
+    ...refused,
+    meaning:
+      'A template has a syntax error, or uses a helper, a block or a part of XSLT that does not exist here.',
+    remedy: 'Correct the template at the reported line.',
+  },
+  'SUTRA.TEMPLATE.VALUE_UNESCAPED': {
+    ...refused,
+    meaning:
+      'A warning: a template of the original format writes a value as it is, so the value can alter the XML or JSON.',
+    remedy: 'Put the helper that the finding names before the value.',
   },
   'SUTRA.PACKAGE.SCHEMA_UNKNOWN': {
     ...refused,

@@ -13,6 +13,7 @@ import { checkGraph } from './bpmn/check/graph.ts';
 import { isDocumentation, StructureCheck } from './bpmn/check/structure.ts';
 import { Expressions } from './bpmn/expressions.ts';
 import { buildGraph, type GraphDraft } from './bpmn/graph.ts';
+import { withImplied } from './bpmn/implied.ts';
 import { BPMN_NAMESPACE } from './bpmn/namespaces.ts';
 import { bpmnXmlSteps } from './bpmn/read/bpmn-xml.ts';
 import { bpmnChildren, booleanOf, label, nameOf, placeOf, type ReadContext } from './bpmn/read/context.ts';
@@ -35,6 +36,7 @@ import type { ModelExpression } from './expression-check/expression-use.ts';
 import type { FeelDialect } from './feel.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from './model/model.ts';
 import type { PackageFile } from './model/package-model.ts';
+import { TemplateDirectory } from './templates/template-directory.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from './xml/document.ts';
 import { comparePlaces } from './xml/file-report.ts';
 import { shown } from './xml/shown.ts';
@@ -53,6 +55,9 @@ export interface BpmnResult {
 export interface BpmnOptions extends TranslateOptions {
   /** Those of the package. Default: it has none. */
   readonly decisions?: DecisionDirectory;
+  /** Default: it may have any. */
+  readonly templates?: TemplateDirectory;
+  readonly isOriginalFormat?: boolean;
   /** Of all expressions of the file together. Default: no limit. */
   readonly maxExpressionLength?: number;
 }
@@ -64,7 +69,13 @@ export function compileBpmn(file: PackageFile, options: BpmnOptions = {}): BpmnR
 
 export function* bpmnSteps(
   file: PackageFile,
-  { decisions = DecisionDirectory.empty, maxExpressionLength = Infinity, ...allowed }: BpmnOptions,
+  {
+    decisions = DecisionDirectory.empty,
+    maxExpressionLength = Infinity,
+    templates,
+    isOriginalFormat,
+    ...allowed
+  }: BpmnOptions,
 ): Steps<BpmnResult> {
   const xml = yield* bpmnXmlSteps(file);
   if (xml.document === null) {
@@ -87,6 +98,8 @@ export function* bpmnSteps(
     required,
     isCamunda7: isCamunda7 && hasBehaviour(allowed, 'camunda7-readings'),
     maxExpressionLength,
+    templates,
+    isOriginalFormat,
   });
   const processes = withCamunda7Facts(result.processes, xml.document.root, isCamunda7);
   return { ...result, processes, channelRequests };
@@ -98,8 +111,15 @@ export function compileDocument(
   found: readonly Finding[],
   decisions: DecisionDirectory,
   edition: Edition = CURRENT_EDITION,
+  templates?: TemplateDirectory,
 ): BpmnResult {
-  const options = { decisions, edition, dialect: 'standard', maxExpressionLength: Infinity } as const;
+  const options = {
+    decisions,
+    edition,
+    templates,
+    dialect: 'standard',
+    maxExpressionLength: Infinity,
+  } as const;
   return runAtOnce(documentSteps(document, found, options));
 }
 
@@ -109,13 +129,22 @@ interface DocumentOptions {
   readonly dialect: FeelDialect;
   readonly required?: RequiredVariables;
   readonly isCamunda7?: boolean;
+  readonly templates?: TemplateDirectory | undefined;
+  readonly isOriginalFormat?: boolean | undefined;
   readonly maxExpressionLength: number;
 }
 
 function* documentSteps(
   document: XmlDocument,
   found: readonly Finding[],
-  { decisions, edition, dialect, required, maxExpressionLength, isCamunda7 = false }: DocumentOptions,
+  {
+    dialect,
+    required,
+    maxExpressionLength,
+    templates = TemplateDirectory.unknown,
+    isOriginalFormat = false,
+    ...options
+  }: DocumentOptions,
 ): Steps<BpmnResult> {
   const report = new Report(document);
   const expressions = new Expressions(
@@ -124,9 +153,16 @@ function* documentSteps(
     dialect,
     required,
     maxExpressionLength,
-    hasBehaviour({ edition }, 'long-expressions'),
+    hasBehaviour(options, 'long-expressions'),
   );
-  const compiled = yield* compileRoot({ document, report, decisions, expressions, edition, isCamunda7 });
+  const compiled = yield* compileRoot({
+    document,
+    report,
+    expressions,
+    templates,
+    isOriginalFormat,
+    ...options,
+  });
   const findings = inOrder(found, report.findings);
   return findings.some(({ severity }) => severity === 'error')
     ? { processes: [], findings, expressions: [], channelRequests: [] }
@@ -161,7 +197,7 @@ function* compileRoot(file: Omit<ReadContext, 'structure' | 'roots'>): Steps<rea
   const compiled: ProcessDefinition[] = [];
   for (const process of processes) {
     yield;
-    const definition = yield* compileProcess(context, process);
+    const definition = yield* compileProcess({ process, ...context }, process);
     if (definition !== null) compiled.push(definition);
   }
   return compiled;
@@ -204,7 +240,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
   const variables = readScopeVariables(context, process);
   const versionTag = versionTagOf(process);
   const historyTimeToLive = processSetting(process, 'historyTimeToLive');
-  return Object.freeze({
+  const definition: ProcessDefinition = {
     id: graph.processId,
     name: nameOf(process),
     edition: context.edition,
@@ -220,7 +256,8 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     ...(graph.isAudited === true ? { isAudited: true } : {}),
     ...(semanticsOf(process, 'camunda8Variables') === null ? {} : { hasCamunda8Variables: true }),
     ...(semanticsOf(process, 'strictConditions') === null ? {} : { hasStrictConditions: true }),
-  });
+  };
+  return Object.freeze(withImplied(context, process, graph, definition));
 }
 
 function* readFlows(context: ReadContext, graph: GraphDraft): Steps<ReadonlyMap<string, SequenceFlow>> {

@@ -193,6 +193,31 @@ export const behaviours = {
     now: '`engine: {minContract: 1}` in `package.yaml` selects the meanings of the original package format, and its spellings are read. A broker channel without a `direction` is inbound.',
     before: 'They are refused.',
   },
+  templates: {
+    since: 3,
+    now: 'A service task renders a file of `templates/`, a script may name a file of `scripts/`, and a flow has the step `render`.',
+    before: 'Such a task is refused, and such a script is read as FEEL.',
+  },
+  'message-rules': {
+    since: 3,
+    now: 'A channel may name a folder of XSD files. `q:validators`, `q:onValidation`, `q:redactors` and `mode` of `q:reply` are read, and a business rule task may name a DMN file.',
+    before: 'They are refused.',
+  },
+  'type-expressions': {
+    since: 3,
+    now: 'A `messageTypePattern` with a sign that only regular expressions have, such as `|` or `\\`, also matches as one.',
+    before: 'Those signs stand for themselves.',
+  },
+  'start-aliases': {
+    since: 3,
+    now: 'A wait without an alias is found by the first alias of the start event that has `onConflict="correlate"`.',
+    before: 'No alias finds it.',
+  },
+  'declared-data-objects': {
+    since: 3,
+    now: 'A data object of a sub-process is the process’s variable of its name, if `q:variables` declares that and nothing else can write it.',
+    before: 'They are two variables, and that of the process stays null.',
+  },
   'worker-retry': {
     since: 3,
     now: '`retry` on a channel, on a service, or without `max-attempts` on a call says how a worker’s failures are retried.',

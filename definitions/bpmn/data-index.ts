@@ -200,14 +200,14 @@ export function isMadeUp(item: DataItem): boolean {
 }
 
 /** Built once a file, when it is first asked for. */
-const indexes = new WeakMap<ReadContext, DataIndex>();
+const indexes = new WeakMap<ReadContext['document'], DataIndex>();
 
 export function dataIndexOf(context: ReadContext): DataIndex {
-  const known = indexes.get(context);
+  const known = indexes.get(context.document);
   if (known !== undefined) {
     return known;
   }
   const index = new DataIndex(context.document.root);
-  indexes.set(context, index);
+  indexes.set(context.document, index);
   return index;
 }

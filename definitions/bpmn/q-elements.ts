@@ -26,6 +26,8 @@ export type QAttributeKind =
   /** A decimal number of at least 1. */
   | 'coefficient'
   | 'on-conflict'
+  | 'on-validation'
+  | 'reply-mode'
   | 'on-no-match'
   | 'binding'
   | 'result-form'
@@ -94,6 +96,9 @@ const SIGNAL = 'signalEventDefinition';
 const WAITS = [...CATCHES, MESSAGE, 'receiveTask', 'userTask', ...CALLS];
 const TASKS = [...CALLS, 'sendTask', 'receiveTask', 'userTask', 'scriptTask', 'task', 'manualTask'];
 
+/** For the messages of a `q:source`, in it or beside it; on the process, for all that have none of their own. */
+const RULE: QElementRow = { ...ROW, owners: ['process', ...WAITS], parents: ['source'] };
+
 export const qElements: Readonly<Record<string, QElementRow>> = {
   source: {
     ...ROW,
@@ -128,7 +133,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
   },
   send: {
     ...ROW,
-    owners: [...THROWS, MESSAGE, 'sendTask'],
+    owners: [...THROWS, MESSAGE, 'sendTask', 'serviceTask'],
     attributes: {
       channel: optional('channel'),
       destination: optional('expression'),
@@ -144,6 +149,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       contentType: optional('media-type'),
       body: optional('expression'),
       continue: optional('boolean'),
+      mode: optional('reply-mode'),
     },
   },
   header: {
@@ -286,9 +292,17 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     ],
     attributes: { payload: required('boolean') },
   },
-  validators: UNREAD,
-  redactors: UNREAD,
-  onValidation: UNREAD,
+  validators: RULE,
+  complexValidator: {
+    ...ROW,
+    parents: ['validators'],
+    repeatableOn: 'all',
+    attributes: { source: required('text') },
+  },
+  simpleValidator: UNREAD,
+  redactors: RULE,
+  redactor: { ...ROW, parents: ['redactors'], repeatableOn: 'all', attributes: { ref: required('text') } },
+  onValidation: { ...RULE, attributes: { mode: required('on-validation'), errorCode: optional('text') } },
   process: UNREAD,
   coverage: UNREAD,
 };

@@ -54,6 +54,8 @@ const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>>
     /^[1-9]\d{0,8}$/.test(value) ? null : 'is no whole number from 1 to 999999999',
   coefficient: (value) => (/^[1-9]\d{0,3}(?:\.\d{1,9})?$/.test(value) ? null : 'is no number from 1 to 9999'),
   'on-no-match': (value) => (value === 'error' || value === 'skip' ? null : 'is neither "error" nor "skip"'),
+  'on-validation': oneOf(['route', 'reject', 'error']),
+  'reply-mode': oneOf(['native']),
   binding: oneOf(['caller', 'latest', 'version', 'versionTag']),
   'result-form': oneOf(RESULT_FORMS),
   'all-or-none': (value) => (value === 'all' || value === 'none' ? null : 'is neither "all" nor "none"'),

@@ -5,7 +5,12 @@ import type { BpmnCode } from './codes.ts';
 import { FLOW_NODES } from './elements.ts';
 import { BPMN_NAMESPACE } from './namespaces.ts';
 
-export type ReportCode = BpmnCode | 'SUTRA.FEEL.SYNTAX_INVALID';
+export type ReportCode =
+  | BpmnCode
+  | 'SUTRA.FEEL.SYNTAX_INVALID'
+  | 'SUTRA.DIALECT.EARLIER_EDITION'
+  | 'SUTRA.RESOLVE.TEMPLATE.UNKNOWN'
+  | 'SUTRA.VALIDATE.REDACTOR_NOT_FOUND';
 
 const OWNERS: ReadonlySet<string> = new Set([...FLOW_NODES, 'sequenceFlow', 'process']);
 

@@ -62,9 +62,9 @@ export function readContract(
   return { terms, inputSchemaName: readInput(task) };
 }
 
-/** The folder that `urn:<folder>` names; null for any other text. */
+/** The folder that `urn:<folder>` names, deeper ones joined by `:`; null for any other text. */
 export function schemaNameOf(urn: string): string | null {
-  return /^urn:([A-Za-z0-9][A-Za-z0-9._-]{0,99})$/.exec(urn)?.[1] ?? null;
+  return /^urn:(?!sutra:)([A-Za-z0-9][\w.-]{0,99}(?::[A-Za-z0-9][\w.-]{0,99}){0,18})$/.exec(urn)?.[1] ?? null;
 }
 
 function readInput(task: YamlEntry): string | null {

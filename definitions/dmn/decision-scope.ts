@@ -22,12 +22,16 @@ export interface DecisionNames {
 export function requiredNames(
   { inputs, knowledge }: Links,
   typeOf: (element: Element) => ItemType,
+  isOpen = false,
 ): DecisionNames {
   const visible = visibleBy([...inputs, ...knowledge]);
   return {
     types: typesOf(visible, typeOf),
-    isOfCaller: () => false,
-    valueOf: (name, environment) => valueIn(visible, name, (link) => environment.valueOf(link)),
+    isOfCaller: (name) => isOpen && !visible.has(name),
+    valueOf: (name, environment) =>
+      isOpen && !visible.has(name)
+        ? environment.lookup(name)
+        : valueIn(visible, name, (link) => environment.valueOf(link)),
   };
 }
 

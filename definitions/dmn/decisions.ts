@@ -96,16 +96,18 @@ export function* decisionSteps(
   files: readonly PackageFile[],
   edition: Edition,
   maxExpressionLength: number,
+  isOpen = false,
 ): Steps<CompiledDecisions> {
   const byDialect = yield* compileFiles(
     files,
     hasBehaviour({ edition }, 'camunda-feel'),
     maxExpressionLength,
     hasBehaviour({ edition }, 'long-expressions'),
+    isOpen,
   );
   const marked = byDialect.sources.filter(({ dialect }) => dialect !== 'standard');
   if (marked.length === 0) return { models: byDialect.models, findings: byDialect.findings };
-  const byStandard = yield* compileFiles(files, false, maxExpressionLength);
+  const byStandard = yield* compileFiles(files, false, maxExpressionLength, true, isOpen);
   const faulty = new Set(byStandard.findings.filter(isError).map(({ place }) => place.file));
   // A fault of an imported file is one of the importer too.
   const valid = marked.filter(({ file, imports }) =>
@@ -143,12 +145,13 @@ function* compileFiles(
   allowsDialects: boolean,
   maxExpressionLength: number,
   allowsLong = true,
+  isOpen = false,
 ): Steps<CompiledDecisions & { readonly sources: readonly DmnModel[] }> {
   const findings: Finding[] = [];
   const sources: DmnModel[] = [];
   for (const { path, content } of files) {
     yield;
-    const reading = readDmn(path, content, allowsDialects, maxExpressionLength, allowsLong);
+    const reading = readDmn(path, content, allowsDialects, maxExpressionLength, allowsLong, isOpen);
     findings.push(...reading.findings);
     if (reading.model !== null) sources.push(reading.model);
   }

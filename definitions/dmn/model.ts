@@ -43,6 +43,8 @@ export type DmnDialect = 'standard' | 'camunda7' | 'camunda8';
 export interface DmnModel {
   readonly file: string;
   readonly dialect: DmnDialect;
+  /** Its decisions read the variables of their caller, also without input data. */
+  readonly isOpen?: true;
   readonly id: string | null;
   readonly name: string;
   readonly namespace: string;
@@ -201,6 +203,9 @@ export interface TableOutput {
   readonly place: Place;
   readonly id?: string;
   readonly label?: string;
+  /** Annotations for a table that validates messages: the code of its issues, and `warning` if they are no errors. */
+  readonly code?: string;
+  readonly severity?: string;
   /** Null only where there is one output. */
   readonly name: string | null;
   readonly type: TypeReference | null;

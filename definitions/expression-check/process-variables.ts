@@ -25,6 +25,7 @@ import {
   type ScriptTask,
   type ServiceTask,
 } from '../model/model.ts';
+import { RENDERED_TEXT } from '../templates/template.ts';
 import type { PayloadTypes } from './payload-types.ts';
 
 export interface ProcessVariables {
@@ -35,6 +36,7 @@ export interface ProcessVariables {
 export function variablesOf(process: ProcessDefinition, payloads: PayloadTypes): ProcessVariables {
   const writers = new Writers();
   for (const name of process.variables.keys()) writers.declare(name);
+  for (const name of process.messageVariables ?? []) writers.write(name);
   // Whoever starts it by its id, or calls it, gives it what they like.
   if (process.start.length > 0) writers.open();
   if (startPointsOf(process).some(({ event }) => event.kind === 'conditional')) writers.open();
@@ -91,6 +93,7 @@ function collect(node: FlowNode, writers: Writers, payloads: PayloadTypes, catch
   if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask') {
     for (const { source } of messageTriggersOf(node)) {
       writers.write(source.variable, payloads.ofSource(source));
+      if (source.rules !== undefined) writers.write('validation');
       // The properties of the payload become variables, whatever they are.
       if (source.mergesPayload) writers.open();
     }
@@ -160,6 +163,11 @@ function collectService(
   catchesErrors: boolean,
 ): void {
   if (implementation.kind === 'data') return;
+  if (implementation.kind === 'template' && implementation.gives === 'text') {
+    for (const name of [RENDERED_TEXT, outputVariable ?? RENDERED_TEXT])
+      writers.write(name, simple('string'));
+    return;
+  }
   const isDecision = implementation.kind === 'decision';
   if (outputVariable === null) writers.open();
   else if (isDecision && implementation.call === undefined) {

@@ -14,7 +14,7 @@ import type { Flow } from './flow.ts';
 import { readFlow } from './read/read-flow.ts';
 
 /** What vendors' settings are allowed says nothing here: flows have none. */
-export type FlowOptions = Pick<BpmnOptions, 'decisions' | 'edition'>;
+export type FlowOptions = Pick<BpmnOptions, 'decisions' | 'edition' | 'templates'>;
 
 /** Compiles one file of `flows/`. */
 export function compileFlow(file: PackageFile, options: FlowOptions = {}): BpmnResult {
@@ -28,10 +28,10 @@ export function compileFlow(file: PackageFile, options: FlowOptions = {}): BpmnR
 export function compileFlowTree(
   flow: Flow,
   found: readonly Finding[] = [],
-  { decisions = DecisionDirectory.empty, edition }: FlowOptions = {},
+  { decisions = DecisionDirectory.empty, edition, templates }: FlowOptions = {},
 ): BpmnResult {
   const findings = [...found];
   const document = buildDocument(flow, findings, edition);
-  const compiled = compileDocument(document, findings, decisions, edition);
+  const compiled = compileDocument(document, findings, decisions, edition, templates);
   return { ...compiled, findings: compiled.findings.map(inFlowWords) };
 }

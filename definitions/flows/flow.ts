@@ -63,6 +63,11 @@ export interface FlowSource {
   readonly type: Written | null;
   readonly typePattern: Written | null;
   readonly dedupKey: Written | null;
+  /** Files of `rules/`. BPMN: `q:validators`. */
+  readonly validators?: readonly Written[];
+  /** Names of `redactors/`. BPMN: `q:redactors`. */
+  readonly redactors?: readonly Written[];
+  readonly onValidation?: { readonly mode: Written; readonly errorCode: Written | null };
 }
 
 /** `PT5M`, or `{ after: … }`, `{ at: … }`, `{ every: … }`. BPMN: timeDuration, timeDate, timeCycle. */
@@ -255,6 +260,16 @@ export interface DecideStep extends StepBase {
   readonly output: Written | null;
 }
 
+/** BPMN: service task whose implementation is a template. */
+export interface RenderStep extends StepBase {
+  readonly verb: 'render';
+  readonly template: Written;
+  readonly input: readonly Pair[];
+  readonly output: Written | null;
+  readonly reply: FlowReply | null;
+  readonly message: FlowMessage | null;
+}
+
 /** The keys of a `user-task` step, by the attributes of `q:userTask`. */
 export const USER_TASK_KEYS = {
   title: 'title',
@@ -357,6 +372,7 @@ export type Step =
   | ForEachStep
   | RepeatStep
   | DecideStep
+  | RenderStep
   | UserTaskStep
   | SetStep
   | TryStep

@@ -98,6 +98,8 @@ function ownParts(step: Step): Parts {
       return ['for-each', step.item.text];
     case 'decide':
       return ['decide', step.decision.text];
+    case 'render':
+      return ['render', step.template.text.split('.')[0]];
     case 'set':
       return ['set', step.assignments[0]?.name.text];
     case 'flow':

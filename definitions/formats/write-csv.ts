@@ -25,7 +25,7 @@ export function writeCsv(value: Value, { delimiter, decimal, hasHeader, columns 
     throw new FormatError(`it has more than ${MAX_COLUMNS} columns or ${MAX_WRITTEN_CELLS} cells`, true);
   const separator = delimiter ?? (decimal === ',' ? ';' : ',');
   const cellOf = (cell: Value, index: number): string => {
-    if (typeof cell === 'string') return quoted(isFormula(cell) ? `'${cell}` : cell, /[",;|\t\r\n]|^\s|\s$/);
+    if (typeof cell === 'string') return csvCell(cell);
     if (isFeelNumber(cell))
       return quoted(toText(cell).replace('.', decimal ?? '.'), separator === ',' ? /,/ : /"/);
     if (cell instanceof Temporal) return cellOf(cell.text, index);
@@ -36,6 +36,10 @@ export function writeCsv(value: Value, { delimiter, decimal, hasHeader, columns 
   return [...(hasHeader && names.length > 0 ? [names] : []), ...rows]
     .map((row) => `${row.map(cellOf).join(separator) || '""'}\r\n`)
     .join('');
+}
+
+export function csvCell(text: string): string {
+  return quoted(isFormula(text) ? `'${text}` : text, /[",;|\t\r\n]|^\s|\s$/);
 }
 
 function quoted(text: string, special: RegExp): string {

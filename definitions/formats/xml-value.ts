@@ -19,14 +19,44 @@ const TEXT = '#text';
 /** An element that repeats is two levels of a value, and values may have 200. */
 export const MAX_XML_BODY_DEPTH = 90;
 
+/** What a schema says about an element. */
+export interface XmlShape {
+  is(type: 'array' | 'null' | 'object'): boolean;
+  readonly items: XmlShape;
+  property(name: string): XmlShape;
+  /** @param place for a message @throws FormatError */
+  typed(text: string, place: () => string): Value;
+}
+
 /** Names lose their prefixes, because a sender may choose any. @throws FormatError */
 export function readXmlValue(text: string, shape: Shape): Value {
+  return childrenOf([readXmlRoot(text)], byJsonSchema(shape), {}, '');
+}
+
+function byJsonSchema(shape: Shape): XmlShape {
+  return {
+    is: (type) => shape.is(type),
+    get items() {
+      return byJsonSchema(shape.items);
+    },
+    property: (name) => byJsonSchema(shape.property(name)),
+    typed: (text, place) => typedValue(text, shape, 'xml', place),
+  };
+}
+
+/** The content of the element, without its name. @throws FormatError */
+export function elementValue(element: XmlElement, shape: XmlShape): Value {
+  return valueOf(element, shape, '', 1);
+}
+
+/** @throws FormatError */
+export function readXmlRoot(text: string): XmlElement {
   // The text is decoded already, whatever its declaration says.
   const content = Buffer.from(
     text.trimStart().replace(/^(<\?xml\s[^>]*?)\sencoding\s*=\s*(?:"[^"]*"|'[^']*')/, '$1'),
   );
   const { document, findings } = readXml({ path: 'body', content });
-  if (document !== null) return childrenOf([document.root], shape, {}, '');
+  if (document !== null) return document.root;
   const [first] = findings;
   if (first === undefined) throw new InvariantError('XML was refused without a finding');
   const { code, message, place } = first;
@@ -36,7 +66,7 @@ export function readXmlValue(text: string, shape: Shape): Value {
 
 function childrenOf(
   children: readonly XmlElement[],
-  shape: Shape,
+  shape: XmlShape,
   into: Record<string, Value>,
   path: string,
   depth = 0,
@@ -57,14 +87,12 @@ function childrenOf(
 
 function valueOf(
   { attributes, children, text }: XmlElement,
-  shape: Shape,
+  shape: XmlShape,
   path: string,
   depth: number,
 ): Value {
-  const typed = (found: string, own: Shape, name = ''): Value =>
-    found.trim() === '' && own.is('null')
-      ? null
-      : typedValue(found, own, 'xml', () => quoteText(path + name));
+  const typed = (found: string, own: XmlShape, name = ''): Value =>
+    found.trim() === '' && own.is('null') ? null : own.typed(found, () => quoteText(path + name));
   const isNil = attributes.some(
     (each) =>
       each.namespace === SCHEMA_INSTANCE && each.localName === 'nil' && /^(?:true|1)$/.test(each.value),
@@ -107,6 +135,12 @@ function elementOf(name: string, value: Value): string {
     else content += key === TEXT ? escaped(inner, name, /[&<>\r]/g) : elementOf(key, inner);
   }
   return `<${checkedName(name)}${attributes}>${content}</${name}>`;
+}
+
+/** For text and for attributes in either kind of quotes. @throws FormatError */
+export function escapeXml(text: string): string {
+  if (FORBIDDEN.test(text)) throw new FormatError('it has a character that XML cannot carry');
+  return escaped(text, '', /[&<>"'\t\n\r]/g);
 }
 
 function checkedName(name: string): string {

@@ -45,6 +45,10 @@ export function sendsOf(node: FlowNode): readonly SendDefinition[] {
       return node.results.flatMap((result) => (result.kind === 'message' ? [result.send] : []));
     case 'sendTask':
       return [node.send];
+    case 'serviceTask':
+      return node.implementation.kind === 'template' && node.implementation.send !== null
+        ? [node.implementation.send]
+        : [];
     default:
       return [];
   }

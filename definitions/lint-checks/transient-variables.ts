@@ -87,7 +87,11 @@ function readsOf(process: ProcessDefinition, node: FlowNode): readonly Read[] {
   switch (node.kind) {
     case 'serviceTask':
     case 'businessRuleTask':
-      atBegin.push(node.params, node.headers);
+      atBegin.push(
+        node.params,
+        node.headers,
+        node.implementation.kind === 'template' ? node.implementation.template : null,
+      );
       atEnd.push(node.throws);
       break;
     case 'sendTask':

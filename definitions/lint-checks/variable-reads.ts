@@ -6,6 +6,7 @@
  */
 import type { CompiledExpression } from '../feel.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../model/model.ts';
+import { ALL_VARIABLES } from '../templates/template.ts';
 import { sendsOf } from './channel-uses.ts';
 
 /** All expressions in a part of a model. */
@@ -37,6 +38,8 @@ export function readsAll(node: FlowNode): boolean {
     case 'businessRuleTask': {
       // A decision of another deployment may read any variable.
       if (node.implementation.kind === 'decision') return node.implementation.call !== undefined;
+      if (node.implementation.kind === 'template')
+        return node.implementation.template.names.includes(ALL_VARIABLES);
       const isCall = node.implementation.kind === 'channel' || node.implementation.kind === 'registered';
       return isCall && node.params.length === 0;
     }

@@ -13,6 +13,7 @@ import {
   type DataMapping,
   type FlowNode,
 } from '../model/model.ts';
+import { RENDERED_TEXT } from '../templates/template.ts';
 
 export interface Writes {
   /** Before the node's own work: data inputs, and what a loop counts. */
@@ -53,9 +54,11 @@ function targetsOf(mappings: readonly DataMapping[]): readonly string[] {
 
 /** By what comes to the node; null: under any name. */
 function occurringAt(node: FlowNode): readonly (string | null)[] {
-  const messages = messageTriggersOf(node).flatMap(({ source }) =>
-    source.mergesPayload ? [null, source.variable] : [source.variable],
-  );
+  const messages = messageTriggersOf(node).flatMap(({ source }) => [
+    ...(source.mergesPayload ? [null] : []),
+    source.variable,
+    ...(source.rules === undefined ? [] : ['validation']),
+  ]);
   return 'triggers' in node ? [...messages, ...node.triggers.flatMap(caughtBy)] : messages;
 }
 
@@ -78,6 +81,8 @@ function workOf(node: FlowNode): readonly (string | null)[] {
   switch (node.kind) {
     case 'serviceTask':
     case 'businessRuleTask':
+      if (node.implementation.kind === 'template' && node.implementation.gives === 'text')
+        return [RENDERED_TEXT, node.outputVariable ?? RENDERED_TEXT];
       return node.implementation.kind === 'data' ? [] : [node.outputVariable];
     case 'scriptTask':
       return [node.outputVariable];

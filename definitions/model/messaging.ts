@@ -1,5 +1,6 @@
 /** How an element takes, finds, sends and answers messages: the q: vocabulary of the process model. */
 import type { Place } from '../../base/engine-error.ts';
+import type { Decision } from '../dmn/decisions.ts';
 import type { CompiledExpression } from '../feel.ts';
 
 /** `q:source`: messages on `channel` arrive here. */
@@ -13,11 +14,19 @@ export interface SourceDefinition {
   readonly mergesPayload: boolean;
   readonly messageType:
     | { readonly kind: 'exact'; readonly value: string }
-    | { readonly kind: 'pattern'; readonly pattern: string }
+    | {
+        readonly kind: 'pattern';
+        readonly pattern: string;
+        /** The pattern as a regular expression. Absent: it is none. */
+        readonly matches?: (type: string) => boolean;
+        /** False: `*` is no wildcard in it. */
+        readonly hasWildcards?: boolean;
+      }
     | { readonly kind: 'any' };
   readonly dedupKey: CompiledExpression | null;
   readonly ack: 'on-persist' | 'on-complete' | null;
   readonly dataClass: string | null;
+  readonly rules?: MessageRules;
   readonly place: Place;
 }
 
@@ -67,4 +76,34 @@ export interface ReplyDefinition {
 export interface ParamDefinition {
   readonly name: string;
   readonly expression: CompiledExpression;
+}
+
+/** What is checked and hidden when a message comes to an element. */
+export interface MessageRules {
+  /** Each gives the list of its hits (dmn/file-decisions.ts). */
+  readonly validators: readonly Decision[];
+  /** Templates that give JSON Pointers, one in each line. */
+  readonly redactors: readonly CompiledExpression[];
+  /** Of `q:onValidation`. Null: an invalid message is refused, as one that its channel finds invalid. */
+  readonly mode: 'route' | 'reject' | 'error' | null;
+  readonly errorCode: string | null;
+}
+
+/** The variables that describe the last message. */
+export const MESSAGE_VARIABLES = ['validation', 'event', 'sourceXml'] as const;
+
+export type MessageVariable = (typeof MESSAGE_VARIABLES)[number];
+
+/** The sensitive variable that holds what redactors hide. */
+export const REDACTED_VALUES = 'redactedValues';
+
+/** What a task does that renders a template. */
+export interface Rendering {
+  readonly kind: 'template';
+  readonly template: CompiledExpression;
+  /** `variables`: the template gives a context. */
+  readonly gives: 'text' | 'variables';
+  readonly send: SendDefinition | null;
+  /** The reply of the task is the text. */
+  readonly isReply: boolean;
 }

@@ -16,6 +16,8 @@ import type { CompensationCatch, CompensationThrow } from './compensation.ts';
 import type { LoopDefinition } from './loop-definition.ts';
 import type {
   AliasDefinition,
+  MessageVariable,
+  Rendering,
   HeaderDefinition,
   ParamDefinition,
   ReplyDefinition,
@@ -58,6 +60,10 @@ export interface ProcessDefinition {
   readonly isAudited?: true;
   /** Names of the package's data that are never shown in a history (sensitive-names.ts). Absent: there are none. */
   readonly sensitiveNames?: ReadonlySet<string>;
+  /** Variables that the engine writes, and that are as if they were declared sensitive. */
+  readonly hiddenNames?: readonly string[];
+  /** Those that the process reads, and that each message therefore sets. */
+  readonly messageVariables?: readonly MessageVariable[];
   /** Mappings and event payloads follow Camunda 8's rules (engine/core/data/camunda8-mappings.ts). */
   readonly hasCamunda8Variables?: true;
   /** The condition of a flow, or a completion condition, fails if it gives null. Absent: null counts as false. */
@@ -162,6 +168,7 @@ export interface StoreReference {
 
 export type {
   AliasDefinition,
+  Rendering,
   HeaderDefinition,
   ParamDefinition,
   ReplyDefinition,
@@ -278,6 +285,7 @@ export type Implementation =
   | { readonly kind: 'decision'; readonly decision: Decision; readonly call?: undefined }
   /** `decision`: the package's own one of that id, if it has one. */
   | { readonly kind: 'decision'; readonly decision: Decision | null; readonly call: DecisionCall }
+  | Rendering
   | { readonly kind: 'data' };
 
 export interface RetryDefinition {

@@ -9,6 +9,7 @@ import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CsvOptions } from '../formats/read-csv.ts';
 import type { PackageFile } from '../package-file.ts';
+import type { XsdCodec } from '../xsd/xsd-codec.ts';
 import type { Computed, Connector } from './connector.ts';
 import type { ProcessDefinition } from './model.ts';
 import type { RetrySettings } from './retry.ts';
@@ -57,6 +58,12 @@ export interface CloudEventDefinition {
   readonly attributes: ReadonlyMap<string, Computed>;
 }
 
+export interface CodecFolder {
+  readonly formats: readonly ('xml' | 'json' | 'yaml')[];
+  /** Null: its schemas are JSON Schemas. */
+  readonly xsd: XsdCodec | null;
+}
+
 export interface ChannelDefinition {
   readonly name: string;
   readonly transport: string;
@@ -69,6 +76,12 @@ export interface ChannelDefinition {
   readonly schemaName: string | null;
   /** That folder's schemas, if the codec needs them to tell types. */
   readonly schemas?: ReadonlyMap<string, unknown> | undefined;
+  /** That folder, if it has XSD files or lists its formats. */
+  readonly folder?: CodecFolder;
+  /** An element that receives from it has `q:onValidation`, so an invalid message is not refused at once. */
+  readonly routesIssues?: true;
+  /** A process that receives from it reads `sourceXml`. */
+  readonly keepsText?: true;
   readonly csv?: CsvOptions;
   /** Of text whose content type names none, in both directions. Absent: UTF-8. */
   readonly charset?: string;

@@ -39,7 +39,7 @@ export function* withinHeap(
     if (step.done === true) return step.value;
     if (isHeapFull?.() === true)
       return tooLarge('The models and schemas do not fit into the free part of the heap');
-    yield;
+    yield step.value;
   }
 }
 

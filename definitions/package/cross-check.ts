@@ -54,6 +54,7 @@ export function crossCheck(
     for (const node of process.nodes.values()) {
       for (const use of usesOf(node)) checkUse(use, channels, findings);
       checkContracts(node, channels, findings);
+      for (const { source } of messageTriggersOf(node)) checkType(source, channels, findings);
       if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask') {
         checkAnswer(node, channels, findings);
         checkRetry(node, process, channels, findings);
@@ -66,7 +67,7 @@ export function crossCheck(
   }
   checkStarts(channels, processes, findings);
   for (const channel of channels.values()) {
-    checkSchema(channel, channel.schemaName, schemas, findings);
+    if ((channel.folder?.xsd ?? null) === null) checkSchema(channel, channel.schemaName, schemas, findings);
     checkInputSchema(channel, schemas, findings);
   }
   return findings;
@@ -94,6 +95,8 @@ function sendsOf(node: FlowNode): Use[] {
       return sends(node.send);
     case 'serviceTask':
     case 'businessRuleTask':
+      if (node.implementation.kind === 'template' && node.implementation.send !== null)
+        return sends(node.implementation.send);
       return node.implementation.kind === 'channel'
         ? [{ channel: node.implementation.channel, needs: 'outbound', place: node.place }]
         : [];
@@ -139,6 +142,18 @@ function checkUse(use: Use, channels: Channels, findings: Finding[]): void {
   const action = use.needs === 'inbound' ? 'takes messages from' : 'sends to';
   const message = `The model ${action} channel ${quoteText(channel.name)}, which is ${channel.direction}`;
   report(findings, 'SUTRA.PACKAGE.CHANNEL_DIRECTION', message, use.place);
+}
+
+function checkType(
+  { channel, messageType, place }: SourceDefinition,
+  channels: Channels,
+  findings: Finding[],
+): void {
+  const names = channels.get(channel)?.folder?.xsd?.typeNames ?? [];
+  if (messageType.kind !== 'exact' || names.length === 0 || names.includes(messageType.value)) return;
+  const near = quoteText(nearest(messageType.value, names) ?? '');
+  const message = `The schemas of channel ${quoteText(channel)} have no element ${quoteText(messageType.value)}, so no such message comes; the nearest is ${near}.`;
+  findings.push({ code: 'SUTRA.PACKAGE.SCHEMA_UNKNOWN', severity: 'warning', message, place });
 }
 
 /** A call without a response channel is answered on the request's own channel, or by the HTTP answer itself. */
@@ -199,7 +214,7 @@ function checkJob(
 
 function checkContracts(node: FlowNode, channels: Channels, findings: Finding[]): void {
   const contradicted = 'SUTRA.PACKAGE.CONTRACT_CONTRADICTED';
-  const call = node.kind === 'serviceTask' || node.kind === 'businessRuleTask' ? node : null;
+  const call = 'implementation' in node && node.implementation.kind !== 'template' ? node : null;
   for (const { channel, place } of sendsOf(node)) {
     const terms = channels.get(channel)?.task?.contract?.terms;
     if (terms === undefined) continue;

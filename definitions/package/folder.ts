@@ -10,6 +10,7 @@ import { basename, join, resolve, sep } from 'node:path';
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { PackageFile } from '../model/package-model.ts';
+import { prepareXsd } from '../xsd/libxml.ts';
 import { packageLimits } from './layout.ts';
 
 /** The name that `identityOfFolderName` reads. */
@@ -20,7 +21,10 @@ export function folderNameOf(dir: string): string {
 /** All files of the folder, sorted by path. @throws EngineError SUTRA.PACKAGE.FOLDER_UNREADABLE, .TOO_LARGE, .PATH_UNSAFE */
 export async function readPackageFolder(dir: string): Promise<PackageFile[]> {
   try {
-    return await new FolderReader(await realpath(dir)).read();
+    const files = await new FolderReader(await realpath(dir)).read();
+    // So that the caller can compile them at once.
+    await prepareXsd(files);
+    return files;
   } catch (cause) {
     if (cause instanceof EngineError) throw cause;
     throw new EngineError(

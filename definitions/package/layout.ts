@@ -24,6 +24,10 @@ export interface PackageLayout {
   readonly forms: readonly PackageFile[];
   /** `schemas/<folder>/<name>.json`. */
   readonly schemas: readonly { readonly folder: string; readonly name: string; readonly file: PackageFile }[];
+  /** The other files under `schemas/`, which are read if a channel names their folder. */
+  readonly otherSchemaFiles: readonly PackageFile[];
+  /** The files of `templates/`, `scripts/` and `redactors/`. */
+  readonly templates: readonly PackageFile[];
   readonly findings: readonly Finding[];
 }
 
@@ -54,8 +58,14 @@ interface Draft {
   readonly decisions: PackageFile[];
   readonly forms: PackageFile[];
   readonly schemas: { readonly folder: string; readonly name: string; readonly file: PackageFile }[];
+  readonly otherSchemaFiles: PackageFile[];
+  readonly templates: PackageFile[];
   readonly findings: Finding[];
 }
+
+const addTemplate: Reader = (file, _segments, layout) => {
+  layout.templates.push(file);
+};
 
 const folders: Readonly<Record<string, Reader>> = {
   bpmn: (file, _segments, layout) => {
@@ -81,13 +91,7 @@ const folders: Readonly<Record<string, Reader>> = {
     if (segments.length === 3 && folder !== undefined && name?.endsWith('.json') === true) {
       layout.schemas.push({ folder, name: name.slice(0, -'.json'.length), file });
     } else {
-      note(
-        layout,
-        'warning',
-        'SUTRA.PACKAGE.FILE_UNUSED',
-        file,
-        'is not read: schemas are schemas/<codec>/<name>.json',
-      );
+      layout.otherSchemaFiles.push(file);
     }
   },
   /** Not deployed: `sutra simulate` reads them. */
@@ -95,9 +99,9 @@ const folders: Readonly<Record<string, Reader>> = {
     if (!/\.ya?ml$/.test(file.path))
       note(layout, 'warning', 'SUTRA.PACKAGE.FILE_UNUSED', file, 'is not read: scenarios end in .yaml');
   },
-  templates: (file, _segments, layout) => {
-    note(layout, 'warning', 'SUTRA.PACKAGE.NOT_EXECUTED', file, 'is a template; nothing uses templates yet');
-  },
+  templates: addTemplate,
+  scripts: addTemplate,
+  redactors: addTemplate,
 };
 
 /** For people, not for the engine. */
@@ -106,7 +110,16 @@ export const READ_BY_PEOPLE = /^(?:README|LICEN[CS]E|CHANGELOG|NOTICE)(?:\.[A-Za
 export const packageFolderNames: readonly string[] = Object.keys(folders);
 
 export function layOut(files: readonly PackageFile[]): PackageLayout {
-  const layout: Draft = { channels: null, models: [], decisions: [], forms: [], schemas: [], findings: [] };
+  const layout: Draft = {
+    channels: null,
+    models: [],
+    decisions: [],
+    forms: [],
+    schemas: [],
+    otherSchemaFiles: [],
+    templates: [],
+    findings: [],
+  };
   const seen = new Set<string>();
   for (const file of files) {
     const fault = pathFault(file.path);

@@ -23,12 +23,14 @@ import { inFlowWords } from '../flows/flow-words.ts';
 import { readForms } from '../forms/read-forms.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
+import { TemplateDirectory } from '../templates/template-directory.ts';
 import { withOrigins } from './calls.ts';
+import { withReaders } from './channel-readers.ts';
+import { readCodecFolders } from './codec-folders.ts';
 import { crossCheck } from './cross-check.ts';
 import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
 import { isFlow, layOut } from './layout.ts';
 import { retentionOf } from './retention.ts';
-import { readSchemas } from './schemas.ts';
 import { checkSearchable } from './searchable.ts';
 import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
 
@@ -86,31 +88,29 @@ export function* packageSteps(
   const { channels: declared, ...reading } = channelsOf(layout.channels, labels, options.ceilings, edition);
   findings.push(...reading.findings);
 
-  const schemas = yield* readSchemas(layout.schemas);
-  findings.push(...schemas.findings);
-  const rules = yield* decisionSteps(layout.decisions, edition, maxExpressionLength);
-  findings.push(...rules.findings);
+  const { isOriginalFormat } = labels;
+  const schemas = yield* readCodecFolders(layout, declared, edition, isOriginalFormat);
+  const rules = yield* decisionSteps(layout.decisions, edition, maxExpressionLength, isOriginalFormat);
+  findings.push(...schemas.findings, ...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError));
   const found: FoundInModels = { findings, channelRequests: [], expressions: [] };
-  const bpmn = { decisions, edition, maxExpressionLength, ...labels.allowed };
+  const templates = new TemplateDirectory(layout.templates, isOriginalFormat);
+  const bpmn = { decisions, templates, isOriginalFormat, edition, maxExpressionLength, ...labels.allowed };
   if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared, edition))
     findings.push(noModel);
   const processes = yield* compileModels(layout.models, bpmn, found);
-  const { channels, findings: notes } = addImplicitChannels(declared, found.channelRequests, assumed);
-  findings.push(...notes);
+  const implicit = addImplicitChannels(declared, found.channelRequests, assumed);
+  const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes);
+  findings.push(...templates.finish(), ...implicit.findings);
   const forms = yield* readForms(layout.forms, processes.values(), findings);
   const { maxRetries } = options.ceilings ?? {};
   if (reading.isComplete)
     findings.push(...crossCheck(channels, processes, schemas.schemas, maxRetries).map(inFlowWords));
+  // Without all of them a payload would seem to be less than it is.
+  const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
+  const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
   findings.push(
-    ...(yield* checkUses({
-      channels,
-      // Without all of them a payload would seem to be less than it is.
-      schemas: schemas.findings.length === 0 ? schemas.schemas : new Map(),
-      processes: processes.values(),
-      channelExpressions: reading.expressions,
-      modelExpressions: found.expressions,
-    })),
+    ...(yield* checkUses({ channels, schemas: known, processes: processes.values(), ...expressions })),
   );
 
   const { identity } = labels;
@@ -121,7 +121,7 @@ export function* packageSteps(
     identity,
     deploymentId: deploymentIdOf(allFiles),
     edition,
-    channels: withSchemas(channels, schemas.schemas),
+    channels,
     ...(reading.services?.length ? { services: reading.services } : {}),
     ...declarations,
     processes: withSensitiveNames(withOrigins(processes, labels.deployedWith)),
@@ -173,19 +173,6 @@ export function packageIdOf(files: readonly PackageFile[], folderName?: string):
 function isForJobs(channels: PackageModel['channels'], edition: Edition): boolean {
   const isOfJobs = [...channels.values()].every(({ task }) => task !== null);
   return channels.size > 0 && isOfJobs && hasBehaviour({ edition }, 'packages-for-jobs');
-}
-
-/** CSV, XML and forms are read by their schema, so their channels carry it. */
-function withSchemas(
-  channels: PackageModel['channels'],
-  schemas: PackageModel['schemas'],
-): PackageModel['channels'] {
-  return new Map(
-    [...channels].map(([name, channel]) => {
-      const { schemaName } = channel;
-      return [name, schemaName === null ? channel : { schemas: schemas.get(schemaName), ...channel }];
-    }),
-  );
 }
 
 /** Without the labels every written address would seem wrong. */

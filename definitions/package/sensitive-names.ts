@@ -1,5 +1,17 @@
+/**
+ * Which names of a package's data are sensitive: the variables that are declared so, and whatever something writes from
+ * one of them.
+ *
+ * N1 In doubt a name is sensitive: what an expression mentions in any way counts as read, and it is not asked where in
+ *    the package which variable of a name is visible.
+ * N2 Told by names alone. What a peer puts into an answer under a name of its own is not known here.
+ * N3 What makes a text or a list of whatever a value holds, `string(order)`, is sensitive: it may hold anything, and its
+ *    names are gone.
+ * N4 `ANYTHING` is among them when something makes variables from a sensitive one under names that nobody can tell.
+ */
 import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
+import { REDACTED_VALUES } from '../model/messaging.ts';
 import {
   isActivity,
   messageTriggersOf,
@@ -16,41 +28,61 @@ import {
   type ThrowDefinition,
   type VariableDeclaration,
 } from '../model/model.ts';
-/**
- * Which names of a package's data are sensitive: the variables that are declared so, and whatever something writes from
- * one of them.
- *
- * N1 In doubt a name is sensitive: what an expression mentions in any way counts as read, and it is not asked where in
- *    the package which variable of a name is visible.
- * N2 Told by names alone. What a peer puts into an answer under a name of its own is not known here.
- * N3 What makes a text or a list of whatever a value holds, `string(order)`, is sensitive: it may hold anything, and its
- *    names are gone.
- * N4 `ANYTHING` is among them when something makes variables from a sensitive one under names that nobody can tell.
- */
 import { ALL_VARIABLES } from '../model/vendor-model.ts';
+import { ANY_PART, RENDERED_TEXT, SOURCE_TEXT } from '../templates/template.ts';
 
 /** No variable has this name. */
 export const ANYTHING = '*';
 
 /** What N3 is about, as if it was a variable that is declared sensitive. */
-const DISSOLVED = 'any:text';
+const DISSOLVED = ANY_PART;
 
 /** The processes with the names; as they are, when nothing is sensitive. */
 export function withSensitiveNames(
   processes: ReadonlyMap<string, ProcessDefinition>,
 ): ReadonlyMap<string, ProcessDefinition> {
   const all = [...processes.values()];
-  const declared = declaredSensitiveNames(all);
+  const redacted = all.some(hasRedactors) ? [REDACTED_VALUES] : [];
+  const declared = [...declaredSensitiveNames(all), ...redacted];
   if (declared.length === 0) return processes;
   const sensitiveNames = spread([...declared, DISSOLVED], all.flatMap(writesOf));
+  // Escaping changes a value, so that it could not be found in these texts.
+  const texts = all.flatMap(({ nodes, messageVariables = [] }) => [
+    ...[...nodes.values()].flatMap(renderedNamesOf).filter((name) => sensitiveNames.has(name)),
+    ...messageVariables.filter((name) => name === SOURCE_TEXT),
+  ]);
+  const hiddenNames = [...new Set([...redacted, ...texts])];
+  const hidden =
+    hiddenNames.length === 0
+      ? { sensitiveNames }
+      : { hiddenNames, sensitiveNames: new Set([...sensitiveNames, ...hiddenNames]) };
   return new Map(
-    [...processes].map(([id, process]) => [id, Object.freeze({ ...process, sensitiveNames })] as const),
+    [...processes].map(([id, process]) => [id, Object.freeze({ ...process, ...hidden })] as const),
   );
 }
 
 /** Only the names that are declared so, without those that derive from them. */
 export function declaredSensitiveNames(processes: Iterable<ProcessDefinition>): readonly string[] {
-  return [...processes].flatMap(declaredIn).flatMap(({ name, isSensitive }) => (isSensitive ? [name] : []));
+  return [...processes].flatMap((process) => [
+    ...declaredIn(process).flatMap(({ name, isSensitive }) => (isSensitive ? [name] : [])),
+    ...(process.hiddenNames ?? []),
+  ]);
+}
+
+function hasRedactors({ nodes }: ProcessDefinition): boolean {
+  return [...nodes.values()]
+    .flatMap(messageTriggersOf)
+    .some(({ source }) => (source.rules?.redactors.length ?? 0) > 0);
+}
+
+function renderedNamesOf(node: FlowNode): readonly string[] {
+  if (
+    node.kind !== 'serviceTask' ||
+    node.implementation.kind !== 'template' ||
+    node.implementation.gives !== 'text'
+  )
+    return [];
+  return [RENDERED_TEXT, node.outputVariable ?? RENDERED_TEXT];
 }
 
 export function declaredIn({ variables, nodes }: ProcessDefinition): readonly VariableDeclaration[] {
@@ -255,6 +287,7 @@ function writesOfWork(node: FlowNode): readonly Write[] {
         ...writesOfHeaders(node.headers),
         ...writesOfCode(node),
         ...writesOfDecision(node),
+        ...writesOfTemplate(node),
       ];
     case 'sendTask':
       return writesOfSend(node.send);
@@ -285,4 +318,15 @@ function writesOfDecision({ implementation, params, outputVariable }: ServiceTas
   const needed =
     implementation.call === undefined ? implementation.decision.inputs.map(({ name }) => name) : [DISSOLVED];
   return [write([...given, ...needed], [outputVariable ?? ANYTHING])];
+}
+
+/** What a redactor hides has no name of its own, so any text may hold it. */
+function writesOfTemplate(node: ServiceTask): readonly Write[] {
+  if (node.implementation.kind !== 'template') return [];
+  const { template, gives, send } = node.implementation;
+  if (gives === 'variables') return [write(mentionsOf(template), [node.outputVariable ?? ANYTHING])];
+  return [
+    write([REDACTED_VALUES, ...mentionsOf(template)], renderedNamesOf(node)),
+    ...(send === null ? [] : writesOfSend(send)),
+  ];
 }

@@ -25,6 +25,8 @@ export interface XmlElement {
   readonly children: readonly XmlElement[];
   /** The text directly inside, CDATA included, spaces kept. Empty when it is only space between elements. */
   readonly text: string;
+  /** How much of its parent's text stands before it. Absent: it was not read from a file. */
+  readonly textAt?: number;
   /** Where the start tag's `<` stands in the decoded file. */
   readonly offset: number;
   /** For values that are QNames. */

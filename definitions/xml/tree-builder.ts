@@ -39,6 +39,7 @@ export class TreeBuilder {
       attributes,
       children: [],
       text: '',
+      textAt: parent?.text.length ?? 0,
       offset,
       prefixes: withDeclared(parent?.prefixes ?? new Map([['xml', XML_NAMESPACE]]), tag.ns),
     };

@@ -23,7 +23,7 @@ const BODY_LIMITS = { ...defaultJsonLimits, isOnlyCopy: true };
 /** What of a channel says how its bodies are read. */
 export type DecodedChannel = Pick<
   ChannelDefinition,
-  'name' | 'codec' | 'schemaName' | 'schemas' | 'csv' | 'charset' | 'eventMode'
+  'name' | 'codec' | 'schemaName' | 'schemas' | 'csv' | 'charset' | 'eventMode' | 'folder'
 > &
   Partial<Pick<ChannelDefinition, 'auth'>>;
 

@@ -4,6 +4,7 @@ import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import { attributesOf, STRUCTURED_TYPE, structuredEvent } from './cloud-events.ts';
 import { decodeBody, mediaType, type DecodedChannel } from './codec.ts';
+import { decodeByXsd, formatIn, valueByXsd } from './folder-codec.ts';
 
 /** Never given to a process, whoever sends them. */
 const reservedHeaders: ReadonlySet<string> = new Set([
@@ -22,20 +23,37 @@ export function decodeMessage(channel: DecodedChannel, delivery: InboundDelivery
     eventMode === 'structured' ||
     (mayBeStructured && mediaType(delivery.contentType) === STRUCTURED_TYPE)
   ) {
-    const { event, payload } = structuredEvent(channel, delivery, named);
+    const xsd = channel.folder?.xsd ?? null;
+    const { event, payload } = structuredEvent(
+      xsd === null ? channel : { ...channel, codec: 'text' },
+      delivery,
+      named,
+    );
+    if (xsd !== null) return { headers, event, ...valueByXsd(channel, xsd, payload) };
     return { payload, headers, event, messageType: named ?? text(event['type']) };
   }
   const event = attributesOf(channel, delivery);
   const messageType = named ?? text(event['type']);
+  const { contentType, body } = delivery;
+  if (channel.folder !== undefined) {
+    const [{ xsd }, codec] = [channel.folder, formatIn(channel, channel.folder, contentType)];
+    if (xsd !== null) return { headers, event, ...decodeByXsd(channel, xsd, codec, contentType, body) };
+    return {
+      payload: decodeBody({ ...channel, codec }, contentType, body, messageType),
+      headers,
+      event,
+      messageType,
+    };
+  }
   return {
-    payload: decodeBody(channel, delivery.contentType, delivery.body, messageType),
+    payload: decodeBody(channel, contentType, body, messageType),
     headers,
     event,
     messageType,
   };
 }
 
-function cleanHeaders(headers: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+export function cleanHeaders(headers: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
   const kept: Record<string, string> = {};
   for (const name of Object.keys(headers)) {
     if (!reservedHeaders.has(name)) kept[name] = headers[name] ?? '';

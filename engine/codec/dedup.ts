@@ -53,6 +53,8 @@ export function dedupKeyOf(
       budget,
       `dedup key of channel ${channel.name}`,
     );
+    // An invalid message may lack its key, and the element that receives it decides what becomes of it.
+    if (value === null && message.check?.issues !== undefined) return null;
     if (value === null) {
       throw invalid(
         `The dedup key \`${expression.text}\` of channel ${channel.name} is null for this message.`,
@@ -76,11 +78,18 @@ export function dedupKeyOf(
 
 /** The message with what its turn's history says of its key. */
 export function withKey(
-  { payload, headers, event, messageType }: InboundMessage,
+  { payload, headers, event, messageType, check }: InboundMessage,
   text: string | null,
   expression: CompiledExpression | null = null,
 ): InboundMessage {
-  return { payload, headers, event, messageType, dedupKey: text === null ? null : { text, expression } };
+  const message = {
+    payload,
+    headers,
+    event,
+    messageType,
+    dedupKey: text === null ? null : { text, expression },
+  };
+  return check === undefined ? message : { check, ...message };
 }
 
 /** The key in the channel's own header, else in `Idempotency-Key`. @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */

@@ -21,14 +21,21 @@ export function decodeTextFormat(
   contentType: string | null,
   body: Uint8Array,
 ): Value {
-  const { name, charset } = channel;
-  try {
+  const { charset } = channel;
+  return asCodecErrors(channel, format === 'form' ? 'a form' : format.toUpperCase(), () => {
     const shape = new Shape(schema);
     if (format === 'csv') return csvValue(channel, shape, contentType, body);
     if (format === 'xml') return readXmlValue(xmlText(body, contentType, charset), shape);
     const type = contentType ?? 'application/x-www-form-urlencoded';
     if (formatOf(type) === 'multipart') return readMultipartForm(body, type, shape);
     return readForm(body, withCharset(type, charset), shape);
+  });
+}
+
+/** @param format as a refusal names it @throws EngineError SUTRA.CODEC.* for a `FormatError` */
+export function asCodecErrors<Result>({ name }: FormatChannel, format: string, read: () => Result): Result {
+  try {
+    return read();
   } catch (error) {
     const attributes = { channel: name };
     if (error instanceof EngineError)
@@ -36,7 +43,7 @@ export function decodeTextFormat(
     if (!(error instanceof FormatError)) throw error;
     throw new EngineError(
       error.isTooLarge ? 'SUTRA.CODEC.TOO_MANY_VALUES' : 'SUTRA.CODEC.PAYLOAD_INVALID',
-      `The body on channel ${name} cannot be read as ${format === 'form' ? 'a form' : format.toUpperCase()}: ${error.message}.`,
+      `The body on channel ${name} cannot be read as ${format}: ${error.message}.`,
       { attributes },
     );
   }

@@ -11,7 +11,7 @@ import { heapLimits } from '../../base/heap-limits.ts';
 import { schemaFileOf, type PackageModel } from '../../definitions/model/package-model.ts';
 import { schemaCompiler } from '../../definitions/package/compile-schema.ts';
 import { withDoubles } from '../../definitions/values/plain-json.ts';
-import type { InboundMessage } from '../core/state/stimulus.ts';
+import type { InboundMessage, Issue } from '../core/state/inbound-message.ts';
 import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
 import type { DecodedChannel } from './codec.ts';
 
@@ -37,29 +37,49 @@ export function validatePayload(
   bodyBytes: number,
 ): void {
   if (channel.schemaName === null) return;
-  const validator = validatorOf(model, channel.schemaName, message.messageType);
-  if (validator === null) {
-    throw new EngineError(
-      'SUTRA.INBOUND.VALIDATION_FAILED',
-      `schemas/${channel.schemaName} has no schema for message type ${message.messageType ?? '(none)'} and no default.json.`,
-      { attributes: { channel: channel.name } },
-    );
-  }
-  const isValid = validator.check(withDoubles(message.payload), bodyBytes);
-  if (isValid === true) return;
-  if (isValid === null) throw tooCostly(channel);
-  const first = validator.compiled.errors?.[0];
+  const [first] = issuesOf(model, channel, message, bodyBytes);
+  if (first === undefined) return;
+  const { path, keyword, message: reason } = first;
   throw new EngineError(
     'SUTRA.INBOUND.VALIDATION_FAILED',
-    `The payload on channel ${channel.name} does not satisfy its schema at ${first?.instancePath === '' ? 'the root' : (first?.instancePath ?? 'the root')}: ${first?.message ?? 'invalid'}.`,
-    {
-      attributes: {
-        channel: channel.name,
-        path: first?.instancePath ?? '',
-        keyword: first?.keyword ?? null,
-      },
-    },
+    keyword === undefined && first.code === JSON_VIOLATION
+      ? reason
+      : `The payload on channel ${channel.name} does not satisfy its schema at ${path === '' ? 'the root' : path}: ${reason.replace(/\.$/, '')}.`,
+    { attributes: { channel: channel.name, path, keyword: keyword ?? null } },
   );
+}
+
+const JSON_VIOLATION = 'SUTRA.PARSE.JSON.SCHEMA_VIOLATION';
+
+/** What an XSD has found when the message was decoded, or the first fault by its JSON Schema. @throws EngineError if that takes too long */
+export function issuesOf(
+  model: PackageModel,
+  channel: DecodedChannel,
+  message: InboundMessage,
+  bodyBytes: number,
+): readonly (Issue & { readonly keyword?: string })[] {
+  if (channel.schemaName === null || (channel.folder?.xsd ?? null) !== null)
+    return message.check?.issues ?? [];
+  const issue = { code: JSON_VIOLATION, severity: 'ERROR', path: '', value: null } as const;
+  const validator = validatorOf(model, channel.schemaName, message.messageType);
+  if (validator === null) {
+    const type = message.messageType ?? '(none)';
+    return [
+      {
+        ...issue,
+        message: `schemas/${channel.schemaName} has no schema for message type ${type} and no default.json.`,
+      },
+    ];
+  }
+  const isValid = validator.check(withDoubles(message.payload), bodyBytes);
+  if (isValid === true) return [];
+  if (isValid === null) throw tooCostly(channel);
+  const {
+    instancePath = '',
+    keyword = '',
+    message: reason = 'invalid',
+  } = validator.compiled.errors?.[0] ?? {};
+  return [{ ...issue, path: instancePath, message: reason, keyword }];
 }
 
 function validatorOf(model: PackageModel, schemaName: string, messageType: string | null): Validator | null {

@@ -5,9 +5,10 @@
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import type { Context } from '../../definitions/values/value.ts';
+import { admitMessage } from './data/admit-message.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
 import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
-import { findCall, findWait, isSpentKey, type MessageWait } from './data/correlation.ts';
+import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { attempt, runToQuiescence } from './execute.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
@@ -76,6 +77,8 @@ export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): Adv
   if (before.status === 'failed' && !isSpentKey(step, stimulus)) return failedRefusal(before);
   const wait = findWait(step, stimulus);
   if (wait === undefined) return notWaitingRefusal(before, channel);
+  const refused = admit(step, wait, stimulus.message);
+  if (refused !== null) return refused;
   takeMessage(step, wait, stimulus);
   return run(step);
 }
@@ -98,6 +101,8 @@ function receivePublication(
   for (const [processId, wait] of waits) {
     // An earlier one may have interrupted it.
     if (!step.waits.has(wait.id)) continue;
+    const refused = admit(step, wait, stimulus.message);
+    if (refused !== null) return refused;
     takeMessage(step, wait, stimulus);
     step.effects.push({ kind: 'publicationReceived', processId });
   }
@@ -107,6 +112,24 @@ function receivePublication(
 function notWaitingRefusal({ instanceId }: Snapshot, channel: string): AdvanceResult {
   const text = `instance ${instanceId} does not wait for this message on channel ${channel}`;
   return refusal('SUTRA.INBOUND.NOT_CORRELATED', text);
+}
+
+/** Null: the wait takes the message, and the variables that describe it are set. */
+function admit(
+  step: Step,
+  wait: MessageWait,
+  message: StimulusOf<'message'>['message'],
+): AdvanceResult | null {
+  const scope = step.scopeOf(wait);
+  const admission = admitMessage(
+    step.budget,
+    scope,
+    sourceOf(scope.graph.node(wait.elementId), wait.trigger),
+    message,
+  );
+  if (admission.kind === 'refused') return admission;
+  assignAll(scope, admission.variables);
+  return null;
 }
 
 function takeMessage(

@@ -10,11 +10,13 @@ import {
 import { memorySize } from '../../definitions/values/memory-size.ts';
 import { isContext, mergeContext, setProperty, type Context } from '../../definitions/values/value.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
+import { admitMessage } from './data/admit-message.ts';
 import { evaluateAliases, registerAliases, registerBusinessKey } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
 import { holdPayload, keepsPayload } from './data/camunda8-mappings.ts';
 import { sourceOf } from './data/correlation.ts';
 import { siteOf } from './data/evaluate.ts';
+import { assignAll } from './data/scope-variables.ts';
 import { armNewScope } from './semantics/event-waits.ts';
 import { takePayload } from './semantics/occurrences.ts';
 import { beginProcessAt } from './semantics/place-tokens.ts';
@@ -39,6 +41,16 @@ export function startInstance(
   if (node === undefined)
     throw new InvariantError(`${process.id} has no node ${stimulus.startEventId ?? ''}`);
   const step = new Step(process, context, unstarted(process, node, stimulus, context));
+  if (node !== null && stimulus.message !== null) {
+    const admission = admitMessage(
+      step.budget,
+      step.root,
+      sourceOf(node, stimulus.trigger),
+      stimulus.message,
+    );
+    if (admission.kind === 'refused') return admission;
+    assignAll(step.root, admission.variables);
+  }
   step.history('started', node?.id ?? null, { processId: process.id });
   try {
     begin(step, process, node, stimulus);

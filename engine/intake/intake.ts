@@ -12,9 +12,8 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
-import { decodeMessage } from '../codec/decode.ts';
+import { checkedMessage } from '../codec/checked-message.ts';
 import { dedupKeyOf, withKey } from '../codec/dedup.ts';
-import { validatePayload } from '../codec/validate.ts';
 import { runBatch, type BatchOptions } from '../commit/batch.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
 import { RowCache } from '../commit/read/row-cache.ts';
@@ -408,10 +407,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
         { attributes: { limit: cap } },
       );
     }
-    const message = decodeMessage(route.channel, delivery);
-    const model = this.#options.deployments.loadedModel(route.deploymentId);
-    if (model !== undefined) validatePayload(model, route.channel, message, delivery.body.length);
-    return message;
+    return checkedMessage(this.#options.deployments.loadedModel(route.deploymentId), route.channel, delivery);
   }
 
   #prepare(

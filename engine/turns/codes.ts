@@ -33,11 +33,29 @@ export const intakeCodes = {
     meaning: 'The dedup key is no text of 1 to 255 storable characters; nothing was kept.',
     remedy: 'Send a shorter Idempotency-Key, or correct the dedup-key expression.',
   },
-  'SUTRA.INBOUND.VALIDATION_FAILED': {
+  'SUTRA.INBOUND.CAPABILITY_MISMATCH': {
+    httpStatus: 415,
+    retry: 'after-change',
+    meaning: 'The codec of the channel does not list the format of this content type; nothing was kept.',
+    remedy: 'Send one of the content types that the detail names.',
+  },
+  'SUTRA.PARSE.XSD.SCHEMA_VIOLATION': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'The payload does not satisfy the JSON Schema of the channel; nothing was kept.',
-    remedy: 'Correct the payload at the path that the detail names.',
+    meaning: 'An issue in `validation`: the message does not satisfy its XSD.',
+    remedy: 'Correct the message at the path of the issue.',
+  },
+  'SUTRA.PARSE.JSON.SCHEMA_VIOLATION': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'An issue in `validation`: the payload does not satisfy its JSON Schema.',
+    remedy: 'Correct the payload at the path of the issue.',
+  },
+  'SUTRA.RUNTIME.CODEC.DECODE_FAILED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'An issue in `validation`: the body cannot be read in its format.',
+    remedy: 'Correct the body as the issue says.',
   },
   'SUTRA.INBOUND.EXPRESSION_FAILED': {
     httpStatus: 422,

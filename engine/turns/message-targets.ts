@@ -46,7 +46,10 @@ export function planMessage(
 
 /** What this message starts; more than one only on a broadcast channel. */
 export function startsOf(route: ChannelRoute, message: InboundMessage): readonly StartRoute[] {
-  const starts = matchStarts(route, message.messageType);
+  let starts = matchStarts(route, message.messageType);
+  // An unreadable message has no type. It goes to a start that says what becomes of invalid ones.
+  if (starts.length === 0 && message.check?.isUnreadable === true)
+    starts = route.starts.filter(({ source }) => (source.rules?.mode ?? null) !== null);
   return route.channel.isBroadcast ? starts : starts.slice(0, 1);
 }
 
@@ -88,6 +91,14 @@ export function startTargets(
  *   SUTRA.INBOUND.NOT_CORRELATED when the message carries no usable key.
  */
 function waitTargets(route: ChannelRoute, message: InboundMessage, budget: TurnBudget): Target[] {
+  const targets = route.hasWaits ? keyedTargets(route, message, budget) : [];
+  const issue = targets.length === 0 ? message.check?.issues?.[0] : undefined;
+  if (issue !== undefined) {
+    const text = `The message on channel ${route.channel.name} is not valid: ${issue.message}`;
+    throw new EngineError('SUTRA.INBOUND.VALIDATION_FAILED', text, {
+      attributes: { channel: route.channel.name, path: issue.path },
+    });
+  }
   if (!route.hasWaits) {
     throw new EngineError(
       'SUTRA.INBOUND.NO_SUBSCRIBER',
@@ -96,7 +107,6 @@ function waitTargets(route: ChannelRoute, message: InboundMessage, budget: TurnB
       { attributes: { channel: route.channel.name, messageType: message.messageType } },
     );
   }
-  const targets = keyedTargets(route, message, budget);
   if (targets.length === 0) {
     throw new EngineError(
       'SUTRA.INBOUND.NOT_CORRELATED',

@@ -49,6 +49,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     // A package is read from a folder or an archive, its schemas compiled, its bytes hashed.
     packages: [
       ...['saxes', 'yaml', 'lezer-feel', 'decimal.js', 're2js', 'luxon', 'bpmn-auto-layout'],
+      ...['@handlebars/parser', 'libxml2-wasm'],
       ...['ajv', 'ajv-formats', 'node:buffer', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
     ],
   },

@@ -14,6 +14,7 @@ for (const [name, count] of Object.entries({
   'nightly-batch': 3,
   'expense-approval': 3,
   payment: 4,
+  'payment-message': 3,
 })) {
   test(`examples/${name} has no findings, and its scenarios pass`, async () => {
     const folder = fileURLToPath(new URL(`../../examples/${name}/`, import.meta.url));

@@ -34,14 +34,15 @@ export const elementNotes: Readonly<Record<string, string>> = {
   task: 'done as soon as it is reached',
   manualTask: 'done as soon as it is reached',
   serviceTask:
-    '`implementation="channel:<name>"` or `registered:<name>`; without one, data associations: a data task',
+    '`implementation="channel:<name>"` or `registered:<name>`, or a [template](validation.md#templates); without one, data associations: a data task',
   businessRuleTask:
     '`implementation="decision:<id or name>"`: a decision of `rules/`, evaluated at once; otherwise it is called like a service task',
   sendTask: 'with `q:send`, or on the channel of its message',
   receiveTask: 'with `q:source`, or on the channel of its message; `instantiate="true"` starts instances',
   userTask:
     '[done by a person](user-tasks.md), or completed by the message of its `q:source`; `humanPerformer` and `potentialOwner` say who does it',
-  scriptTask: 'FEEL; its value goes to the variable of `q:output`, else a context becomes variables',
+  scriptTask:
+    'FEEL, or the name of a template; its value goes to the variable of `q:output`, else a context becomes variables',
   callActivity: 'runs the process that `calledElement` names (an id, or FEEL after `=`), or `q:dispatch`',
   subProcess: '`triggeredByEvent="true"`: an event sub-process',
   transaction: 'compensated and left by its cancel boundary event when a cancel end event is reached',

@@ -8,9 +8,9 @@
  * C4 A failed poll is repeated at the next tick. Only the first of consecutive failures is logged.
  */
 import { performance } from 'node:perf_hooks';
-import { clearTimeout, setTimeout } from 'node:timers';
 import { asError } from '../../../base/as-error.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
+import { startLongTimer, type LongTimer } from './long-timer.ts';
 
 export const TICK_MS = 1_000;
 
@@ -31,7 +31,7 @@ export interface WakeTimerOptions {
 export class WakeTimer {
   readonly #options: WakeTimerOptions;
   readonly #tickMs: number;
-  #timer: NodeJS.Timeout | null = null;
+  #timer: LongTimer | null = null;
   #dueAt = Infinity;
   /** What was expected while a look was under way, which may not have seen it. */
   #dueAfterLook = Infinity;
@@ -69,22 +69,18 @@ export class WakeTimer {
     }
     this.#disarm();
     this.#dueAt = at;
-    this.#timer = setTimeout(
-      () => {
-        this.#disarm();
-        if (this.#options.hasIdleFetches()) {
-          this.#looking = this.#look();
-        }
-      },
-      Math.ceil(at - performance.now()),
-    );
-    this.#timer.unref();
+    this.#timer = startLongTimer(Math.ceil(at - performance.now()), () => {
+      this.#disarm();
+      if (this.#options.hasIdleFetches()) {
+        this.#looking = this.#look();
+      }
+    });
   }
 
   #disarm(): void {
     this.#dueAt = Infinity;
     if (this.#timer !== null) {
-      clearTimeout(this.#timer);
+      this.#timer.cancel();
       this.#timer = null;
     }
   }

@@ -24,6 +24,9 @@ export interface QContext {
 /** Checks all that stands in the `extensionElements` of the BPMN element `owner`. */
 export function checkExtensions(context: QContext, owner: XmlElement, extensions: XmlElement): void {
   checkSiblings(context, owner.localName, extensions.children, (element, row) => {
+    const isRule = row.parents.includes('source') && owner.localName !== 'process';
+    if (isRule && !extensions.children.some(({ localName }) => localName === 'source'))
+      return `q:${element.localName} has no meaning without a q:source beside it`;
     if (row.owners === null || row.owners.includes(owner.localName)) {
       return null;
     }

@@ -9,6 +9,7 @@ import type {
   UserTask,
 } from '../../model/model.ts';
 import { TASK_LISTENER_EVENTS } from '../../model/user-task.ts';
+import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
 import type { XmlAttribute, XmlElement } from '../../xml/document.ts';
 import { attributeOf, findAttribute } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
@@ -18,8 +19,16 @@ import type { ActivityBase } from '../node-base.ts';
 import { otherEngineHint } from '../other-engines.ts';
 import { channelNameFault } from '../q-values.ts';
 import { allSemanticsOf, readJob, semanticsOf } from '../vendor-semantics.ts';
-import { booleanOf, bpmnChildren, label, qChildren, type ReadContext, resolveRoot } from './context.ts';
-import { DECISION_PREFIX, readDecision } from './decision.ts';
+import {
+  booleanOf,
+  bpmnChildren,
+  hasOrKeeps,
+  label,
+  qChildren,
+  type ReadContext,
+  resolveRoot,
+} from './context.ts';
+import { DECISION_FILE, DECISION_PREFIX, readDecision } from './decision.ts';
 import {
   readAliases,
   readHeaders,
@@ -33,6 +42,7 @@ import {
   requireSend,
   requireSource,
 } from './q.ts';
+import { readTemplateScript, readTemplateTask } from './rendering.ts';
 import { readRetry } from './retry.ts';
 import { readUserTaskDetails } from './user-task.ts';
 
@@ -43,6 +53,10 @@ export function readServiceTask(
   base: ActivityBase,
 ): ServiceTask | null {
   const { element } = draft;
+  const named = attributeOf(element, 'implementation') ?? '';
+  if (element.localName === 'serviceTask' && TEMPLATE_NAME.test(named))
+    return readTemplateTask(context, element, base, named);
+  if (element.localName === 'serviceTask') rejectQ(context, element, ['send'], 'it renders no template');
   const hasMappings = base.data.inputs.length + base.data.outputs.length > 0;
   const implementation = readImplementation(context, element, hasMappings);
   if (implementation?.kind === 'registered') {
@@ -113,7 +127,10 @@ function readImplementation(
     report.error('SUTRA.BPMN.IMPLEMENTATION_MISSING', element, message);
     return null;
   }
-  if (element.localName === 'businessRuleTask' && attribute.value.startsWith(DECISION_PREFIX)) {
+  if (
+    element.localName === 'businessRuleTask' &&
+    (attribute.value.startsWith(DECISION_PREFIX) || DECISION_FILE.test(attribute.value))
+  ) {
     return readDecision(context, element, attribute);
   }
   const [, kind, name = ''] = /^(channel|registered):(.*)$/s.exec(attribute.value) ?? [];
@@ -202,10 +219,15 @@ export function readScriptTask(
   context: ReadContext,
   draft: NodeDraft,
   base: ActivityBase,
-): ScriptTask | null {
+): ScriptTask | ServiceTask | null {
   const { element } = draft;
   const { report } = context;
   checkNoCall(context, element);
+  const file = bpmnChildren(element, 'script')
+    .map(({ text }) => text.trim())
+    .join(' ');
+  if (TEMPLATE_NAME.test(file) && hasOrKeeps(context, element, 'templates', 'the script is read as FEEL'))
+    return readTemplateScript(context, element, base, file);
   const outputVariable = readOutputVariable(element);
   const reply = readReply(context, element);
   const format = findAttribute(element, 'scriptFormat');

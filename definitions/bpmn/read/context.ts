@@ -1,8 +1,9 @@
 /** What every reader of a file shares, and the small questions they ask of elements. */
 import type { Place } from '../../../base/engine-error.ts';
 import type { DecisionDirectory } from '../../dmn/decision-directory.ts';
-import type { Edition } from '../../edition.ts';
+import { hasBehaviour, keptMeaning, type Behaviour, type Edition } from '../../edition.ts';
 import type { TimerDialect } from '../../model/timer-definition.ts';
+import type { TemplateDirectory } from '../../templates/template-directory.ts';
 import type { XmlDocument, XmlElement } from '../../xml/document.ts';
 import { attributeOf, findAttribute } from '../../xml/document.ts';
 import { collapsed, readBoolean } from '../../xml/schema-values.ts';
@@ -22,9 +23,13 @@ export interface ReadContext {
   readonly roots: ReadonlyMap<string, XmlElement>;
   /** Those of the package, for business rule tasks. */
   readonly decisions: DecisionDirectory;
+  readonly templates: TemplateDirectory;
   readonly edition: Edition;
   /** What Camunda 7 accepts beyond BPMN is accepted. */
   readonly isCamunda7?: boolean;
+  readonly isOriginalFormat: boolean;
+  /** The process that is being read. */
+  readonly process?: XmlElement;
   /** The engine that the file was made for. */
   readonly timerDialect?: TimerDialect | null;
 }
@@ -177,4 +182,24 @@ export function eventKind(definition: XmlElement): string {
 
 export function placeOf(context: ReadContext, element: XmlElement): Place {
   return context.report.placeOf(element);
+}
+
+/** Refuses what the edition of the package does not have. */
+export function requireBehaviour(context: ReadContext, element: XmlElement, behaviour: Behaviour): void {
+  if (hasBehaviour(context, behaviour)) return;
+  const message = `${label(element)} uses what the edition of this deployment does not execute`;
+  context.report.error('SUTRA.Q.ELEMENT_NOT_EXECUTED', element, message);
+}
+
+/** Whether the edition has the behaviour. If not, it warns of `effect`. */
+export function hasOrKeeps(
+  context: ReadContext,
+  element: XmlElement,
+  behaviour: Behaviour,
+  effect: string,
+): boolean {
+  if (hasBehaviour(context, behaviour)) return true;
+  const { code, message } = keptMeaning(effect);
+  context.report.warning(code, element, message);
+  return false;
 }

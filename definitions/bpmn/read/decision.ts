@@ -1,5 +1,6 @@
 /** `implementation="decision:<id or name>"` of a business rule task, and what goes into the decision. */
 import type { Decision } from '../../dmn/decisions.ts';
+import { allColumnsOf } from '../../dmn/file-decisions.ts';
 import { RESULT_FORMS } from '../../dmn/result-rows.ts';
 import type { Implementation } from '../../model/model.ts';
 import type { XmlAttribute, XmlElement } from '../../xml/document.ts';
@@ -7,11 +8,14 @@ import { attributeOf, findAttribute } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import type { BpmnCode } from '../codes.ts';
 import { readBinding } from './binding.ts';
-import { label, qChild, qChildren, type ReadContext } from './context.ts';
+import { label, qChild, qChildren, requireBehaviour, type ReadContext } from './context.ts';
+import { findDecisionFile } from './package-files.ts';
 import { rejectQ } from './q.ts';
 
 /** What business rule tasks write before the id or the name of a decision. */
 export const DECISION_PREFIX = 'decision:';
+/** A task may name a file of `rules/` instead, for all its decisions. */
+export const DECISION_FILE = /^[^:]+\.dmn$/;
 
 /** Null: the attribute names no decision that can be taken, which was reported. */
 export function readDecision(
@@ -20,6 +24,12 @@ export function readDecision(
   attribute: XmlAttribute,
 ): Implementation | null {
   rejectQ(context, element, ['source', 'alias', 'header', 'timeout', 'retry'], 'a decision is made at once');
+  if (DECISION_FILE.test(attribute.value)) {
+    requireBehaviour(context, element, 'message-rules');
+    rejectQ(context, element, ['call'], 'a file is one of this package');
+    const decision = findDecisionFile(context, element, attribute.value, allColumnsOf);
+    return decision === null ? null : { kind: 'decision', decision };
+  }
   const call = qChild(element, 'call');
   if (call !== null) return readCalledDecision(context, element, attribute, call);
   const decision = readOwnDecision(context, element, attribute);

@@ -17,7 +17,8 @@ import { shown } from '../../xml/shown.ts';
 import { REPORTED } from '../expressions.ts';
 import { Q_NAMESPACE } from '../namespaces.ts';
 import { semanticExpression } from '../vendor-semantics.ts';
-import { label, placeOf, qChild, qChildren, type ReadContext } from './context.ts';
+import { label, placeOf, qChild, qChildren, requireBehaviour, type ReadContext } from './context.ts';
+import { readMessageRules, readTypePattern } from './message-rules.ts';
 
 /** `q:source`, or null when there is none. */
 export function readSource(context: ReadContext, element: XmlElement): SourceDefinition | null {
@@ -38,11 +39,12 @@ export function readSource(context: ReadContext, element: XmlElement): SourceDef
       value !== null
         ? { kind: 'exact', value }
         : pattern !== null
-          ? { kind: 'pattern', pattern }
+          ? readTypePattern(context, source, pattern)
           : { kind: 'any' },
     dedupKey: context.expressions.attribute(source, 'dedupKey'),
     ack: ack === 'on-persist' || ack === 'on-complete' ? ack : null,
     dataClass: attributeOf(source, 'dataClass'),
+    ...readMessageRules(context, element, source),
     place: placeOf(context, source),
   };
 }
@@ -105,6 +107,8 @@ export function requireSend(context: ReadContext, element: XmlElement): SendDefi
 /** `q:reply`, or null when there is none. */
 export function readReply(context: ReadContext, element: XmlElement): ReplyDefinition | null {
   const reply = qChild(element, 'reply');
+  if (reply !== null && findAttribute(reply, 'mode') !== null)
+    requireBehaviour(context, reply, 'message-rules');
   return reply === null
     ? null
     : {

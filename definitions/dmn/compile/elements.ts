@@ -75,12 +75,15 @@ export function compileInput(
 }
 
 export function compileDecision(
-  { node }: DecisionNode,
+  { node, model }: DecisionNode,
   visible: DecisionNames,
   compilation: Compilation,
 ): CompiledElement {
   const { dialect } = compilation;
-  const boxedScope = BoxedScope.outside({ ...compilation, isOpen: dialect !== 'standard' }, visible.types);
+  const boxedScope = BoxedScope.outside(
+    { ...compilation, isOpen: dialect !== 'standard' || model.isOpen === true },
+    visible.types,
+  );
   const logic = node.logic === null ? nothing : boxedScope.compile(node.logic);
   const { variable } = node;
   const subject = `the value of the decision ${quoteText(node.name)}`;

@@ -112,7 +112,7 @@ function compileElement(
     case 'decision': {
       const names =
         compilation.dialect === 'standard'
-          ? requiredNames(links, (required) => typeOf(required, known))
+          ? requiredNames(links, (required) => typeOf(required, known), element.model.isOpen)
           : camundaNames(element, graph, known);
       return compileDecision(element, names, compilation);
     }

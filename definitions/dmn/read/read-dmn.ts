@@ -34,6 +34,7 @@ export interface DmnResult {
 /**
  * Reads one DMN file.
  * @param file its path in the package
+ * @param isOpen as in the original package format: it needs no name and no input data
  * @param allowsDialects false: a file that was made for Camunda is read by the standard all the same
  */
 export function readDmn(
@@ -42,12 +43,13 @@ export function readDmn(
   allowsDialects = true,
   maxExpressionLength = Infinity,
   allowsLong = true,
+  isOpen = false,
 ): DmnResult {
   const { document, findings } = readXml({ path: file, content });
   if (document === null) return { model: null, findings };
   const report = new Report(document);
   const dialect = allowsDialects ? dialectOf(document.root) : 'standard';
-  const model = readDefinitions(document, report, dialect, maxExpressionLength, allowsLong);
+  const model = readDefinitions(document, report, dialect, maxExpressionLength, allowsLong, isOpen);
   return { model, findings: report.findings };
 }
 
@@ -57,6 +59,7 @@ function readDefinitions(
   dialect: DmnDialect,
   maxExpressionLength: number,
   allowsLong: boolean,
+  isOpen: boolean,
 ): DmnModel | null {
   if (!isDmnNamespace(root.namespace) || root.localName !== 'definitions') {
     const message = `the root element is ${shown(root.name)} of the namespace ${shown(root.namespace)}; it must be definitions of DMN 1.1 to 1.5, as of ${NEWEST_DMN_NAMESPACE}`;
@@ -75,7 +78,8 @@ function readDefinitions(
     file,
     dialect,
     id: attributeOf(root, 'id'),
-    name: context.name(root) ?? '',
+    ...(isOpen && { isOpen }),
+    name: (isOpen ? (optionalName(root) ?? file) : context.name(root)) ?? '',
     namespace,
     imports: readImports(context, root),
     items: readItems(context, root, 'itemDefinition'),

@@ -22,6 +22,7 @@ import { label, optionalName, type ReadContext } from './context.ts';
 const hitPolicies: readonly HitPolicy[] = [
   ...(['UNIQUE', 'FIRST', 'PRIORITY', 'ANY', 'COLLECT', 'RULE ORDER', 'OUTPUT ORDER'] as const),
 ];
+const ANNOTATIONS = 'urn:sutra:dmn:annotations';
 const aggregations: readonly Aggregation[] = ['SUM', 'COUNT', 'MIN', 'MAX'];
 const orientations = ['Rule-as-Row', 'Rule-as-Column', 'CrossTable'] as const;
 
@@ -62,6 +63,13 @@ function labelOf(clause: XmlElement): { readonly id?: string; readonly label?: s
   const text = attributeOf(clause, 'label')?.trim() ?? '';
   const id = attributeOf(clause, 'id');
   return { ...(id === null ? {} : { id }), ...(text === '' ? {} : { label: text }) };
+}
+
+function annotationsOf({ attributes }: XmlElement): Pick<TableOutput, 'code' | 'severity'> {
+  const own = attributes.filter(
+    ({ namespace, localName }) => namespace === ANNOTATIONS && ['code', 'severity'].includes(localName),
+  );
+  return Object.fromEntries(own.map(({ localName, value }) => [localName, value]));
 }
 
 function readAggregation(
@@ -134,6 +142,7 @@ function readOutputs(
     return {
       place: context.placeOf(clause),
       ...labelOf(clause),
+      ...annotationsOf(clause),
       name,
       type: context.typeAttribute(clause),
       allowedValues: context.childSource(clause, 'outputValues'),

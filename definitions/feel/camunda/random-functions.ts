@@ -11,13 +11,13 @@ import type { Run } from '../runtime.ts';
 /** A guess: a hash of a short text takes a few microseconds. */
 const HASH_UNITS = 150;
 
-function nextBytes({ meter }: Run): Buffer {
+function nextBytes({ meter }: Pick<Run, 'meter'>): Buffer {
   meter.spend(HASH_UNITS);
   return createHash('sha256').update(meter.nextSeed()).digest();
 }
 
 /** In the form of version 4 (RFC 9562), which is what Camunda gives and what receivers may check for. */
-function uuid(run: Run): string {
+export function uuid(run: Pick<Run, 'meter'>): string {
   const bytes = nextBytes(run);
   bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x40, 6);
   bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8);

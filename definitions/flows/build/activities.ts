@@ -3,7 +3,16 @@ import type { XmlElement } from '../../xml/document.ts';
 import { joined, type Written } from '../../xml/source-text.ts';
 import { made } from './context.ts';
 import { nodeOf, through, type StepBuilder } from './site.ts';
-import { aliasesOf, headersOf, outputOf, paramsOf, retryOf, sourceOf } from './vocabulary.ts';
+import {
+  aliasesOf,
+  headersOf,
+  outputOf,
+  paramsOf,
+  replyOf,
+  retryOf,
+  sendOf,
+  sourceOf,
+} from './vocabulary.ts';
 
 const FUNCTION_PREFIX = 'registered:';
 
@@ -33,6 +42,18 @@ export const buildDecide: StepBuilder<'decide'> = (site, step, from) => {
     nodeOf(step, 'businessRuleTask', { attributes: { implementation }, extensions }),
     from,
   );
+};
+
+export const buildRender: StepBuilder<'render'> = (site, step, from) => {
+  const { make } = site.context;
+  const extensions = [
+    ...paramsOf(make, step.input),
+    ...outputOf(make, step.output),
+    ...(step.reply === null ? [] : [replyOf(make, step.reply, step.place)]),
+    ...(step.message === null ? [] : [sendOf(make, step.message, step.place)]),
+  ];
+  const attributes = { implementation: step.template };
+  return through(site, nodeOf(step, 'serviceTask', { attributes, extensions }), from);
 };
 
 export const buildUserTask: StepBuilder<'user-task'> = (site, step, from) => {

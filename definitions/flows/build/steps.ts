@@ -1,7 +1,7 @@
 /** Lists of steps, and the table from verb to builder: a verb without a row does not compile. */
 import { shown } from '../../xml/shown.ts';
 import type { Step, Steps, Verb } from '../flow.ts';
-import { buildCall, buildDecide, buildFlow, buildSet, buildUserTask } from './activities.ts';
+import { buildCall, buildDecide, buildFlow, buildRender, buildSet, buildUserTask } from './activities.ts';
 import { buildChoose, buildParallel, buildWaitFirst } from './branches.ts';
 import type { BuildContext } from './context.ts';
 import {
@@ -33,6 +33,7 @@ const builders: { readonly [V in Verb]: StepBuilder<V> } = {
   'for-each': buildForEach,
   repeat: buildRepeat,
   decide: buildDecide,
+  render: buildRender,
   'user-task': buildUserTask,
   set: buildSet,
   try: buildTry,

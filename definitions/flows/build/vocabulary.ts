@@ -36,15 +36,39 @@ export function auditOf(make: ElementMaker, audit: Audit | undefined): readonly 
 }
 
 export function sourceOf(make: ElementMaker, source: FlowSource): XmlElement {
-  const { channel, variable, isMerged, type, typePattern, dedupKey } = source;
-  return make.q('source', channel, {
+  const { channel, variable, isMerged, type, typePattern, dedupKey, validators, redactors, onValidation } =
+    source;
+  const rules = [
+    validators &&
+      make.q(
+        'validators',
+        channel,
+        {},
+        validators.map((file) => make.q('complexValidator', file, { source: file })),
+      ),
+    redactors &&
+      make.q(
+        'redactors',
+        channel,
+        {},
+        redactors.map((ref) => make.q('redactor', ref, { ref })),
+      ),
+    onValidation && make.q('onValidation', onValidation.mode, onValidation),
+  ];
+  const attributes = {
     channel,
     name: variable,
     merge: flag(isMerged, channel.place),
     messageTypeValue: type,
     messageTypePattern: typePattern,
     dedupKey,
-  });
+  };
+  return make.q(
+    'source',
+    channel,
+    attributes,
+    rules.filter((each) => each !== undefined),
+  );
 }
 
 export function aliasesOf(make: ElementMaker, aliases: readonly FlowAlias[]): readonly XmlElement[] {

@@ -22,7 +22,7 @@ export const SAID = {
   answer: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern'],
   alias: ['name', 'expression', 'message', 'unique', 'onConflict', 'multi'],
   send: ['channel', 'destination', 'contentType', 'body'],
-  reply: ['contentType', 'body', 'continue'],
+  reply: ['contentType', 'body', 'continue', 'mode'],
   header: ['name', 'value'],
   param: ['name', 'expression'],
   output: ['variable', 'expression'],
@@ -39,7 +39,18 @@ export const SAID = {
 } as const;
 
 export function readFlowSource(source: BpmnSource, element: XmlElement): FlowSource {
+  const [validators, redactors, onValidation] = ['validators', 'redactors', 'onValidation'].map((name) =>
+    element.children.find(({ namespace, localName }) => namespace === Q_NAMESPACE && localName === name),
+  );
   return {
+    ...(validators && { validators: validators.children.map((each) => required(source, each, 'source')) }),
+    ...(redactors && { redactors: redactors.children.map((each) => required(source, each, 'ref')) }),
+    ...(onValidation && {
+      onValidation: {
+        mode: required(source, onValidation, 'mode'),
+        errorCode: attribute(source, onValidation, 'errorCode'),
+      },
+    }),
     channel: required(source, element, 'channel'),
     variable: attribute(source, element, 'name'),
     isMerged: attributeOf(element, 'merge') === 'true',

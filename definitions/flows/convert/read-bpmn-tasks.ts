@@ -4,12 +4,15 @@ import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { bpmnChildren, label, qChild, qChildren, withoutPrefix } from '../../bpmn/read/context.ts';
 import { DECISION_PREFIX } from '../../bpmn/read/decision.ts';
 import { isSettingExpression, settingFault } from '../../model/user-task.ts';
+import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { filled, part, trimmed, type Written } from '../../xml/source-text.ts';
 import { type Pair, type Step, USER_TASK_KEYS } from '../flow.ts';
 import {
   readFlowAliases,
+  readFlowMessage,
+  readFlowReply,
   readFlowRetry,
   readFlowSource,
   readHeaders,
@@ -38,6 +41,7 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
   const { element } = draft;
   const implementation = attribute(source, element, 'implementation');
   const { text } = implementation ?? { text: '' };
+  if (implementation !== null && TEMPLATE_NAME.test(text)) return readRender(source, draft, implementation);
   if (implementation === null || !/^(?:channel|registered):/.test(text)) return readSet(source, draft);
   if (text.startsWith(`${CHANNEL_PREFIX}${REGISTERED_PREFIX}`)) {
     return refuse(
@@ -73,6 +77,26 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
     aliases: readFlowAliases(source, element),
     response: response === undefined ? null : readFlowSource(source, response),
     throws: readThrows(source, element),
+  };
+}
+
+function readRender(source: BpmnSource, draft: NodeDraft, template: Written): Step | null {
+  const { element } = draft;
+  if (
+    !checkSayable(source, element, {
+      q: { param: SAID.param, output: SAID.output, reply: SAID.reply, send: SAID.send },
+    })
+  )
+    return null;
+  const [reply, send] = [qChild(element, 'reply'), qChild(element, 'send')];
+  return {
+    ...headOf(source, draft),
+    verb: 'render',
+    template,
+    input: readParams(source, element),
+    output: readOutput(source, qChild(element, 'output')),
+    reply: reply && readFlowReply(source, reply),
+    message: send && readFlowMessage(source, send),
   };
 }
 

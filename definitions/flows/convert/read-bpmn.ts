@@ -16,6 +16,7 @@ import { bpmnChildren, qChildren, type ReadContext } from '../../bpmn/read/conte
 import { Report } from '../../bpmn/report.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
 import { CURRENT_EDITION } from '../../edition.ts';
+import { TemplateDirectory } from '../../templates/template-directory.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../xml/document.ts';
 import { filled } from '../../xml/source-text.ts';
 import type { Flow, FlowVariable } from '../flow.ts';
@@ -66,7 +67,9 @@ function contextOf(document: XmlDocument): ReadContext {
     expressions: new Expressions(document, report),
     roots: new Map(roots),
     decisions: DecisionDirectory.empty,
+    templates: TemplateDirectory.unknown,
     edition: CURRENT_EDITION,
+    isOriginalFormat: false,
   };
 }
 

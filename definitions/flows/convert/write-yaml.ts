@@ -200,6 +200,16 @@ class FlowWriter {
       ['input', pairs(step.input)],
       ['output', text(step.output)],
     ],
+    render: ({ template, input, output, reply, message }) => {
+      const answer = reply === null ? undefined : mapping(...replyEntries(reply));
+      return [
+        ['render', template.text],
+        ['input', pairs(input)],
+        ['output', text(output)],
+        ['reply', answer?.size === 0 ? true : answer],
+        ['send', message === null ? undefined : shortIfOne('channel', messageEntries(message))],
+      ];
+    },
     'user-task': ({ name, settings }) => [
       ['user-task', text(name) ?? null],
       ...Object.entries(USER_TASK_KEYS).map(([attribute, key]): Entry => {
@@ -316,6 +326,7 @@ function timer({ kind, value }: FlowTimer): Yaml {
 }
 
 function sourceEntries(source: FlowSource): readonly Entry[] {
+  const { mode, errorCode = null } = source.onValidation ?? {};
   return [
     ['channel', source.channel.text],
     ['variable', text(source.variable)],
@@ -323,6 +334,12 @@ function sourceEntries(source: FlowSource): readonly Entry[] {
     ['type', text(source.type)],
     ['type-pattern', text(source.typePattern)],
     ['dedup-key', feel(source.dedupKey)],
+    ['validators', source.validators?.map((each) => each.text)],
+    [
+      'on-validation',
+      errorCode !== null && mode?.text === 'error' ? mapping(['error', errorCode.text]) : mode?.text,
+    ],
+    ['redactors', source.redactors?.map((each) => each.text)],
   ];
 }
 

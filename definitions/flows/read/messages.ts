@@ -1,10 +1,21 @@
 /** Messages in a flow: where they come from, under which keys, what is sent and what is answered. */
 import type { Written } from '../../xml/source-text.ts';
 import type { FlowAlias, FlowMessage, FlowReply, FlowSource } from '../flow.ts';
-import { entriesOf, form, mapped, optional, pairs, required, shortOr, type FieldValues } from './forms.ts';
+import {
+  entriesOf,
+  form,
+  list,
+  mapped,
+  optional,
+  pairs,
+  required,
+  shortOr,
+  type FieldValues,
+} from './forms.ts';
 import {
   channel,
   choice,
+  code,
   expression,
   flag,
   headerName,
@@ -59,12 +70,31 @@ export const aliases: Kind<readonly FlowAlias[]> = named(
   ),
 );
 
+type OnValidation = NonNullable<FlowSource['onValidation']>;
+
+const onValidation: Kind<OnValidation> = shortOr<OnValidation>(
+  mapped(choice('route', 'reject', 'error'), (mode) => ({ mode, errorCode: null })),
+  mapped(form({ error: required(code, 'The code that the sender gets as errorCode.') }), ({ error }) => ({
+    mode: { ...error, text: 'error' },
+    errorCode: error,
+  })),
+);
+
 /** Where a message goes to and which ones are meant. */
 export const sourceFields = {
   variable: optional(variable, 'The variable that takes the payload (payload).'),
   merge: optional(flag, 'Whether the properties of the payload become variables instead.'),
   type: optional(name, 'The message type.'),
   'type-pattern': optional(name, 'A pattern of message types; * stands for any text.'),
+  validators: optional(list(name, 'item'), 'Files of rules/ whose hits are errors of the message.'),
+  'on-validation': optional(
+    onValidation,
+    'What becomes of an invalid message; with route, the flow reads the variable validation.',
+  ),
+  redactors: optional(
+    list(name, 'item'),
+    'Templates of redactors/ that name the parts which operators do not see.',
+  ),
 } as const;
 
 export const sourceRules = [
@@ -82,10 +112,21 @@ export function sourceOf(from: Written, values: SourceValues, dedupKey: Written 
     type: values.type,
     typePattern: values['type-pattern'],
     dedupKey,
+    ...(values.validators !== null && { validators: values.validators }),
+    ...(values.redactors !== null && { redactors: values.redactors }),
+    ...(values['on-validation'] !== null && { onValidation: values['on-validation'] }),
   };
 }
 
-const NO_SOURCE_VALUES: SourceValues = { variable: null, merge: null, type: null, 'type-pattern': null };
+const NO_SOURCE_VALUES: SourceValues = {
+  variable: null,
+  merge: null,
+  type: null,
+  'type-pattern': null,
+  validators: null,
+  'on-validation': null,
+  redactors: null,
+};
 
 /** A channel, or a mapping of it and of what becomes of the message. */
 export const source: Kind<FlowSource> = named(
@@ -154,6 +195,12 @@ export const reply: Kind<FlowReply> = named(
     mapped(expression, (body) => ({ contentType: null, body, headers: [], isContinued: null })),
     mapped(form(replyFields), replyOf),
   ),
+);
+
+/** Of a rendered text: `true`, or a mapping of what is answered. */
+export const renderedReply: Kind<FlowReply | false> = shortOr<FlowReply | false>(
+  mapped(flag, (isWanted) => isWanted && { contentType: null, body: null, headers: [], isContinued: null }),
+  mapped(form(replyFields), replyOf),
 );
 
 export const callFields = {

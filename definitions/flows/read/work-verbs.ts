@@ -1,9 +1,10 @@
 /** Verbs that do one thing: call, send, decide, set and the like, and those that end a path. */
 import { channelNameFault } from '../../bpmn/q-values.ts';
+import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
 import { shown } from '../../xml/shown.ts';
 import type { Written } from '../../xml/source-text.ts';
 import { form, list, mapped, optional, pairs, required } from './forms.ts';
-import { code, duration, expression, flag, name, path, textOf, type Kind } from './kinds.ts';
+import { code, duration, expression, flag, name, path, textOf, variable, type Kind } from './kinds.ts';
 import {
   aliases,
   callFields,
@@ -11,6 +12,7 @@ import {
   messageFields,
   messageOf,
   messageRules,
+  renderedReply,
   reply,
   replyFields,
   replyOf,
@@ -134,6 +136,36 @@ export const decide = verb({
       },
       undo,
     ),
+});
+
+const template: Kind<Written> = mapped(name, (file, value) =>
+  TEMPLATE_NAME.test(file.text)
+    ? file
+    : value.invalid(`${value.what}: ${shown(file.text)} does not end in .hbs or .xsl`),
+);
+
+export const render = verb({
+  verb: 'render',
+  about: 'Renders a file of templates/ into the variable responseBody.',
+  value: template,
+  options: {
+    input: optional(
+      pairs('a mapping of names to FEEL expressions', name),
+      'Values that the template sees besides the variables.',
+    ),
+    output: optional(variable, 'Another variable that takes the text.'),
+    reply: optional(renderedReply, 'Answers the request that started the instance with the text.'),
+    send: optional(message, 'Sends the text on a channel.'),
+  },
+  build: (base, file, options) => ({
+    ...base,
+    verb: 'render',
+    template: file,
+    input: options.input ?? [],
+    output: options.output,
+    reply: options.reply === false ? null : options.reply,
+    message: options.send,
+  }),
 });
 
 export const set = verb({

@@ -152,13 +152,14 @@ export class WorkAdvance {
 
 function refusalOf(
   work: InstanceWork,
-  { code, message, isRetryable, reasons }: Extract<AdvanceResult, { kind: 'refused' }>,
+  { code, message, isRetryable, reasons, attributes }: Extract<AdvanceResult, { kind: 'refused' }>,
 ): EngineError {
   return new EngineError(code, message, {
     attributes: {
       instanceId: work.isNew ? undefined : work.origin.id,
       retryable: isRetryable,
       ...(reasons === undefined ? {} : { reasons }),
+      ...attributes,
     },
   });
 }

@@ -2,12 +2,14 @@ import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { holds } from '../data/evaluate.ts';
 import { throwBpmnError } from '../semantics/bpmn-error.ts';
 import { callTarget, startCall } from '../semantics/call.ts';
+import { render } from '../semantics/render.ts';
 import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
 
-/** Calls a channel or a registered function and waits for the answer, or only maps data. §13.3.3. */
+/** Calls a channel or a registered function and waits for the answer, renders a template, or only maps data. §13.3.3. */
 export const serviceTask: Behaviour<ServiceTask> = {
   enter(step, token, node) {
+    if (node.implementation.kind === 'template') render(step, token, node, node.implementation);
     const target = callTarget(node);
     if (target === null) return 'done';
     startCall(step, token, node, target);
@@ -25,5 +27,7 @@ export const serviceTask: Behaviour<ServiceTask> = {
     });
   },
 
-  complete: sendReply,
+  complete(step, token, node) {
+    if (node.implementation.kind !== 'template' || !node.implementation.isReply) sendReply(step, token, node);
+  },
 };

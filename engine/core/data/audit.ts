@@ -10,6 +10,7 @@
  * A4 An element that is not audited pays nothing; the turn pays for one that is.
  */
 import type { CompiledExpression } from '../../../definitions/feel.ts';
+import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import type {
   FlowNode,
   ParamDefinition,
@@ -24,6 +25,8 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import type { DedupKey, InboundMessage } from '../state/stimulus.ts';
 import { sourceOf } from './correlation.ts';
+import { Redactions } from './redactions.ts';
+import { lookUp } from './scope-variables.ts';
 import { sizeOf } from './value-size.ts';
 
 /** Shorter ones are in every other text: they give nothing away. A guess. */
@@ -261,7 +264,9 @@ function shown(
   if (reason !== null) return withheld(reason);
   const secrets = secretsIn(step, scope, names, value);
   if (secrets === null) return withheld(first);
-  const rest = withoutNames(value, names);
+  const redactions = new Redactions();
+  if (names.has(REDACTED_VALUES)) redactions.add(lookUp(scope, REDACTED_VALUES) ?? null);
+  const rest = withoutNames(redactions.applied(value), names);
   const found = secrets.find(rest);
   return found === null ? rest : withheld(found);
 }

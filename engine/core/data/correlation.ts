@@ -16,7 +16,9 @@ export function takesMessageType(source: SourceDefinition, messageType: string |
     case 'exact':
       return messageType === wanted.value;
     case 'pattern':
-      return messageType !== null && matchesPattern(wanted.pattern, messageType);
+      if (messageType === null) return false;
+      if (wanted.matches?.(messageType) === true) return true;
+      return wanted.hasWildcards !== false && matchesPattern(wanted.pattern, messageType);
   }
 }
 

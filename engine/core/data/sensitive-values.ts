@@ -2,8 +2,10 @@
  * Finds the values of an instance's sensitive variables in other data, and takes them out. It applies the rule of the
  * history (audit.ts) to what is stored in full, such as a task's body or a worker's error message.
  */
+import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import { isContext, Temporal, type Value } from '../../../definitions/values/value.ts';
+import { REDACTED, Redactions } from './redactions.ts';
 
 /** A shorter value is a part of too many unrelated texts. */
 const MIN_CHARACTERS = 4;
@@ -15,12 +17,14 @@ const WITHHELD_TEXT = '[withheld]';
 export class SensitiveValues {
   /** From the value as text in lower case to the name of its variable. */
   readonly #names = new Map<string, string>();
+  readonly #redactions = new Redactions();
 
   /** Collects what stands under one of the names, at any depth. */
   collect(value: Value, names: ReadonlySet<string>, under: string | null = null): void {
     if (Array.isArray(value)) {
       for (const item of value as readonly Value[]) this.collect(item, names, under);
     } else if (isContext(value)) {
+      if (under === REDACTED_VALUES) this.#redactions.add(value);
       for (const [key, inner] of Object.entries(value))
         this.collect(inner, names, under ?? (names.has(key) ? key : null));
     } else if (under !== null) {
@@ -31,20 +35,25 @@ export class SensitiveValues {
 
   /**
    * Replaces by `{withheld: <variable>}` each property with one of the names, and each part that holds a sensitive value.
-   * Returns the value itself if there is none.
+   * What a redactor hides becomes `[REDACTED]`. Returns the value itself if there is none.
+   * @param name of the variable that has the value
    */
-  mask(value: Value, names: ReadonlySet<string>): Value {
+  mask(value: Value, names: ReadonlySet<string>, name?: string): Value {
+    return this.#masked(this.#redactions.applied(value, name), names);
+  }
+
+  #masked(value: Value, names: ReadonlySet<string>): Value {
     if (this.#names.size === 0 && names.size === 0) return value;
     if (Array.isArray(value)) {
       const items = value as readonly Value[];
-      const masked = items.map((item) => this.mask(item, names));
+      const masked = items.map((item) => this.#masked(item, names));
       return masked.some((item, index) => item !== items[index]) ? masked : items;
     }
     const found = isContext(value) ? this.#findAny(Object.keys(value)) : this.#findAny([textOf(value)]);
-    if (found !== null) return { withheld: found };
+    if (found !== null) return found === REDACTED_VALUES ? REDACTED : { withheld: found };
     if (!isContext(value)) return value;
     const entries = Object.entries(value).map(
-      ([key, inner]) => [key, names.has(key) ? { withheld: key } : this.mask(inner, names)] as const,
+      ([key, inner]) => [key, names.has(key) ? { withheld: key } : this.#masked(inner, names)] as const,
     );
     return entries.some(([key, inner]) => inner !== value[key]) ? Object.fromEntries(entries) : value;
   }

@@ -86,6 +86,8 @@ function implementationText(implementation: Implementation, answersOn: string | 
       return `calls the registered function ${implementation.name}`;
     case 'decision':
       return 'makes a decision of the package';
+    case 'template':
+      return 'renders a template';
     case 'data':
       return 'only maps data';
   }

@@ -37,7 +37,7 @@ export interface CallTarget {
 /** Where the work of a service task is done, or null for what the engine does itself. */
 export function callTarget(node: ServiceTask): CallTarget | null {
   const { implementation } = node;
-  if (implementation.kind === 'data' || implementation.kind === 'decision') return null;
+  if (implementation.kind !== 'channel' && implementation.kind !== 'registered') return null;
   if (implementation.kind === 'channel') return { channel: implementation.channel, registeredName: null };
   return { channel: `registered:${implementation.name}`, registeredName: implementation.name };
 }

@@ -16,6 +16,33 @@ export const coreCodes = {
     remedy:
       'Nothing was changed. Compare the key or the aliases of the message with the waits of the instance.',
   },
+  'SUTRA.INBOUND.VALIDATION_FAILED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The payload does not satisfy the schema of the channel, or a validator; nothing was kept.',
+    remedy: 'Correct the payload at the path that the detail names.',
+  },
+  'SUTRA.INBOUND.VALIDATION_REJECT': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'The message is not valid, and the element that receives it has `on-validation: reject`; nothing was kept.',
+    remedy: 'Correct the message. `issueCount` counts its errors, and the detail names the first.',
+  },
+  'SUTRA.INBOUND.VALIDATION_ERROR': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'The message is not valid, and the element that receives it has `on-validation: error`; nothing was kept.',
+    remedy: 'Correct the message. `errorCode` is the code that the model gives to this refusal.',
+  },
+  'SUTRA.VALIDATE.DMN.RULESET_FAILED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'An issue in `validation`: a rule whose column has no code has matched, or the rules could not be evaluated.',
+    remedy: 'Correct the message as the issue says.',
+  },
   'SUTRA.INBOUND.INSTANCE_FAILED': {
     httpStatus: 422,
     retry: 'after-change',

@@ -176,6 +176,7 @@ export type AdvanceResult =
       readonly isRetryable: boolean;
       /** Of a migration: all that is in its way. At most 100; the last one then says how many more there are. */
       readonly reasons?: readonly RefusalReason[];
+      readonly attributes?: Readonly<Record<string, string | number | null>>;
     };
 
 /** One thing that is in the way, and where. */

@@ -2,7 +2,7 @@
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 
-/** A decoded, validated message. */
+/** A decoded message. */
 export interface InboundMessage {
   readonly payload: Value;
   /** Header names in lower case. Reserved `sutra-park-*` headers never get here. */
@@ -15,6 +15,29 @@ export interface InboundMessage {
   readonly scoped?: ScopedResult;
   /** The payload is a worker's variables by name, and cannot be one value. */
   readonly isNamed?: true;
+  /** Absent: the codec has found nothing, and nothing reads the body's text. */
+  readonly check?: MessageCheck;
+}
+
+export interface MessageCheck {
+  readonly issues?: readonly Issue[];
+  /** The body could not be decoded, so the payload is null. */
+  readonly isUnreadable?: true;
+  /** The body as it came. */
+  readonly text?: string;
+}
+
+/** The issues that are kept of one message. */
+export const MAX_ISSUES = 20;
+
+/** One thing that is wrong with a message. Only a rule of the package can put a part of the payload into it. */
+export interface Issue {
+  readonly code: string;
+  readonly severity: 'ERROR' | 'WARNING';
+  /** Into the payload, as a JSON Pointer. */
+  readonly path: string;
+  readonly message: string;
+  readonly value: Value;
 }
 
 /** The two parts of a Camunda 7 worker's result. The payload has both, for processes that do not tell them apart. */

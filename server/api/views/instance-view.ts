@@ -8,6 +8,7 @@
  * S3 Its value is not shown in another variable either: a copy is hidden, and a part of a larger value is replaced.
  */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { isContext, type Context, type Value } from '../../../definitions/values/value.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
 import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
@@ -92,7 +93,9 @@ export function copyFilter(snapshot: Snapshot, processOf: ProcessOf): (variables
   const values = sensitiveValuesOf(snapshot, processOf);
   const names = sensitiveNames(processOf(snapshot.deploymentId, snapshot.processId)) ?? new Set();
   return (variables) =>
-    Object.fromEntries(Object.entries(variables).filter(([, value]) => values.mask(value, names) === value));
+    Object.fromEntries(
+      Object.entries(variables).filter(([name, value]) => values.mask(value, names, name) === value),
+    );
 }
 
 /** Which names are sensitive in which scope. */
@@ -129,12 +132,7 @@ class SensitiveNames {
 }
 
 function sensitiveNames(process: ProcessDefinition | null): ReadonlySet<string> | null {
-  if (process === null) return null;
-  const inside = [...process.nodes.values()].flatMap((node) =>
-    node.kind === 'subProcess' ? [...node.variables.values()] : [],
-  );
-  const declared = [...process.variables.values(), ...inside];
-  return new Set(declared.filter((variable) => variable.isSensitive).map((variable) => variable.name));
+  return process === null ? null : new Set(declaredSensitiveNames([process]));
 }
 
 function tokenView(token: Token, partId: number | null): Record<string, unknown> {
@@ -176,7 +174,7 @@ function scopeView(
   const shown: [string, Value][] = [];
   const hiddenVariables: string[] = [];
   for (const [name, value] of Object.entries(scope.variables)) {
-    const masked = values === null || sensitive.has(name) ? value : values.mask(value, sensitive);
+    const masked = values === null || sensitive.has(name) ? value : values.mask(value, sensitive, name);
     const isCopy = masked !== value && !isContext(value) && !Array.isArray(value);
     if (isCopy || sensitive.has(name)) hiddenVariables.push(name);
     else shown.push([name, masked]);

@@ -333,7 +333,7 @@ const places: readonly RefusalRow[] = [
 ];
 
 const LATER: readonly (readonly [string, string])[] = [
-  ...['validators', 'redactors', 'onValidation', 'process', 'coverage'].map(
+  ...['simpleValidator', 'process', 'coverage'].map(
     (name) => [name, call(`▮<q:${name} any="thing"><q:whatever/></q:${name}>`)] as const,
   ),
 ];

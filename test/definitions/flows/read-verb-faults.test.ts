@@ -101,7 +101,10 @@ table(
         'FLOWS.VALUE_INVALID',
         'response of call has type and type-pattern, of which one excludes the other; keep one.',
       ],
-      ['FLOWS.KEY_UNKNOWN', '"dedup-key" is not a key of response of call; its keys are .'],
+      [
+        'FLOWS.KEY_UNKNOWN',
+        '"dedup-key" is not a key of response of call; its keys are validators, on-validation, redactors.',
+      ],
     ],
   ],
   withSteps,
@@ -279,7 +282,7 @@ table(
       '- wait: a\n  ▮dedup-key: b',
       [
         'FLOWS.KEY_UNKNOWN',
-        '"dedup-key" is not a key of wait; its keys are timer, signal, condition, variable, merge, type, type-pattern, alias, compensate, id, name, audit.',
+        '"dedup-key" is not a key of wait; its keys are timer, signal, condition, variable, merge, type, type-pattern, validators, on-validation, redactors, alias, compensate, id, name, audit.',
       ],
     ],
     ['- wait: ▮[ { channel: a } ]', ['FLOWS.VALUE_INVALID', 'wait has only 1 item; it needs at least 2.']],

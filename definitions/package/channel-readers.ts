@@ -1,0 +1,32 @@
+/** Gives each channel what it needs of the rest of the package to read its messages. */
+import { messageTriggersOf } from '../model/model.ts';
+import type { ChannelDefinition, CodecFolder, PackageModel } from '../model/package-model.ts';
+
+export function withReaders(
+  channels: PackageModel['channels'],
+  schemas: PackageModel['schemas'],
+  folders: ReadonlyMap<string, CodecFolder>,
+  processes: PackageModel['processes'],
+): PackageModel['channels'] {
+  const [routing, keeping] = [new Set<string>(), new Set<string>()];
+  for (const { nodes, messageVariables } of processes.values()) {
+    for (const { source } of [...nodes.values()].flatMap(messageTriggersOf)) {
+      if ((source.rules?.mode ?? null) !== null) routing.add(source.channel);
+      if (messageVariables?.includes('sourceXml') === true) keeping.add(source.channel);
+    }
+  }
+  return new Map(
+    [...channels].map(([name, channel]) => {
+      const { schemaName } = channel;
+      const folder = folders.get(schemaName ?? '');
+      const added: Partial<ChannelDefinition> = {
+        // CSV, XML and forms are read by their schema.
+        ...(schemaName !== null && { schemas: schemas.get(schemaName) }),
+        ...(folder !== undefined && { folder }),
+        ...(routing.has(name) && { routesIssues: true }),
+        ...(keeping.has(name) && { keepsText: true }),
+      };
+      return [name, Object.keys(added).length === 0 ? channel : { ...added, ...channel }];
+    }),
+  );
+}

@@ -1,0 +1,86 @@
+/** Reads `schemas/`: its JSON Schemas, and the XSD files and manifests of the folders that channels name. */
+import type { Finding } from '../../base/engine-error.ts';
+import type { Steps } from '../../base/steps.ts';
+import { hasBehaviour, type Edition } from '../edition.ts';
+import type { ChannelDefinition, CodecFolder, PackageFile } from '../model/package-model.ts';
+import { prepareXsd } from '../xsd/libxml.ts';
+import { XsdFiles } from '../xsd/xsd-codec.ts';
+import { YamlFile } from '../yaml/reader.ts';
+import type { PackageLayout } from './layout.ts';
+import { readSchemas, type SchemasReading } from './schemas.ts';
+
+const MANIFEST = 'codec-manifest.yaml';
+const FORMATS = ['xml', 'json', 'yaml'] as const;
+const INVALID = 'SUTRA.CONFIG.SCHEMA.INVALID';
+
+export interface CodecFolders extends SchemasReading {
+  /** By the name that channels use. */
+  readonly folders: ReadonlyMap<string, CodecFolder>;
+}
+
+/** A folder that has JSON Schemas is read as XSD, or by its manifest, only in the original format. */
+export function* readCodecFolders(
+  { schemas, otherSchemaFiles: files }: PackageLayout,
+  channels: ReadonlyMap<string, ChannelDefinition>,
+  edition: Edition,
+  isOriginalFormat: boolean,
+): Steps<CodecFolders> {
+  const readers = hasBehaviour({ edition }, 'message-rules') ? [...channels.values()] : [];
+  const names = new Set(readers.flatMap(({ schemaName }) => schemaName ?? []));
+  const [folders, jsonSchemas, findings] = [
+    new Map<string, CodecFolder>(),
+    [...schemas],
+    new Array<Finding>(),
+  ];
+  const xsdFiles = new XsdFiles(files.filter(isXsd));
+  const read = new Set<PackageFile>();
+  for (const folder of names) {
+    const prefix = `schemas/${folder.replaceAll(':', '/')}/`;
+    const own = files.filter(({ path }) => path.startsWith(prefix) && !path.includes('/', prefix.length));
+    for (const file of own.filter(({ path }) => path.endsWith('.json'))) {
+      jsonSchemas.push({ folder, name: file.path.slice(prefix.length, -'.json'.length), file });
+      read.add(file);
+    }
+    const hasJson = jsonSchemas.some((each) => each.folder === folder);
+    if (hasJson && !isOriginalFormat) continue;
+    const manifest = own.find(({ path }) => path === prefix + MANIFEST);
+    const { kind = hasJson ? 'json-schema' : 'xsd', formats = FORMATS } =
+      manifest === undefined ? {} : readManifest(manifest, findings);
+    if (manifest !== undefined) read.add(manifest);
+    if (kind === 'json-schema' && manifest !== undefined) folders.set(folder, { formats, xsd: null });
+    if (kind === 'json-schema' || !own.some(isXsd)) continue;
+    yield prepareXsd(own) ?? undefined;
+    folders.set(folder, { formats, xsd: yield* xsdFiles.codecOf(own.filter(isXsd)) });
+  }
+  for (const { path } of files.filter((file) => !read.has(file) && !xsdFiles.isRead(file.path))) {
+    const message = `${path} is not read: schemas are schemas/<codec>/<name>.json, or .xsd files of a codec that a channel names.`;
+    findings.push({ code: 'SUTRA.PACKAGE.FILE_UNUSED', severity: 'warning', message, place: { file: path } });
+  }
+  const json = yield* readSchemas(jsonSchemas);
+  return { folders, schemas: json.schemas, findings: [...findings, ...xsdFiles.findings, ...json.findings] };
+}
+
+function isXsd({ path }: PackageFile): boolean {
+  return /\.xsd$/i.test(path);
+}
+
+function readManifest(
+  file: PackageFile,
+  findings: Finding[],
+): { kind?: 'xsd' | 'json-schema' | undefined; formats?: CodecFolder['formats'] } {
+  const yaml = new YamlFile(file, {
+    yamlInvalid: INVALID,
+    keyUnknown: INVALID,
+    keyMissing: INVALID,
+    valueInvalid: INVALID,
+  });
+  const root = yaml.root(MANIFEST);
+  root?.refuseUnknownKeys(['schemaKind', 'formats']);
+  const kind = root?.choice('schemaKind', ['xsd', 'json-schema'] as const);
+  const listed: unknown = root?.node('formats')?.toJSON() ?? FORMATS;
+  const formats = FORMATS.filter((format) => Array.isArray(listed) && listed.includes(format));
+  if (!Array.isArray(listed) || formats.length === 0 || formats.length < new Set(listed).size)
+    root?.error(INVALID, `formats must be a list of some of ${FORMATS.join(', ')}`, 'formats');
+  findings.push(...yaml.findings);
+  return { kind, formats };
+}

@@ -1,0 +1,61 @@
+/** Decodes and validates a message. Where an element of the package decides about invalid ones, their issues go with them. */
+import { EngineError } from '../../base/engine-error.ts';
+import { namedCharset } from '../../base/http/charset.ts';
+import { bodyText } from '../../definitions/formats/body-text.ts';
+import { formatOf } from '../../definitions/formats/media-format.ts';
+import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
+import type { InboundMessage } from '../core/state/inbound-message.ts';
+import type { InboundDelivery } from '../ports/transport.ts';
+import { cleanHeaders, decodeMessage } from './decode.ts';
+import { asCodecErrors, xmlText } from './text-formats.ts';
+import { issuesOf, validatePayload } from './validate.ts';
+
+/** @param model undefined: it is not at hand, so JSON Schemas are not checked @throws EngineError */
+export function checkedMessage(
+  model: PackageModel | undefined,
+  channel: ChannelDefinition,
+  delivery: InboundDelivery,
+): InboundMessage {
+  const { body, contentType } = delivery;
+  const message =
+    channel.routesIssues === true ? withIssues(model, channel, delivery) : decodeMessage(channel, delivery);
+  if (channel.routesIssues !== true && model !== undefined)
+    validatePayload(model, channel, message, body.length);
+  if (channel.keepsText !== true || message.check?.isUnreadable === true || channel.codec === 'bytes')
+    return message;
+  const text = asCodecErrors(channel, 'text', () =>
+    channel.codec === 'xml' || formatOf(contentType) === 'xml'
+      ? xmlText(body, contentType, channel.charset)
+      : bodyText(body, namedCharset(contentType) ?? channel.charset ?? null),
+  );
+  return { ...message, check: { text, ...message.check } };
+}
+
+function withIssues(
+  model: PackageModel | undefined,
+  channel: ChannelDefinition,
+  delivery: InboundDelivery,
+): InboundMessage {
+  try {
+    const message = decodeMessage(channel, delivery);
+    const issues = model === undefined ? [] : issuesOf(model, channel, message, delivery.body.length);
+    return issues.length === 0 ? message : { ...message, check: { issues } };
+  } catch (error) {
+    if (!(error instanceof EngineError) || error.code !== 'SUTRA.CODEC.PAYLOAD_INVALID') throw error;
+    const headers = cleanHeaders(delivery.headers);
+    const issue = {
+      code: 'SUTRA.RUNTIME.CODEC.DECODE_FAILED',
+      severity: 'ERROR',
+      path: '',
+      message: error.message,
+      value: null,
+    } as const;
+    return {
+      payload: null,
+      headers,
+      event: {},
+      messageType: headers['message-type'] ?? null,
+      check: { issues: [issue], isUnreadable: true },
+    };
+  }
+}

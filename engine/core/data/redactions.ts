@@ -1,0 +1,92 @@
+/**
+ * The parts of a message that its redactors hide. They are kept in a sensitive variable, each as `{name: value}`. So their
+ * copies are hidden like those of any sensitive value, and a value too short to be searched for is still known by its name.
+ */
+import {
+  FeelEvaluationError,
+  TurnBudgetError,
+  type CompiledExpression,
+  type TurnBudget,
+} from '../../../definitions/feel.ts';
+import { partOf } from '../../../definitions/templates/functions.ts';
+import { ALL_VARIABLES } from '../../../definitions/templates/template.ts';
+import { toPlainJson } from '../../../definitions/values/plain-json.ts';
+import { isContext, type Value } from '../../../definitions/values/value.ts';
+
+export const REDACTED = '[REDACTED]';
+
+/** A redactor that fails, or gives a line that is no JSON Pointer, hides the whole payload. */
+export function redactionsOf(
+  budget: TurnBudget,
+  redactors: readonly CompiledExpression[],
+  payload: Value,
+  earlier: Value | undefined,
+): Value {
+  const marks = new Map<string, Value>();
+  const mark = (name: string, leaf: Value): Value => {
+    if (leaf !== null) marks.set(keyOf(name, leaf), { [name]: leaf });
+    return leaf;
+  };
+  mapLeaves(earlier ?? null, '', mark);
+  for (const pointer of new Set(redactors.flatMap((redactor) => pointersOf(budget, redactor, payload)))) {
+    const steps = pointer
+      .split('/')
+      .slice(1)
+      .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+    let [value, name] = [payload, 'payload'];
+    for (const step of steps) [value, name] = [partOf(value, step), Array.isArray(value) ? name : step];
+    mapLeaves(value, name, mark);
+  }
+  return [...marks.values()];
+}
+
+function pointersOf(budget: TurnBudget, redactor: CompiledExpression, payload: Value): readonly string[] {
+  try {
+    const text = redactor.evaluate(
+      (name) => partOf(payload, name) ?? (name === 'payload' || name === ALL_VARIABLES ? payload : undefined),
+      budget,
+    );
+    const lines = (text as string).split('\n').flatMap((line) => line.trim() || []);
+    return lines.every((line) => line.startsWith('/')) ? lines : [''];
+  } catch (error) {
+    if (error instanceof FeelEvaluationError || error instanceof TurnBudgetError) return [''];
+    throw error;
+  }
+}
+
+/** The marks of an instance, ready to be applied. */
+export class Redactions {
+  readonly #keys = new Set<string>();
+
+  /** @param marks the value of the variable that `redactionsOf` gave */
+  add(marks: Value): void {
+    mapLeaves(marks, '', (name, leaf) => {
+      this.#keys.add(keyOf(name, leaf));
+      return leaf;
+    });
+  }
+
+  /** The value itself if nothing in it is marked. @param name under which the value stands */
+  applied(value: Value, name = 'payload'): Value {
+    if (this.#keys.size === 0) return value;
+    return mapLeaves(value, name, (own, leaf) =>
+      leaf !== null && this.#keys.has(keyOf(own, leaf)) ? REDACTED : leaf,
+    );
+  }
+}
+
+function keyOf(name: string, leaf: Value): string {
+  return toPlainJson([name, leaf]);
+}
+
+/** An item of a list has the name of the list. What does not change stays the same object. */
+function mapLeaves(value: Value, name: string, change: (name: string, leaf: Value) => Value): Value {
+  if (Array.isArray(value)) {
+    const items = value as readonly Value[];
+    const changed = items.map((item) => mapLeaves(item, name, change));
+    return changed.some((item, index) => item !== items[index]) ? changed : items;
+  }
+  if (!isContext(value)) return change(name, value);
+  const entries = Object.entries(value).map(([key, inner]) => [key, mapLeaves(inner, key, change)] as const);
+  return entries.some(([key, inner]) => inner !== value[key]) ? Object.fromEntries(entries) : value;
+}

@@ -1,0 +1,31 @@
+/** A task that renders a template. */
+import type { Rendering, ServiceTask } from '../../../definitions/model/model.ts';
+import { ALL_VARIABLES, RENDERED_TEXT } from '../../../definitions/templates/template.ts';
+import { ownProperty, type Value } from '../../../definitions/values/value.ts';
+import { evaluate, evaluateOver, resolve } from '../data/evaluate.ts';
+import { assign, visibleContext } from '../data/scope-variables.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
+import { takeAnswer } from './call.ts';
+import { sendMessage, sendReply } from './send.ts';
+
+/** The text leaves at once, before another branch can render into the same variable. */
+export function render(
+  step: Step,
+  token: LiveToken,
+  node: ServiceTask,
+  { template, gives, send, isReply }: Rendering,
+): void {
+  const params = Object.fromEntries(
+    node.params.map(({ name, expression }) => [name, evaluate(step, token, expression)]),
+  );
+  const find = (name: string): Value | undefined => {
+    if (Object.hasOwn(params, name)) return ownProperty(params, name);
+    return resolve(token, name) ?? (name === ALL_VARIABLES ? visibleContext(token.scope) : undefined);
+  };
+  const result = evaluateOver(step, template, find);
+  if (gives === 'text') assign(token.scope, RENDERED_TEXT, result);
+  if (gives === 'variables' || node.outputVariable !== null) takeAnswer(token, node, result);
+  if (send !== null) sendMessage(step, token, send);
+  if (isReply) sendReply(step, token, node);
+}
