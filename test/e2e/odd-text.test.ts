@@ -66,7 +66,10 @@ for (const target of testDatabases()) {
       const { variables } = await engine.instance((await answer.json()).instanceId);
       assert.ok(JSON.stringify(variables).includes('"Käse;€"'), JSON.stringify(variables));
       await engine.fetchTask('work');
-      assert.equal((await send('/channels/in', Buffer.from([0x84]), 'text/csv; charset=cp437')).status, 415);
+      const dos = await send('/channels/in', Buffer.from('4b847365', 'hex'), 'text/csv; charset=cp437');
+      assert.match(JSON.stringify((await engine.instance((await dos.json()).instanceId)).variables), /"Käse"/);
+      await engine.fetchTask('work');
+      assert.equal((await send('/channels/in', Buffer.from([0x84]), 'text/csv; charset=x-none')).status, 415);
     });
 
     const message = 'a\0b \\u0000 😀 cut \ud83d';
