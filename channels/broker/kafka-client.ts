@@ -118,6 +118,8 @@ export class KafkaClient {
         ? connectTls({ host, port, ...(isIP(host) === 0 && { servername: host }), ...tls }, onConnect)
         : connect({ host, port }, onConnect);
     this.#sockets.add(socket);
+    // Each of the library's attempts to disconnect adds a listener to a socket that is already destroyed.
+    socket.setMaxListeners(0);
     return socket
       .setNoDelay()
       .setKeepAlive(true, HEARTBEAT_SECONDS * 1_000)

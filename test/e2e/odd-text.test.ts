@@ -67,7 +67,10 @@ for (const target of testDatabases()) {
       assert.ok(JSON.stringify(variables).includes('"Käse;€"'), JSON.stringify(variables));
       await engine.fetchTask('work');
       const dos = await send('/channels/in', Buffer.from('4b847365', 'hex'), 'text/csv; charset=cp437');
-      assert.match(JSON.stringify((await engine.instance((await dos.json()).instanceId)).variables), /"Käse"/);
+      assert.match(
+        JSON.stringify((await engine.instance((await dos.json()).instanceId)).variables),
+        /"Käse"/,
+      );
       await engine.fetchTask('work');
       assert.equal((await send('/channels/in', Buffer.from([0x84]), 'text/csv; charset=x-none')).status, 415);
     });

@@ -6,6 +6,8 @@ import type { Peer } from './broker-peers.ts';
 
 /** The records that were heard, because a listener starts at the beginning again after a new connection. */
 const heard = new Set<string>();
+/** Their tests expect one order over all keys, which only a single partition has. */
+const IN_ONE_PARTITION = new Set(['queue-in', 'early-in']);
 
 export async function kafkaPeer(url: string, { user, password }) {
   const { host } = new URL(url);
@@ -38,7 +40,8 @@ export async function kafkaPeer(url: string, { user, password }) {
   };
   const publish: Peer['publish'] = async (topic, { id, headers: given, body }) => {
     const { 'record-key': key, ...headers } = { ...(id && { 'idempotency-key': id }), ...given };
-    await producer.send({ topic, messages: [{ key, headers, value: body }] });
+    const partition = IN_ONE_PARTITION.has(topic) ? 0 : undefined;
+    await producer.send({ topic, messages: [{ partition, key, headers, value: body }] });
   };
   const listen: Peer['listen'] = (topic, receive) => {
     const { stdout } = kcat('-C', '-t', topic, '-o', 'beginning', '-J', '-u', '-q');

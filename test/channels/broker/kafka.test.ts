@@ -39,19 +39,19 @@ function records(stage: Stage): void {
   it("takes a record's key from the data, and gives it the partition that Java's client would", async () => {
     const steps = [{ start: 'in' }, { send: 'out', headers: { 'record-key': '=payload.customer' } }];
     const channels = {
-      in: stage.end.channel('keyed-in', 'inbound'),
-      out: stage.end.channel('keyed-out', 'outbound'),
+      in: stage.end.channel('hashed-in', 'inbound'),
+      out: stage.end.channel('hashed-out', 'outbound'),
     };
-    await stage.engine.deploy(filesOf('keyed', channels, steps));
-    const [out, theirs] = [await stage.listen('keyed-out'), await stage.listen('keyed-theirs')];
+    await stage.engine.deploy(filesOf('hashed', channels, steps));
+    const [out, theirs] = [await stage.listen('hashed-out'), await stage.listen('hashed-theirs')];
     const keys = numbers(12).map((n) => `Köln ${n}`);
-    for (const customer of keys) await stage.send('keyed', { customer });
+    for (const customer of keys) await stage.send('hashed', { customer });
     const java = ['-X', 'partitioner=murmur2_random'];
     await kcatSends(
       stage,
       keys.map((key) => `${key}|{}`),
       '-t',
-      'keyed-theirs',
+      'hashed-theirs',
       '-K|',
       ...java,
     );
