@@ -5,6 +5,7 @@
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import { isContext, Temporal, type Value } from '../../../definitions/values/value.ts';
+import { cutValuesIn } from './cut-values.ts';
 import { REDACTED, Redactions } from './redactions.ts';
 
 /** A shorter value is a part of too many unrelated texts. */
@@ -58,15 +59,19 @@ export class SensitiveValues {
     return entries.some(([key, inner]) => inner !== value[key]) ? Object.fromEntries(entries) : value;
   }
 
-  /** The text with `[withheld]` in the place of each sensitive value. */
+  /** The text with `[withheld]` in the place of each sensitive value, and of what a cut has left of one. */
   redact(text: string): string {
     if (this.#names.size > MAX_SEARCHED) return WITHHELD_TEXT;
     const lower = text.toLowerCase();
-    const found = [...this.#names.keys()].filter((secret) => lower.includes(secret));
-    if (found.length === 0) return text;
+    // A message that quotes a value escapes its quotes and line breaks.
+    const secrets = [...new Set([...this.#names.keys()].flatMap((each) => [each, JSON.stringify(each).slice(1, -1)]))];
+    const found = secrets.filter((secret) => lower.includes(secret));
+    const cut = cutValuesIn(lower, secrets, MIN_CHARACTERS);
+    if (found.length + cut.length === 0) return text;
     // A few letters change their length with their case, and then the positions are not those of the text.
     if (lower.length !== text.length) return WITHHELD_TEXT;
     const isHidden = new Uint8Array(text.length);
+    for (const [from, to] of cut) isHidden.fill(1, from, to);
     for (const secret of found) {
       for (let at = lower.indexOf(secret); at !== -1; at = lower.indexOf(secret, at + secret.length))
         isHidden.fill(1, at, at + secret.length);
@@ -77,6 +82,11 @@ export class SensitiveValues {
       else if (isHidden[at - 1] !== 1) shown += WITHHELD_TEXT;
     }
     return shown;
+  }
+
+  /** Whether the variable's value is, as a whole, a sensitive one, or has a field that a redactor hides. */
+  has(value: Value, name: string): boolean {
+    return this.#names.has(textOf(value)) || this.#redactions.applied(value, name) !== value;
   }
 
   #findAny(texts: readonly string[]): string | null {

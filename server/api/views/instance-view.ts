@@ -8,7 +8,7 @@
  * S3 Its value is not shown in another variable either: a copy is hidden, and a part of a larger value is replaced.
  */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import { ANYTHING, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { isContext, type Context, type Value } from '../../../definitions/values/value.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
 import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
@@ -96,6 +96,25 @@ export function copyFilter(snapshot: Snapshot, processOf: ProcessOf): (variables
     Object.fromEntries(
       Object.entries(variables).filter(([name, value]) => values.mask(value, names, name) === value),
     );
+}
+
+/**
+ * Whether a comparison with the variable would confirm a guess of a sensitive value. It is narrower than `copyFilter`, because
+ * a message must still find an order whose id happens to contain somebody's PIN.
+ * @param value as it is shown; undefined: it is not
+ */
+export function tellsOfSensitive(
+  snapshot: Snapshot,
+  processOf: ProcessOf,
+  process: ProcessDefinition | undefined,
+  name: string,
+  value: Value | undefined,
+): boolean {
+  if (value === undefined) return sensitiveNames(process ?? null)?.has(name) === true;
+  const values = sensitiveValuesOf(snapshot, processOf);
+  const derived = process?.sensitiveNames;
+  const isDerived = derived?.has(name) === true || derived?.has(ANYTHING) === true;
+  return isDerived ? values.mask(value, new Set(), name) !== value : values.has(value, name);
 }
 
 /** Which names are sensitive in which scope. */

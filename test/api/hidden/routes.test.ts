@@ -310,6 +310,53 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
       assert.equal(await countOf(path), 0, path);
   });
 
+  it("is not confirmed to a sender who guesses it in Camunda's correlationKeys", async () => {
+    const processInstanceId = await make.listening();
+    const variables = { echo: MARKER, orderId: `A-${MARKER}-1` };
+    await admin.post(`/sutra/instances/${processInstanceId}/variables`, { variables });
+    const guess = async (name, value) => {
+      const correlationKeys = { [name]: { value } };
+      const message = { messageName: 'paid', processInstanceId, correlationKeys, all: true };
+      const { status, body } = await callers.operator.post('/engine-rest/message', message);
+      return { status, body };
+    };
+    for (const name of ['card', 'copy', 'echo']) {
+      const right = await guess(name, MARKER);
+      assert.deepEqual(right, await guess(name, 'card-0000-0000'));
+      assert.equal(right.status, 400);
+      assert.match(right.body.message, /holds a sensitive value/);
+    }
+    // Nothing in the model makes this one of the card.
+    assert.equal((await guess('orderId', variables.orderId)).status, 204);
+    const { body } = await admin.get(`/sutra/instances/${processInstanceId}`);
+    assert.equal(body.waits[0].kind, 'timer');
+  });
+
+  it('is in no error text that was cut in the middle of it', async () => {
+    const shown = MARKER.slice(0, -2);
+    const cutAt = (length) => `${'x'.repeat(length - shown.length)}${MARKER}${'y'.repeat(200)}`;
+    // As the engine cuts a message, as its history does, and as a worker does that keeps the end of its output.
+    for (const errorMessage of [cutAt(3_940), cutAt(500), `${MARKER.slice(2)}${'y'.repeat(300)}`]) {
+      const id = await make.task();
+      const path = `/engine-rest/external-task/${id}`;
+      const lock = () => admin.post(`${path}/lock`, { workerId: 'w', lockDuration: 60_000 });
+      await lock();
+      await admin.post(`${path}/failure`, { workerId: 'w', retries: 1, retryTimeout: 0, errorMessage });
+      const task = (await callers.viewer.get(`/sutra/external-tasks/${id}`)).body;
+      await lock();
+      await admin.post(`${path}/complete`, { workerId: 'w' });
+      const history = (await callers.viewer.get(`/sutra/instances/${task.instanceId}/history`)).body;
+      const { detail } = history.entries.find(({ event }) => event === 'taskCompleted');
+      for (const text of [task.lastError, detail.lastError]) assert.match(text, /^[xy]*(\[withheld\]|$)/);
+    }
+    // The engine quotes only the beginning of a long value.
+    const variables = { card: `${MARKER} of "Ada"\n${'and so on '.repeat(20)}` };
+    const { instanceId } = (await admin.post('/sutra/processes/lose/start', { variables })).body;
+    const { failure } = (await callers.viewer.get(`/sutra/instances/${instanceId}`)).body;
+    assert.match(failure.message, /\[withheld\]/);
+    assert.equal(around(failure), undefined);
+  });
+
   it('is in no answer of a route that changes something, dry runs and refusals included', async () => {
     // The first call uses its subject up, so the one with the most rights makes it.
     await walk(

@@ -1,6 +1,6 @@
 /** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
-import type { Context } from '../../../../definitions/values/value.ts';
+import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { CalledInstanceRow } from '../../../../engine/store/queries/called-instances.ts';
@@ -8,7 +8,7 @@ import { readInstances } from '../../../../engine/store/queries/compat-instances
 import { listInstanceParts, type InstanceSummary } from '../../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../../services.ts';
-import { copyFilter, snapshotView, type ScopeView } from '../../views/instance-view.ts';
+import { copyFilter, snapshotView, tellsOfSensitive, type ScopeView } from '../../views/instance-view.ts';
 import { processesOf, withParts } from '../../views/sensitive-data.ts';
 import { calledAmong, callIdsOf, type InstanceRef } from './instance-ids.ts';
 
@@ -23,8 +23,10 @@ export interface InstanceReading {
   readonly process: ProcessDefinition | undefined;
   /** Of the process itself, without those that the model calls sensitive. Null: withheld, the model cannot be read. */
   readonly variables: Context | null;
-  /** For a view: drops the variables that hold a sensitive value. Correlation and a starter's result need them. */
+  /** For a view: drops the variables that hold a sensitive value. A starter's result needs them. */
   readonly withoutCopies: (variables: Context) => Context;
+  /** Whether nobody may find the instance by this variable. */
+  readonly isSecret: (name: string) => boolean;
   /** In sub-processes, loops and called processes that are no instances, those of parts that are shown included. */
   readonly scopes: readonly ScopeView[];
   /** One entry for each message wait of the root and of all called instances in it. */
@@ -95,12 +97,15 @@ async function readingOf(
   const [callId, callIdOf] = [call?.callId ?? 0, callIdsOf(snapshot)];
   const own = call === null ? view : view.scopes.find(({ id }) => id === callId);
   const summary = call === null ? root : calledSummary(root, call, own !== undefined);
+  const process = processOf(summary.deploymentId, summary.processId) ?? undefined;
+  const variables = own === undefined ? {} : own.variables;
   return {
     ref: { instanceId: root.id, callId },
     parentId: call?.parentId ?? null,
     summary,
-    process: processOf(summary.deploymentId, summary.processId) ?? undefined,
-    variables: own === undefined ? {} : own.variables,
+    process,
+    variables,
+    isSecret: (name) => tellsOfSensitive(snapshot, processOf, process, name, ownProperty(variables ?? {}, name)),
     withoutCopies: (shown) => copyFilter(snapshot, processOf)(shown),
     scopes: view.scopes.filter(({ id }) => id !== callId && callIdOf(id) === callId),
     messageWaits: messageWaits(snapshot, callIdOf),

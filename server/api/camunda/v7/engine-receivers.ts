@@ -1,5 +1,6 @@
 /** Finds the possible receivers of a message: the waits of live instances, and message start events. */
 import { isUuid } from '../../../../base/new-id.ts';
+import { quoteText } from '../../../../base/quote-text.ts';
 import type { TraceContext } from '../../../../base/trace-context.ts';
 import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/model.ts';
 import { channelsOfMessage, type PackageModel } from '../../../../definitions/model/package-model.ts';
@@ -14,6 +15,7 @@ import {
 import type { Services } from '../../services.ts';
 import { clientIdOf, type InstanceRef } from '../shared/instance-ids.ts';
 import { instanceStates } from '../shared/instance-reading.ts';
+import { requestInvalid } from './camunda-request.ts';
 import { MAX_COMPARED, tooWide } from './engine-instances.ts';
 import { equalToAll } from './variable-conditions.ts';
 import { isNote } from './variables.ts';
@@ -87,7 +89,11 @@ function waitsOn({ model }: LiveModel, channel: string): boolean {
   );
 }
 
-/** One entry for each wait that fits. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
+/**
+ * One entry for each wait that fits. A key that is sensitive in an instance fits there with no value, or a sender could try
+ * guesses. If nothing else fits, the message is refused for it, so that it is neither dropped nor starts a second instance.
+ * @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE, and that refusal
+ */
 export async function findWaits(
   services: Services,
   models: readonly LiveModel[],
@@ -101,15 +107,19 @@ export async function findWaits(
   const conditions = equalToAll(withoutNotes(keys));
   const found: FoundWait[] = [];
   const calledIds = new Set<string>();
+  const secretKeys = new Set<string>();
   const search = async (among: readonly string[]): Promise<void> => {
-    for await (const { ref, summary, variables, messageWaits } of instanceStates(services, among)) {
+    for await (const { ref, summary, variables, messageWaits, isSecret } of instanceStates(services, among)) {
       if (summary.status !== 'running') continue;
+      const secret = Object.keys(keys).find(isSecret);
       const fits = conditions.every((holds) => holds(variables ?? {}));
       for (const wait of messageWaits) {
         const module = moduleOf.get(wait.deploymentId);
         if (wait.channel !== channel || module === undefined) continue;
         if (wait.callId !== 0) calledIds.add(clientIdOf(ref.instanceId, wait.callId));
-        if (wait.callId !== ref.callId || !fits) continue;
+        if (wait.callId !== ref.callId) continue;
+        if (secret !== undefined) secretKeys.add(secret);
+        if (secret !== undefined || !fits) continue;
         const shownBytes = isForAll && areVariablesWanted ? toPlainJson(variables ?? {}).length : 0;
         found.push({ ...ref, tenant: summary.tenant, module, shownBytes });
       }
@@ -118,7 +128,12 @@ export async function findWaits(
   await search(ids);
   // Without an id or a key, the candidates were only roots.
   if (processInstanceId === null && businessKey === null) await search(bounded([...calledIds]));
-  return found;
+  const [secret] = secretKeys;
+  if (secret === undefined || found.length > 0) return found;
+  throw requestInvalid(
+    `correlationKeys.${quoteText(secret)}`,
+    'holds a sensitive value, by which no instance is found; send the businessKey or another key',
+  );
 }
 
 /** Who may wait. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
