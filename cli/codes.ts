@@ -41,7 +41,7 @@ export const cliCodes = {
   'SUTRA.CLI.INPUT_INVALID': {
     httpStatus: 400,
     retry: 'after-change',
-    meaning: 'The input of a decision is no JSON object.',
+    meaning: 'The input of a decision, or the context of an expression, is no JSON object.',
     remedy: 'Write {"name of an input": value, …}; the message says where it is not JSON.',
   },
   'SUTRA.CLI.INPUT_UNKNOWN': {
@@ -77,7 +77,8 @@ export const cliCodes = {
   'SUTRA.CLI.PACKAGE_NOT_FOUND': {
     httpStatus: 400,
     retry: 'after-change',
-    meaning: 'The folder given to `sutra dev` has no package, or has several where --types needs one.',
+    meaning:
+      'The folder given to `sutra dev` or `sutra deploy --watch` has no package, or has several where --types needs one.',
     remedy: 'Name the folder that has package.yaml.',
   },
   'SUTRA.CLI.PACK_FAILED': {

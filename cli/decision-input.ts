@@ -17,7 +17,7 @@ export function readInputs(json: Uint8Array): Context {
   if (!read.ok) throw new EngineError(code, `the input is not taken: ${read.message}`);
   const value = read.value as Value;
   if (isContext(value)) return value;
-  throw new EngineError(code, 'the input must be a JSON object, with a value for each input of the decision');
+  throw new EngineError(code, 'the input must be a JSON object, with a value for each name');
 }
 
 /** What nothing reads is most likely misspelt. @throws EngineError SUTRA.CLI.INPUT_UNKNOWN */

@@ -1,39 +1,47 @@
-import { basename, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
 import { formatFindings } from '../definitions/lint/format.ts';
-import type { PackageFile } from '../definitions/package-file.ts';
 import { readPackageFolder } from '../definitions/package/folder.ts';
 import { Refusal } from './client/engine-client.ts';
 import { clientOf, withEngineOptions, type EngineOptions } from './client/engine-options.ts';
 import { textOf, type Row } from './client/row.ts';
+import { upload } from './client/upload.ts';
 
-/** A large package takes long to send and to compile. */
-const TIMEOUT_MS = 300_000;
+/** A save is deployed at the second look that sees it. */
+const LOOK_MS = 200;
 
 export function deployCommand(): Command {
   return withEngineOptions(new Command('deploy'))
     .description('Send a package to a running engine.')
     .argument('<package>', 'the package folder')
-    .action(async (folder: string, options: EngineOptions) => {
+    .option('--watch', 'go on, and deploy it again after each change')
+    .action(async (folder: string, options: EngineOptions & { readonly watch?: true }) => {
+      if (options.watch) return watch(folder, options);
       const answer = await send(folder, options);
       process.stderr.write(findingLines(answer['warnings']));
       process.stdout.write(`deployed ${textOf(answer, 'deploymentId') ?? ''}\n`);
     });
 }
 
-/** The body of `POST /admin/deployments`. */
-export function uploadOf(folder: string, files: readonly PackageFile[]): Row {
-  return {
-    folderName: basename(resolve(folder)),
-    files: files.map((file) => ({ path: file.path, base64: Buffer.from(file.content).toString('base64') })),
-  };
+/** Runs until the process is ended. */
+async function watch(folder: string, options: EngineOptions): Promise<void> {
+  // Only here, because lint takes long to load.
+  const { PackageWatch, requirePackages, say } = await import('./dev/package-watch.ts');
+  await requirePackages(folder);
+  const packages = new PackageWatch({ folder, client: clientOf(options), lint: {}, typesFile: null });
+  await packages.look(true);
+  say(`watching ${folder}; end with Ctrl-C`);
+  for (;;) {
+    await sleep(LOOK_MS);
+    await packages.look();
+  }
 }
 
 async function send(folder: string, options: EngineOptions): Promise<Row> {
-  const body = uploadOf(folder, await readPackageFolder(folder));
+  const files = await readPackageFolder(folder);
   try {
-    return await clientOf(options).post('/admin/deployments', body, TIMEOUT_MS);
+    return await upload(clientOf(options), folder, files);
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     const findings = findingLines(error.attributes['findings']);

@@ -41,12 +41,17 @@ export type Credentials =
       readonly others?: readonly string[];
     };
 
+/** In lower case. */
+export function credentialHeaderOf({ kind, name }: NonNullable<ChannelEndpoint['auth']>): string {
+  return ((kind === 'basic' ? null : name) ?? HEADERS[kind]).toLowerCase();
+}
+
 export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAccess): Credentials {
   const { auth, unresolved } = endpoint;
   if (unresolved !== undefined)
     return { kind: 'unresolved', headerName: 'authorization', isForbidden: false, reason: unresolved };
   if (auth === null) return { kind: 'none', headerName: null };
-  const headerName = ((auth.kind === 'basic' ? null : auth.name) ?? HEADERS[auth.kind]).toLowerCase();
+  const headerName = credentialHeaderOf(auth);
   const found = authSecret(access, endpoint, auth, endpoint.direction === 'inbound');
   if (!found.ok)
     return { kind: 'unresolved', headerName, isForbidden: found.isForbidden, reason: found.message };

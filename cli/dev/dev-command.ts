@@ -4,7 +4,6 @@ import { Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { nodeFetch } from '../../base/http/node-fetch.ts';
 import { Poll } from '../../base/poll.ts';
-import { quoteText } from '../../base/quote-text.ts';
 import { loadSettings, processEnvironment, type LoadedSettings } from '../../config/load.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { EngineOptions } from '../../server/engine.ts';
@@ -16,7 +15,7 @@ import { loadEngine } from '../load-engine.ts';
 import { onOneLine } from '../operate/table.ts';
 import { ProcessGroup } from '../work/process-group.ts';
 import { IncidentWatch } from './incident-watch.ts';
-import { packageFolders, PackageWatch, say } from './package-watch.ts';
+import { PackageWatch, requirePackages, say } from './package-watch.ts';
 
 interface DevOptions {
   readonly types?: string;
@@ -92,13 +91,8 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
 }
 
 async function checkFolder(folder: string, { types }: DevOptions): Promise<void> {
-  const found = await packageFolders(folder);
+  const found = await requirePackages(folder);
   const code: CliCode = 'SUTRA.CLI.PACKAGE_NOT_FOUND';
-  if (found.length === 0)
-    throw new EngineError(
-      code,
-      `${quoteText(folder)} is no package, and has none in it; "sutra create" makes one`,
-    );
   if (found.length > 1 && types !== undefined)
     throw new EngineError(code, `--types needs one package; name one of ${found.join(', ')}`);
 }

@@ -5,20 +5,23 @@
  *    never goes back to an earlier version, which is right in production and wrong after `git checkout`.
  * P2 Files are left alone until two looks in a row see them the same: an editor saves in several steps.
  * P3 Nothing ends the watch. After an error the deployment before it stays active.
+ * P4 If the engine is away, the same files are sent again until it answers.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asError } from '../../base/as-error.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { formatFindings } from '../../definitions/lint/format.ts';
 import { lintFiles, type LintOptions } from '../../definitions/lint/lint.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
 import { compileSavedPackage } from '../../definitions/package/standard-names.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
-import type { EngineClient } from '../client/engine-client.ts';
+import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { shown } from '../client/row.ts';
-import { uploadOf } from '../deploy-command.ts';
+import { upload } from '../client/upload.ts';
+import type { CliCode } from '../codes.ts';
 import { inFolder } from '../lint-targets.ts';
 import { writeTypes } from './types-command.ts';
 
@@ -35,6 +38,8 @@ export interface DeployedPackage {
   readonly model: PackageModel;
 }
 
+const RETRY_MS = 1_000;
+
 const codes = Object.fromEntries(codeRegistry);
 
 export class PackageWatch {
@@ -42,6 +47,8 @@ export class PackageWatch {
   /** By folder: the signature at the last look, and the one that was last acted on. */
   readonly #seen = new Map<string, { readonly signature: string; readonly handled: string | null }>();
   readonly #deployed = new Map<string, DeployedPackage>();
+  /** The engine was away: when to try again. */
+  #retryAt: number | null = null;
 
   constructor(options: PackageWatchOptions) {
     this.#options = options;
@@ -54,16 +61,21 @@ export class PackageWatch {
 
   /** Never rejects. @param isFirst nothing is being saved, so P2 does not apply */
   async look(isFirst = false): Promise<void> {
+    if (performance.now() < (this.#retryAt ?? 0)) return;
     for (const folder of await packageFolders(this.#options.folder)) {
       const signature = await folderSignature(folder);
       const { signature: before = null, handled = null } = this.#seen.get(folder) ?? {};
       const isDue = (isFirst || signature === before) && signature !== handled;
-      this.#seen.set(folder, { signature, handled: isDue ? signature : handled });
       if (isDue) await this.#handle(folder);
+      // A request without an answer may have been carried out, so nothing is known to be deployed then.
+      const outcome = this.#retryAt === null ? signature : null;
+      this.#seen.set(folder, { signature, handled: isDue ? outcome : handled });
     }
   }
 
   async #handle(folder: string): Promise<void> {
+    const wasAway = this.#retryAt !== null;
+    this.#retryAt = null;
     try {
       const files = await readPackageFolder(folder);
       const folderName = folderNameOf(folder);
@@ -80,7 +92,10 @@ export class PackageWatch {
       else if (this.#options.typesFile !== null && (await writeTypes(model, this.#options.typesFile)))
         say(`wrote ${this.#options.typesFile}`);
     } catch (error) {
-      if (error instanceof EngineError) sayFindings(findingsOf(error).map(inFolder(folder)));
+      if (isAway(error)) {
+        this.#retryAt = performance.now() + RETRY_MS;
+        if (!wasAway) say(`${asError(error).message}; trying again`);
+      } else if (error instanceof EngineError) sayFindings(findingsOf(error).map(inFolder(folder)));
       else say(`${folder}: ${asError(error).stack ?? ''}`);
     }
   }
@@ -92,19 +107,37 @@ export class PackageWatch {
     model: PackageModel,
   ): Promise<readonly Finding[]> {
     try {
-      const answer = await this.#options.client.post('/admin/deployments', uploadOf(folder, files));
+      const answer = await upload(this.#options.client, folder, files);
       this.#deployed.set(folder, { folder, model });
       say(`deployed ${folder} as ${shown(answer, 'deploymentId')}`);
       return [];
     } catch (error) {
-      if (!(error instanceof EngineError)) throw error;
+      if (!(error instanceof EngineError) || isAway(error)) throw error;
       return findingsOf(error);
     }
   }
 }
 
+/** The failure says nothing about the package. */
+function isAway(error: unknown): boolean {
+  const unreachable: CliCode = 'SUTRA.CLI.ENGINE_UNREACHABLE';
+  if (error instanceof Refusal) return error.status === 429 || error.status === 503;
+  return error instanceof EngineError && error.code === unreachable;
+}
+
+/** As `packageFolders`. @throws EngineError SUTRA.CLI.PACKAGE_NOT_FOUND if there is none */
+export async function requirePackages(folder: string): Promise<readonly string[]> {
+  const found = await packageFolders(folder);
+  if (found.length > 0) return found;
+  const code: CliCode = 'SUTRA.CLI.PACKAGE_NOT_FOUND';
+  throw new EngineError(
+    code,
+    `${quoteText(folder)} is no package, and has none in it; "sutra create" makes one`,
+  );
+}
+
 /** The folder if it is a package, else those directly in it that are. */
-export async function packageFolders(folder: string): Promise<readonly string[]> {
+async function packageFolders(folder: string): Promise<readonly string[]> {
   const namesIn = (path: string): Promise<string[]> => readdir(path).catch(() => []);
   const isPackage = (names: readonly string[]): boolean =>
     names.some((name) => /^(?:(?:package|channels)\.ya?ml|bpmn|flows|rules)$/i.test(name));

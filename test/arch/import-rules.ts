@@ -172,7 +172,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/api/camunda': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api/weave': { ours: protocol, packages: ['zod'] },
   'server/api/console': { ours: protocol, packages: ['zod', 'node:'] },
-  'server/api/rest': { ours: protocol, packages: ['ws', 'zod', 'node:'] },
+  'server/api/rest': { ours: protocol, packages: ['ws', 'yaml', 'zod', 'node:'] },
   'server/api': { ours: [...api, 'server/api'], packages: ['node:'] },
   worker: { ours: [], packages: [] },
   server: { ours: [...api, 'server/api', 'worker/http/whole-json.ts'], packages: ['node:'] },

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { createCommand } from '../../cli/create-command.ts';
 import { devCommand } from '../../cli/dev/dev-command.ts';
+import { explainCommand } from '../../cli/explain-command.ts';
 import { lintCommand } from '../../cli/lint-command.ts';
 
 const page = readFileSync(new URL('../../docs/reference/cli.md', import.meta.url), 'utf8');
@@ -15,7 +16,7 @@ function documented(section: string): readonly string[] {
 }
 
 describe('docs/reference/cli.md', () => {
-  for (const command of [createCommand(), devCommand(), lintCommand()]) {
+  for (const command of [createCommand(), devCommand(), explainCommand(), lintCommand()]) {
     it(`has the options of ${command.name()}`, () => {
       const options = command.options.map(({ flags }) => flags);
       assert.ok(options.length > 0);

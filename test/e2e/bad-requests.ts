@@ -455,6 +455,7 @@ const badIds: readonly BadRequest[] = noUuid.flatMap((text) => {
     ['POST', `/sutra/instances/${id}/user-tasks/1/complete`, { variables: {} }, operate],
     ['POST', `/admin/instances/${id}/retry`, undefined, operate],
     ['GET', `/sutra/deployments/${id}`, undefined, operate],
+    ['GET', `/sutra/deployments/${id}/openapi`, undefined, operate],
     ['DELETE', `/admin/deployments/${id}`, undefined, operate],
   ];
   return rows.map(([method, path, body, code]) => ({

@@ -64,7 +64,9 @@ export class SensitiveValues {
     if (this.#names.size > MAX_SEARCHED) return WITHHELD_TEXT;
     const lower = text.toLowerCase();
     // A message that quotes a value escapes its quotes and line breaks.
-    const secrets = [...new Set([...this.#names.keys()].flatMap((each) => [each, JSON.stringify(each).slice(1, -1)]))];
+    const secrets = [
+      ...new Set([...this.#names.keys()].flatMap((each) => [each, JSON.stringify(each).slice(1, -1)])),
+    ];
     const found = secrets.filter((secret) => lower.includes(secret));
     const cut = cutValuesIn(lower, secrets, MIN_CHARACTERS);
     if (found.length + cut.length === 0) return text;

@@ -105,7 +105,8 @@ async function readingOf(
     summary,
     process,
     variables,
-    isSecret: (name) => tellsOfSensitive(snapshot, processOf, process, name, ownProperty(variables ?? {}, name)),
+    isSecret: (name) =>
+      tellsOfSensitive(snapshot, processOf, process, name, ownProperty(variables ?? {}, name)),
     withoutCopies: (shown) => copyFilter(snapshot, processOf)(shown),
     scopes: view.scopes.filter(({ id }) => id !== callId && callIdOf(id) === callId),
     messageWaits: messageWaits(snapshot, callIdOf),

@@ -1,4 +1,5 @@
 /** Routes that show deployments: their channels, their processes, and the work that keeps a draining one from retiring. */
+import { stringify } from 'yaml';
 import { EngineError, type Finding } from '../../../../base/engine-error.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { startPointsOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
@@ -12,11 +13,14 @@ import {
   type DeploymentRow,
 } from '../../../../engine/store/queries/deployments.ts';
 import { readStartTimers } from '../../../../engine/store/triggers/start-timers.ts';
-import { jsonAnswer } from '../../http/answer.ts';
+import { bytesAnswer, jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import { channelOpenApi } from '../channel-openapi.ts';
 import { deploymentParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+
+const YAML_TYPE = 'application/yaml';
 
 const knownFindings = new WeakMap<PackageModel, readonly Finding[]>();
 
@@ -71,17 +75,42 @@ export const deploymentRoutes: readonly RestRoute[] = [
     params: deploymentParams,
     answers: { 200: jsonDoc('The findings.', 'FindingList') },
     codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params: { id } }, { deployments }) => {
-      const model = await deployments.modelToRun(id);
-      if (model === null) {
-        throw new EngineError('SUTRA.DEPLOYMENT.NOT_FOUND', `there is no readable deployment ${id}`);
-      }
+    handle: async ({ params: { id } }, services) => {
+      const model = await requireModel(services, id);
       const { files, edition } = model;
       const findings = getOrAdd(knownFindings, model, () => compilePackage(files, { edition }).findings);
       return jsonAnswer(200, { findings });
     },
   }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/deployments/{id}/openapi',
+    grant: 'deployments:read',
+    operationId: 'getDeploymentOpenApi',
+    tag: 'deployments',
+    summary: "The deployment's incoming HTTP channels, as an OpenAPI 3.1 document.",
+    params: deploymentParams,
+    query: {
+      format: q.choice(['yaml', 'json'], 'With `json`, the answer is application/json. Default: `yaml`.'),
+    },
+    answers: { 200: { description: 'The document.', contentType: YAML_TYPE, schema: { type: 'object' } } },
+    codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    handle: async ({ params: { id }, query: { format } }, services) => {
+      const model = await requireModel(services, id);
+      const document = channelOpenApi(model, services.settings.auth?.mode === 'required');
+      if (format === 'json') return jsonAnswer(200, document);
+      // Version 1.1 quotes `no` and `on`, which many tools would read as booleans.
+      const options = { aliasDuplicateObjects: false, version: '1.1' } as const;
+      return bytesAnswer(200, YAML_TYPE, Buffer.from(stringify(document, options)));
+    },
+  }),
 ];
+
+async function requireModel({ deployments }: Services, id: string): Promise<PackageModel> {
+  const model = await deployments.modelToRun(id);
+  if (model !== null) return model;
+  throw new EngineError('SUTRA.DEPLOYMENT.NOT_FOUND', `there is no readable deployment ${id}`);
+}
 
 /** @throws EngineError SUTRA.DEPLOYMENT.NOT_FOUND */
 export async function requireDeployment(

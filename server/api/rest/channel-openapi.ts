@@ -1,0 +1,161 @@
+/** The incoming HTTP channels of one deployment as OpenAPI 3.1, for those who send to them. */
+import { inboundPathOf } from '../../../channels/http/bindings.ts';
+import { credentialHeaderOf } from '../../../channels/http/credentials.ts';
+import { messageTriggersOf } from '../../../definitions/model/model.ts';
+import {
+  schemaFileOf,
+  type ChannelAuth,
+  type ChannelDefinition,
+  type Codec,
+  type PackageModel,
+} from '../../../definitions/model/package-model.ts';
+import { PROBLEM_CONTENT_TYPE } from '../errors/problem.ts';
+import { answerSchemas } from './schemas/operator.ts';
+import { schemaRef, type Schema } from './schemas/parts.ts';
+
+const MEDIA_TYPES: Readonly<Record<Codec, string>> = {
+  json: 'application/json',
+  yaml: 'application/yaml',
+  form: 'application/x-www-form-urlencoded',
+  xml: 'application/xml',
+  csv: 'text/csv',
+  text: 'text/plain',
+  bytes: 'application/octet-stream',
+};
+
+/** A JSON Schema of another codec describes what the codec makes of the body, not the body. */
+const STRUCTURED_CODECS: ReadonlySet<Codec> = new Set(['json', 'yaml', 'form']);
+
+const RECEIPT: Schema = {
+  type: 'object',
+  required: ['instanceId', 'duplicate'],
+  properties: {
+    instanceId: { type: ['string', 'null'], description: 'Null: the message waits in the buffer.' },
+    duplicate: { type: 'boolean' },
+    status: { enum: ['running', 'completed', 'terminated'] },
+    statusUrl: { type: 'string' },
+    buffered: { const: true },
+    messageId: { type: 'string' },
+  },
+};
+
+/** @param needsPrincipal authentication is required, so a channel without `auth` needs a producer's key */
+export function channelOpenApi(model: PackageModel, needsPrincipal: boolean): Schema {
+  const { tenant, module, version } = model.identity;
+  const schemas: Record<string, unknown> = { Problem: answerSchemas['Problem'], Receipt: RECEIPT };
+  const securitySchemes: Record<string, Schema> = {};
+  const paths: Record<string, Schema> = {};
+  for (const channel of model.channels.values()) {
+    const path = channel.direction === 'outbound' ? null : inboundPathOf(channel.bind);
+    if (path === null) continue;
+    const { auth, name } = channel;
+    const scheme = auth === null ? 'producer' : componentName(`channel.${name}`);
+    const isGuarded = auth !== null || needsPrincipal;
+    if (isGuarded) securitySchemes[scheme] = securityScheme(auth);
+    const post = {
+      operationId: name,
+      summary: `Sends a message on the channel ${name}.`,
+      parameters: headersOf(model, channel),
+      requestBody: requestBody(model, channel, schemas),
+      responses: responses(model, channel),
+      security: isGuarded ? [{ [scheme]: [] }] : [],
+    };
+    paths[path] = { post };
+  }
+  return {
+    openapi: '3.1.0',
+    info: { title: `${tenant}/${module}`, version, description: `The channels of ${model.deploymentId}.` },
+    paths,
+    components: { schemas, securitySchemes },
+  };
+}
+
+/** It names no secret, and not where one is kept. */
+function securityScheme(auth: ChannelAuth | null): Schema {
+  if (auth === null) return { type: 'http', scheme: 'bearer', description: "A producer's key or token." };
+  const name = credentialHeaderOf(auth);
+  if ((auth.kind === 'bearer' || auth.kind === 'basic') && name === 'authorization')
+    return { type: 'http', scheme: auth.kind };
+  const description = `The channel's credentials, of the kind ${auth.kind}.`;
+  return { type: 'apiKey', in: 'header', name, description };
+}
+
+function headersOf({ schemas }: PackageModel, { schemaName, dedupKey }: ChannelDefinition): Schema[] {
+  const folder = schemas.get(schemaName ?? '');
+  const isTypeNeeded = folder !== undefined && schemaFileOf(folder, null) === undefined;
+  const key = {
+    name: 'Idempotency-Key',
+    in: 'header',
+    description: 'A second message with the same key is a duplicate, and runs nothing.',
+    schema: { type: 'string', minLength: 1, maxLength: 255 },
+  };
+  const type = {
+    name: 'Message-Type',
+    in: 'header',
+    description: "Chooses the schema and the start event. Default: a CloudEvent's type.",
+    required: isTypeNeeded,
+    schema: { type: 'string', ...(isTypeNeeded && { enum: [...folder.keys()] }) },
+  };
+  return dedupKey === null ? [key, type] : [type];
+}
+
+/** Adds the channel's schemas to `components`. */
+function requestBody(
+  { schemas }: PackageModel,
+  { codec: declared, schemaName }: ChannelDefinition,
+  components: Record<string, unknown>,
+): Schema {
+  const codec = declared ?? 'json';
+  if (!STRUCTURED_CODECS.has(codec)) return { required: true, content: { [MEDIA_TYPES[codec]]: {} } };
+  const choices = [...(schemas.get(schemaName ?? '') ?? [])].map(([file, schema]) => {
+    const name = componentName(`${schemaName ?? ''}.${file}`);
+    components[name] = asComponent(name, schema);
+    return schemaRef(name);
+  });
+  const schema = choices.length > 1 ? { anyOf: choices } : (choices[0] ?? {});
+  return { required: choices.length > 0, content: { [MEDIA_TYPES[codec]]: { schema } } };
+}
+
+/** OpenAPI allows only these characters. */
+function componentName(text: string): string {
+  return text.replaceAll(/[^\w.-]/g, (char) => `_${char.charCodeAt(0).toString(16)}_`);
+}
+
+/**
+ * A reference such as `#/$defs/line` begins at its file. Few tools follow an `$id` there, so such references are made to begin
+ * at the document. A schema that uses ids or anchors stays a resource of its own.
+ */
+function asComponent(name: string, schema: unknown): unknown {
+  if (typeof schema !== 'object' || schema === null) return schema;
+  const { $id = `${name}.json`, ...rest } = schema as Schema;
+  const text = JSON.stringify(rest);
+  if (/"\$(?:id|anchor|dynamicRef|recursiveRef)":|"\$ref":"(?!#[/"])/.test(text)) return { $id, ...rest };
+  return JSON.parse(text.replaceAll('"$ref":"#', `"$ref":"#/components/schemas/${name}`));
+}
+
+function responses(model: PackageModel, channel: ChannelDefinition): Schema {
+  const receipt = { 'application/json': { schema: schemaRef('Receipt') } };
+  const problem = { [PROBLEM_CONTENT_TYPE]: { schema: schemaRef('Problem') } };
+  const ended = {
+    description: "The process's reply, or a receipt if the instance has ended without one.",
+    content: { '*/*': {} },
+  };
+  const isHeld = channel.ackMode === 'on-complete' || hasHeldStart(model, channel.name);
+  return {
+    ...(isHeld && { 200: ended }),
+    202: { description: 'Accepted and stored. The work goes on.', content: receipt },
+    429: {
+      description: 'Not taken, for lack of room. Send it again.',
+      headers: { 'Retry-After': { description: 'In seconds.', schema: { type: 'integer' } } },
+      content: problem,
+    },
+    default: { description: 'Refused, or the instance has failed. `code` says why.', content: problem },
+  };
+}
+
+/** A start event's `ack` overrides the channel's `ack-mode`. */
+function hasHeldStart({ processes }: PackageModel, channel: string): boolean {
+  return [...processes.values()]
+    .flatMap(({ nodes }) => [...nodes.values()].flatMap(messageTriggersOf))
+    .some(({ source }) => source.channel === channel && source.ack === 'on-complete');
+}
