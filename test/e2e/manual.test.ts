@@ -112,6 +112,14 @@ describe('the manual', () => {
       for (const step of steps) await session.follow(step);
     });
 
+    it('gives each program a key, and checks the audit log, as the page on security says', async (t) => {
+      const session = await PageSession.open({ ADMIN_API_KEY: 'k'.repeat(64) });
+      t.after(() => session.close());
+      const steps = stepsOf(read('docs/security.md'));
+      assert.match(steps.at(-1).output, /intact/);
+      for (const step of steps) await session.follow(step);
+    });
+
     it('correlates two payments and asks a person, as the page on messages and people says', async () => {
       assert.match(await follow(stepsOf(read('docs/messages-and-people.md'))), /messageUnbuffered/);
     });
