@@ -29,17 +29,20 @@ async function bench(cleanup: Cleanup, report: Report, isLimited: boolean): Prom
   const url = await setUp(cleanup, isLimited);
   const quiet = new HttpClient(url, 64);
   cleanup.add(() => Promise.resolve(quiet.close()));
-  await quietP99(quiet);
+  await quietTimesMs(quiet, seconds);
   const results = [];
   for (let round = 0; round < rounds; round += 1) {
-    const usualMs = await quietP99(quiet);
+    const usualMs = quantile(await quietTimesMs(quiet, seconds), 0.99);
     const stopFlood = flood(url);
-    const floodedMs = await quietP99(quiet);
-    results.push({ usualMs, floodedMs, ...(await stopFlood()) });
+    // Apart, because this second has the flood's new connections and the burst that the limit allows.
+    const onsetMs = Math.max(...(await quietTimesMs(quiet, 1)));
+    const floodedMs = quantile(await quietTimesMs(quiet, seconds), 0.99);
+    results.push({ usualMs, onsetMs, floodedMs, ...(await stopFlood()) });
   }
   const name = isLimited ? 'with limits' : 'without limits';
   for (const [field, label] of [
     ['usualMs', 'usual p99, ms'],
+    ['onsetMs', "slowest in the flood's first second, ms"],
     ['floodedMs', 'p99 in the flood, ms'],
     ['takenRate', 'flood taken a second'],
     ['refusedRate', 'flood refused a second'],
@@ -54,10 +57,10 @@ async function bench(cleanup: Cleanup, report: Report, isLimited: boolean): Prom
 }
 
 /** From the time at which a message was due until its commit is acknowledged. */
-async function quietP99(client: HttpClient): Promise<number> {
+async function quietTimesMs(client: HttpClient, forSeconds: number): Promise<number[]> {
   const sends: Promise<number>[] = [];
   const beganAt = performance.now();
-  for (let atMs = 0; atMs < seconds * 1_000; atMs += QUIET_EVERY_MS) {
+  for (let atMs = 0; atMs < forSeconds * 1_000; atMs += QUIET_EVERY_MS) {
     await sleep(Math.max(0, beganAt + atMs - performance.now()));
     const dueAt = Math.min(performance.now(), beganAt + atMs);
     // A message that is refused has no latency that would do.
@@ -67,12 +70,13 @@ async function quietP99(client: HttpClient): Promise<number> {
         .then(({ status }) => (status === 202 ? performance.now() - dueAt : Infinity)),
     );
   }
-  return quantile(await Promise.all(sends), 0.99);
+  return Promise.all(sends);
 }
 
 /** Returns the function that ends it. */
 function flood(url: string): () => Promise<{ readonly takenRate: number; readonly refusedRate: number }> {
   const client = new HttpClient(url, connections);
+  const beganAt = performance.now();
   const state = { takenCount: 0, refusedCount: 0, isOver: false };
   const senders = Array.from({ length: connections }, async () => {
     while (!state.isOver) {
@@ -84,7 +88,8 @@ function flood(url: string): () => Promise<{ readonly takenRate: number; readonl
   });
   return async () => {
     state.isOver = true;
-    const rates = { takenRate: state.takenCount / seconds, refusedRate: state.refusedCount / seconds };
+    const lasted = (performance.now() - beganAt) / 1_000;
+    const rates = { takenRate: state.takenCount / lasted, refusedRate: state.refusedCount / lasted };
     await Promise.all(senders);
     client.close();
     return rates;
