@@ -218,6 +218,11 @@ export const behaviours = {
     now: 'A data object of a sub-process is the process’s variable of its name, if `q:variables` declares that and nothing else can write it.',
     before: 'They are two variables, and that of the process stays null.',
   },
+  'http-clients': {
+    since: 3,
+    now: 'An outbound HTTP channel may have `timeout`, `tls`, and `auth` of the kind `oauth2`.',
+    before: 'They are refused.',
+  },
   'worker-retry': {
     since: 3,
     now: '`retry` on a channel, on a service, or without `max-attempts` on a call says how a worker’s failures are retried.',

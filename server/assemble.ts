@@ -303,11 +303,11 @@ function createRegisteredWorker(
 }
 
 /** A `fetch` that uses the proxy which the engine's environment names. */
-function proxiedFetch(secrets: SecretSource): typeof fetch {
+function proxiedFetch(secrets: SecretSource, client?: Parameters<typeof nodeFetch>[1]): typeof fetch {
   return nodeFetch((name) => {
     const found = secrets.resolve(`env:${name}`);
     return found.ok ? found.secret : undefined;
-  });
+  }, client);
 }
 
 function intakeServices(
@@ -416,6 +416,7 @@ function httpTransport(
     meter,
     access,
     fetch: simulation?.fetch ?? proxiedFetch(secrets),
+    fetchWith: simulation ? undefined : (secureContext) => proxiedFetch(secrets, { secureContext }),
   });
 }
 

@@ -58,6 +58,8 @@ function endpointsOf(
         answersAtWait: rest.answersAtWait,
         keyHeader: rest.keyHeader,
         unresolved: rest.unresolved,
+        timeoutMs: rest.timeoutMs,
+        tls: rest.tls,
         ...(task === null ? {} : { task: workerRulesOf(task) }),
         ...sharing,
         ...base,

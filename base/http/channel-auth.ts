@@ -4,6 +4,7 @@ export interface ChannelAuth {
     | 'bearer'
     | 'basic'
     | 'api-key'
+    | 'oauth2'
     | 'github'
     | 'standard-webhooks'
     | 'stripe'
@@ -17,6 +18,17 @@ export interface ChannelAuth {
   readonly name: string | null;
   /** How far the time of a signature may be from ours. */
   readonly toleranceMs?: number;
+  /** For `oauth2`, whose secret is the client's. */
+  readonly client?: OAuthClient;
+}
+
+export interface OAuthClient {
+  readonly tokenUrl: string;
+  readonly clientId: string;
+  readonly scope: string | null;
+  readonly audience: string | null;
+  /** False: in the header `Authorization`. */
+  readonly isSecretInBody: boolean;
 }
 
 export function referencesOf({ reference }: Pick<ChannelAuth, 'reference'>): readonly string[] {

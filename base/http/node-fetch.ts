@@ -13,7 +13,7 @@ import {
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
 import { pipeline, type Readable, type Transform } from 'node:stream';
-import type { SecureContextOptions } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import { createBrotliDecompress, createUnzip } from 'node:zlib';
 import { getOrAdd } from '../get-or-add.ts';
 import { hostOf, portOf, proxyCredentials, proxyFor, type ReadVariable } from './proxy.ts';
@@ -29,10 +29,10 @@ const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Tra
   ['br', createBrotliDecompress],
 ]);
 
-/** @param client a certificate and its key, for servers that ask for one */
+/** @param client a certificate and its key, for servers that ask for one, or a context that may also have authorities */
 export function nodeFetch(
   readVariable: ReadVariable,
-  client: Pick<SecureContextOptions, 'cert' | 'key'> = {},
+  client: Pick<ConnectionOptions, 'cert' | 'key' | 'secureContext'> = {},
 ): typeof fetch {
   const securePool = { ...POOL, ...client };
   const [plain, secure] = [new HttpAgent(POOL), new HttpsAgent(securePool)];

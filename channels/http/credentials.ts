@@ -2,6 +2,8 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
+import type { OAuthClient } from '../../base/http/channel-auth.ts';
+import { InvariantError } from '../../base/invariant-error.ts';
 import { authSecret, type PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
 import { isSigned, signatureHeaders, signingKey, type SigningKey } from './signatures.ts';
@@ -13,6 +15,7 @@ export const CHANNEL_AUTHORIZATION = 'sutra-channel-authorization';
 const HEADERS = {
   bearer: 'authorization',
   basic: 'authorization',
+  oauth2: 'authorization',
   'api-key': 'x-api-key',
   github: 'x-hub-signature-256',
   'standard-webhooks': 'webhook-signature',
@@ -24,6 +27,12 @@ const HEADERS = {
 export type Credentials =
   | SigningKey
   | { readonly kind: 'none'; readonly headerName: null }
+  | {
+      readonly kind: 'oauth2';
+      readonly headerName: string;
+      readonly client: OAuthClient;
+      readonly secret: string;
+    }
   /** Its secret is not set or not allowed: nobody is let in, nothing is sent. `reason` is for the operator. */
   | {
       readonly kind: 'unresolved';
@@ -70,6 +79,9 @@ export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAcc
       const encoded = Buffer.from(`${auth.name ?? ''}:${secret}`, 'utf8').toString('base64');
       return { kind: 'basic', headerName, headerValue: `Basic ${encoded}` };
     }
+    case 'oauth2':
+      if (auth.client === undefined) throw new InvariantError('oauth2 has no client');
+      return { kind: 'oauth2', headerName, client: auth.client, secret };
     case 'api-key':
       return { kind: 'api-key', headerName, headerValue: wireText(secret) };
     case 'github':
@@ -98,6 +110,15 @@ export function credentialHeaders(
   return 'headerValue' in credentials ? { [credentials.headerName]: credentials.headerValue } : {};
 }
 
+/** The secret in each form in which a request shows it. */
+export function secretsIn(credentials: Credentials): readonly string[] {
+  if (!('headerValue' in credentials)) return [];
+  const { kind, headerValue } = credentials;
+  const value = kind === 'api-key' ? headerValue : headerValue.replace(/^\S+ /, '');
+  const plain = Buffer.from(value, kind === 'basic' ? 'base64' : 'latin1').toString();
+  return [value, kind === 'basic' ? plain.slice(plain.indexOf(':') + 1) : plain];
+}
+
 /** Node and fetch read and write header values as Latin-1. */
 function wireText(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1');
@@ -116,6 +137,11 @@ export function checkCredentials(credentials: Credentials, headers: IncomingHttp
     throw new EngineError(
       'SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED',
       'the channel takes only signed webhooks, on its own path',
+    );
+  if (credentials.kind === 'oauth2')
+    throw new EngineError(
+      'SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED',
+      'the channel only sends; it lets no sender in',
     );
   const attributes = { scheme: credentials.kind };
   const given = headers[CHANNEL_AUTHORIZATION] ?? headers[credentials.headerName];

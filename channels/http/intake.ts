@@ -24,6 +24,7 @@ import { bindGuards, bindPaths, qualifiedName, type PathBinding } from './bindin
 import { unpack, type Unpack } from './content-encoding.ts';
 import { checkCredentials, type Credentials } from './credentials.ts';
 import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';
+import { withoutQuote } from './responses.ts';
 import { requireSignature, verifySignature } from './signatures.ts';
 import { readWebhook, senderOf } from './webhooks.ts';
 
@@ -243,7 +244,7 @@ function settledAnswer(
         kind: 'problem',
         status: 422,
         code: settled.code,
-        detail: settled.message,
+        detail: withoutQuote(settled.message),
         attributes: { instanceId, duplicate: isDuplicate },
       };
     case 'running': {

@@ -4,40 +4,54 @@
  * K1 `deliver` never throws for what a peer does, and is bounded by the relay's signal in time and by
  *    `maxPayloadBytes` in memory.
  * K2 No redirect is followed: a peer cannot send the engine, with its credentials, elsewhere.
- * K3 No text that leaves here (errors, log lines) holds a URL's path or query, a header value or a body.
+ * K3 An error may quote the beginning of a failed response, without the request's secrets. It has nothing of the request itself.
  * K4 The destination and the secret are checked for each request: the settings may have changed since the deployment.
  */
-import { parseRetryAfter } from '../../base/http/retry-after.ts';
-import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindPeers, peerKey, targetOf, type Peer } from './bindings.ts';
+import { Clients, type ClientOptions } from './clients.ts';
 import { asCloudEvent } from './cloud-events.ts';
-import { credentialHeaders, resolveCredentials, type Credentials } from './credentials.ts';
+import { credentialHeaders, resolveCredentials, secretsIn, type Credentials } from './credentials.ts';
 import { answerHeaders, HeaderUnsendableError, outboundHeaders } from './headers.ts';
+import {
+  failureOf,
+  networkReason,
+  plainRuleOf,
+  readBounded,
+  refused,
+  retry,
+  type Failure,
+} from './responses.ts';
 
-export interface HttpSinkOptions {
+export interface HttpSinkOptions extends ClientOptions {
   readonly maxPayloadBytes: number;
   readonly meter: Meter;
-  readonly access: PackageAccess;
-  /** `nodeFetch`, or a scenario's scripted answers. It follows no redirect. */
-  readonly fetch: typeof fetch;
 }
 
-/** Statuses below 500 that say "not now" rather than "never". */
-const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
+/** Sends the delivery once. */
+type Send = (
+  credentials: Credentials,
+) => Promise<{ readonly response: Response; readonly secrets: readonly string[] }>;
 
 export class HttpSink implements NetworkSink {
   readonly kind = 'network';
   readonly #options: HttpSinkOptions;
+  readonly #clients: Clients;
   #peers: ReadonlyMap<string, Peer> = new Map();
 
   constructor(options: HttpSinkOptions) {
     this.#options = options;
+    this.#clients = new Clients(options);
   }
 
   bind(endpoints: readonly ChannelEndpoint[]): void {
     this.#peers = bindPeers(endpoints);
+    this.#clients.keepOnly(endpoints);
+  }
+
+  timeoutMsOf({ deploymentId, channel }: Delivery): number | undefined {
+    return this.#peers.get(peerKey(deploymentId, channel))?.endpoint.timeoutMs;
   }
 
   async deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
@@ -73,22 +87,54 @@ export class HttpSink implements NetworkSink {
     }
     const plain = { ...delivery, headers };
     const sent = cloudEvent === undefined ? plain : asCloudEvent(plain, cloudEvent.mode);
+    const fetch = this.#clients.fetchOf(peer.endpoint);
+    if (typeof fetch !== 'function') return fetch;
+    const send: Send = async (proof) => ({
+      response: await fetch(url, { signal, ...requestOf(sent, method, proof) }),
+      secrets: secretsIn(proof),
+    });
     try {
-      const response = await this.#options.fetch(url, {
-        signal,
-        ...requestOf(sent, method, credentials),
-      });
-      return await this.#read(response, delivery, connector);
+      const outcome = await (credentials.kind === 'oauth2'
+        ? this.#sendWithToken(peer, credentials, send, signal)
+        : send(credentials));
+      return 'error' in outcome ? outcome : await this.#read(outcome, delivery, peer);
     } catch (error) {
       if (error instanceof HeaderUnsendableError) return refused(error.message);
-      return retry(signal.aborted ? 'the peer did not answer in time' : networkReason(error));
+      return retry(`the peer ${networkReason(error, signal)}`);
     }
   }
 
+  /** A token may be revoked before its time. So a 401 to one that was kept is followed by one request with a new one. */
+  async #sendWithToken(
+    { endpoint, url }: Peer,
+    { client, secret, headerName }: Extract<Credentials, { kind: 'oauth2' }>,
+    send: Send,
+    signal: AbortSignal,
+  ): Promise<Awaited<ReturnType<Send>> | Failure> {
+    const sendWith = (token: string): ReturnType<Send> =>
+      send({ kind: 'bearer', headerName, headerValue: `Bearer ${token}` });
+    const tokens = this.#clients.tokensOf(endpoint, client);
+    if (tokens === null) return sendWith(secret);
+    const held = tokens.held();
+    if (held !== null) {
+      const first = await sendWith(held.value);
+      if (first.response.status !== 401) return first;
+      await first.response.body?.cancel().catch(() => {});
+      tokens.discard(held);
+    }
+    const tokenUrl = new URL(client.tokenUrl);
+    const refusal = this.#options.access.destinationRefusal(endpoint, tokenUrl);
+    if (refusal !== null) return refused(refusal);
+    const fetch = this.#clients.fetchOf(endpoint, tokenUrl.origin !== url.origin);
+    if (typeof fetch !== 'function') return fetch;
+    const token = tokens.held() ?? (await tokens.obtain(secret, fetch, signal));
+    return token.kind === 'token' ? sendWith(token.value) : token;
+  }
+
   async #read(
-    response: Response,
+    { response, secrets }: Awaited<ReturnType<Send>>,
     delivery: Delivery,
-    connector: ChannelEndpoint['connector'],
+    { url, endpoint: { connector } }: Peer,
   ): Promise<DeliveryResult> {
     const { status, headers } = response;
     const rule = connector?.ruleOf(status) ?? plainRuleOf(status);
@@ -105,26 +151,18 @@ export class HttpSink implements NetworkSink {
         body,
       };
     }
+    if (rule !== 'accept' && rule !== 'wait')
+      return failureOf('the peer', response, rule === 'retry', [...secrets, ...secretsOfBind(url)]);
     // An unread body would hold its connection. A failure to cancel changes nothing about the delivery.
     await response.body?.cancel().catch(() => {});
-    if (rule === 'accept' || rule === 'wait') return { kind: 'delivered' };
-    const error = `the peer answered ${String(status)}`;
-    if (rule !== 'retry') return refused(error);
-    return { kind: 'retry', error, retryAfterMs: parseRetryAfter(headers.get('retry-after'), Date.now()) };
+    return { kind: 'delivered' };
   }
 }
 
-function plainRuleOf(status: number): 'accept' | 'wait' | 'retry' | 'fail' {
-  if (status < 300) return status === 200 ? 'accept' : 'wait';
-  return status >= 500 || RETRYABLE_STATUSES.has(status) ? 'retry' : 'fail';
-}
-
-function retry(error: string): DeliveryResult {
-  return { kind: 'retry', error, retryAfterMs: null };
-}
-
-function refused(error: string): DeliveryResult {
-  return { kind: 'refused', error };
+/** The address of a webhook is often its secret: a long value in the query or segment of the path. */
+function secretsOfBind({ searchParams, pathname }: URL): readonly string[] {
+  const values = [...searchParams.values()].filter((value) => value.length >= 8);
+  return [...values, ...pathname.split('/').filter((segment) => segment.length >= 16)];
 }
 
 function requestOf(delivery: Delivery, method: string, credentials: Credentials): RequestInit {
@@ -145,25 +183,4 @@ function requestOf(delivery: Delivery, method: string, credentials: Credentials)
     // The bytes of a delivery are never shared memory; a view on a pooled buffer is fine.
     body: hasBody ? new Uint8Array(delivery.body) : null,
   };
-}
-
-/** Null when the body is longer than `maxBytes`; what was read of it is dropped. */
-async function readBounded(response: Response, maxBytes: number): Promise<Uint8Array | null> {
-  if (response.body === null) return new Uint8Array(0);
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of response.body as AsyncIterable<Uint8Array>) {
-    size += chunk.byteLength;
-    // Leaving the loop cancels the stream.
-    if (size > maxBytes) return null;
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks, size);
-}
-
-/** The system's code of a failed dial (`ECONNREFUSED`), which names no address. */
-function networkReason(error: unknown): string {
-  const code = error instanceof Error && 'code' in error ? error.code : null;
-  if (typeof code === 'string') return `the peer could not be reached: ${code}`;
-  return 'the peer could not be reached';
 }

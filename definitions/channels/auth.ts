@@ -5,6 +5,7 @@
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { ChannelAuth } from '../model/package-model.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
+import { urlFault } from './bind.ts';
 import { readDuration } from './read-duration.ts';
 import { VARIABLE } from './variables.ts';
 
@@ -28,10 +29,15 @@ export function readAuth(channel: YamlEntry, edition?: Edition): ChannelAuth | n
   const entry = channel.entry('auth', 'auth');
   if (entry === undefined) return null;
   if (entry.has('scheme') && hasBehaviour({ edition }, 'original-format')) return readScheme(entry);
+  if (entry.node('kind')?.toJSON() === 'oauth2') return readOauth(entry);
   const isCurrent = hasBehaviour({ edition }, 'declared-formats');
   entry.refuseUnknownKeys(isCurrent ? [...authKeys, 'tolerance'] : authKeys);
   for (const key of ['kind', 'reference']) if (!entry.has(key)) entry.missing(key);
-  const kind = entry.choice('kind', isCurrent ? [...authKinds, ...newerKinds] : authKinds, false);
+  const kind = entry.choice(
+    'kind',
+    isCurrent ? [...authKinds, ...newerKinds, 'oauth2' as const] : authKinds,
+    false,
+  );
   const reference = readReference(entry, 'reference', 'auth');
   if (reference === undefined && entry.has('reference')) return null;
   const name = readName(entry, kind);
@@ -52,6 +58,33 @@ export function readReference(entry: YamlEntry, key: string, owner: string): str
   if (reference === undefined || REFERENCE.test(reference)) return reference;
   refuseLiteral(entry, key, owner);
   return undefined;
+}
+
+function readOauth(entry: YamlEntry): ChannelAuth | null {
+  const required = ['token-url', 'client-id', 'reference'];
+  entry.refuseUnknownKeys(['kind', ...required, 'scope', 'audience', 'client-auth']);
+  for (const key of required) if (!entry.has(key)) entry.missing(key);
+  const [tokenUrl, clientId, scope = null, audience = null] = [
+    'token-url',
+    'client-id',
+    'scope',
+    'audience',
+  ].map((key) => entry.text(key)?.toWellFormed());
+  const reference = readReference(entry, 'reference', 'auth');
+  const isSecretInBody = entry.choice('client-auth', ['basic', 'body'] as const, false) === 'body';
+  if (tokenUrl !== undefined && (!/^https?:/i.test(tokenUrl) || urlFault(tokenUrl) !== null))
+    entry.error(
+      'SUTRA.CHANNELS.VALUE_INVALID',
+      'token-url must be an http(s) URL without credentials or a fragment',
+      'token-url',
+    );
+  if (tokenUrl === undefined || clientId === undefined || reference === undefined) return null;
+  return {
+    kind: 'oauth2',
+    reference,
+    name: null,
+    client: { tokenUrl, clientId, scope, audience, isSecretInBody },
+  };
 }
 
 /** The spelling of the original package format: `{scheme: apikey, apikey: {value, header}}` or `{scheme: bearer, bearer: {token}}`. */

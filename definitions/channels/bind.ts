@@ -121,7 +121,7 @@ function resolveHttp(written: WrittenBind, identity: PackageIdentity): BindResul
 }
 
 /** Never shows the URL: it may carry a secret. */
-function urlFault(bind: string): string | null {
+export function urlFault(bind: string): string | null {
   let url: URL;
   try {
     url = new URL(bind);

@@ -145,7 +145,11 @@ function checkKeys(
     );
 }
 
-function readTls(channel: YamlEntry, { schemes }: BrokerKind, bind: string): BrokerAddress['tls'] {
+export function readTls(
+  channel: YamlEntry,
+  { schemes }: Pick<BrokerKind, 'schemes'>,
+  bind: string,
+): BrokerAddress['tls'] {
   const entry = channel.entry('tls', 'tls');
   const [plain, secure] = schemes;
   if (entry === undefined || secure === undefined) return {};

@@ -29,6 +29,7 @@ import { readBroker } from './read-broker.ts';
 import { readConnector } from './read-connector.ts';
 import { readDuration } from './read-duration.ts';
 import { brokerFormats, readFormats } from './read-formats.ts';
+import { readHttpClient } from './read-http-client.ts';
 import { bootstrapBind, readKafka } from './read-kafka.ts';
 import { readServices } from './read-services.ts';
 import { schemaNameOf } from './task-contract.ts';
@@ -248,11 +249,13 @@ class ChannelReader {
     if (transport !== null) this.#refuseMisplacedKeys(transport, bound.direction);
     const broker = transport?.broker && readBroker(entry, transport.broker, channel, this.#identity);
     const kafka = transport?.broker?.isPartitioned && readKafka(entry, channel, this.#edition);
+    const client = transport?.bindForm === 'address' && readHttpClient(entry, channel, this.#edition);
     if (name === null || transport === null) return null;
     return {
       name,
       transport: transport.name,
       ...channel,
+      ...client,
       ...(broker && { broker: { ...broker, ...kafka, ...brokerFormats(formats, this.#edition) } }),
     };
   }

@@ -31,6 +31,7 @@ export const transportKeys = [
   'create',
   'prefetch',
   'tls',
+  'timeout',
   ...kafkaKeys,
 ] as const;
 
@@ -73,7 +74,17 @@ export const http: TransportKind = {
   canReply: true,
   hasWorkers: false,
   defaultAck: 'on-complete',
-  keys: ['auth', 'buffer', 'dead-letters', 'request', 'response', 'cloudevents', 'max-concurrent-instances'],
+  keys: [
+    'auth',
+    'buffer',
+    'dead-letters',
+    'request',
+    'response',
+    'cloudevents',
+    'max-concurrent-instances',
+    'tls',
+    'timeout',
+  ],
   bindForm: 'address',
 };
 const internal = { isRemote: false, canReply: false, defaultAck: 'on-persist', bindForm: 'derived' } as const;

@@ -108,6 +108,10 @@ export interface ChannelDefinition {
   readonly task: TaskPolicy | null;
   /** Absent: an outbound HTTP channel posts each message to its bind. */
   readonly connector?: Connector;
+  /** Of an outbound HTTP channel: how long one request may take. */
+  readonly timeoutMs?: number;
+  /** Of an outbound HTTP channel. */
+  readonly tls?: BrokerAddress['tls'];
   /** Of a channel on a broker or a folder. */
   readonly broker?: BrokerAddress;
   /** The environment variables in its addresses and names. Absent: none. */

@@ -24,20 +24,21 @@ export function checkAccess({ identity, channels }: PackageModel, access: Packag
     }
     // A host that is computed is checked when it is known.
     if (channel.connector?.isOfModel === true && channel.connector.isAnyHost) continue;
-    const isKnown = channel.unresolved === undefined && URL.canParse(channel.bind);
-    const isElsewhere = transportKindOf(channel)?.isRemote === true && isKnown;
-    const reason = isElsewhere ? access.destinationRefusal(identity, new URL(channel.bind)) : null;
-    if (reason !== null) refuse('SUTRA.DEPLOYMENT.DESTINATION_FORBIDDEN', reason);
+    const isElsewhere = transportKindOf(channel)?.isRemote === true && channel.unresolved === undefined;
+    for (const url of isElsewhere ? [channel.bind, channel.auth?.client?.tokenUrl ?? ''] : []) {
+      const reason = URL.canParse(url) ? access.destinationRefusal(identity, new URL(url)) : null;
+      if (reason !== null) refuse('SUTRA.DEPLOYMENT.DESTINATION_FORBIDDEN', reason);
+    }
   }
   const [first] = findings;
   if (first === undefined) return;
   throw new EngineError(first.code, first.message, { attributes: { findings }, place: first.place });
 }
 
-function referencesIn({ auth, broker, variables = [] }: ChannelDefinition): readonly string[] {
+function referencesIn({ auth, broker, tls, variables = [] }: ChannelDefinition): readonly string[] {
   return [
     ...(auth === null ? [] : referencesOf(auth)),
-    ...Object.values(broker?.tls ?? {}),
+    ...Object.values(broker?.tls ?? tls ?? {}),
     ...variables.map((name) => `env:${name}`),
   ];
 }

@@ -76,6 +76,8 @@ export interface NetworkSink {
   readonly kind: 'network';
   /** Bounded by `signal`; never throws for what the peer does. */
   deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult>;
+  /** How long the delivery's channel lets one attempt take. Undefined: it does not say. */
+  timeoutMsOf?(delivery: Delivery): number | undefined;
 }
 
 /** What a turn sends, on its way into the outbox, or straight to where a transactional sink keeps it. */
@@ -144,6 +146,9 @@ export interface ChannelEndpoint {
   readonly auth: ChannelAuth | null;
   readonly answersAtWait?: true | undefined;
   readonly keyHeader?: string | undefined;
+  readonly timeoutMs?: number | undefined;
+  /** Of an HTTP channel. A broker's is in `broker`. */
+  readonly tls?: BrokerAddress['tls'] | undefined;
   /** Why the channel must not be used: its addresses are not known on this replica. */
   readonly unresolved?: string | undefined;
   readonly gate?: ServiceGate;

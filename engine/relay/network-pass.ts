@@ -8,7 +8,8 @@
  *                 |-> refused   --> poisoned
  *   claimed --(this process dies)--> due again when the visibility timeout has passed
  *
- * N1 A request ends before its row becomes visible again, with time left to store the result.
+ * N1 A request ends before its row becomes visible again, with time left to store the result. The row of a channel with
+ *    a longer timeout is hidden for longer before its request begins.
  * N2 At most `maxDials` requests are in flight, and at most `maxDialsPerChannel` for one channel. A receiver that hangs
  *    therefore blocks only its own channel.
  * N3 A row is claimed only when its request can start at once.
@@ -19,7 +20,8 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout, clearTimeout } from 'node:timers';
 import { within } from '../../base/within.ts';
 import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.ts';
-import { channelKey, claimDeliveries } from '../store/outbox/delivery.ts';
+import { errorLabel } from '../scheduler/refusal.ts';
+import { channelKey, claimDeliveries, prolongDelivery } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { withoutReservedHeaders } from './delivery-pass.ts';
 import { settleDial } from './dial-settlement.ts';
@@ -31,6 +33,7 @@ export interface DialLimits {
   readonly maxDialsPerChannel: number;
   /** Rows in one claim, at most `maxDialsPerChannel`. */
   readonly claimSize: number;
+  /** Unless the channel has its own. */
   readonly dialTimeoutMs: number;
   /** Longer than `dialTimeoutMs` by what settling may take. */
   readonly visibilityMs: number;
@@ -107,21 +110,30 @@ export class NetworkPass implements DeliveryPass {
   }
 
   async #deliver(delivery: Delivery, claimedAt: number): Promise<void> {
-    const result = await this.#dial(delivery);
-    await settleDial(
-      this.#options,
-      delivery,
-      result,
-      claimedAt + this.#limits.visibilityMs,
-      this.#halt.signal,
-    );
+    const { dialTimeoutMs } = this.#limits;
+    const timeoutMs = this.#sink.timeoutMsOf?.(delivery) ?? dialTimeoutMs;
+    const visibilityMs = this.#limits.visibilityMs + Math.max(0, timeoutMs - dialTimeoutMs);
+    if (timeoutMs > dialTimeoutMs && !(await this.#prolong(delivery, visibilityMs))) return;
+    const result = await this.#dial(delivery, timeoutMs);
+    await settleDial(this.#options, delivery, result, claimedAt + visibilityMs, this.#halt.signal);
   }
 
-  async #dial(delivery: Delivery): Promise<DeliveryResult> {
+  /** False: it must not be sent now. If it still exists, it becomes due again. */
+  async #prolong(delivery: Delivery, visibilityMs: number): Promise<boolean> {
+    const { runner, transport, log } = this.#options;
+    try {
+      return await prolongDelivery(runner, delivery, visibilityMs);
+    } catch (error) {
+      log.warn('outbox.attempt-skipped', { transport, deliveryId: delivery.id, obstacle: errorLabel(error) });
+      return false;
+    }
+  }
+
+  async #dial(delivery: Delivery, timeoutMs: number): Promise<DeliveryResult> {
     const { meter, transport } = this.#options;
     const controller = new AbortController();
     const abort = (): void => controller.abort();
-    const timer = setTimeout(abort, this.#limits.dialTimeoutMs);
+    const timer = setTimeout(abort, timeoutMs);
     timer.unref();
     const halt = this.#halt.signal;
     if (halt.aborted) abort();

@@ -70,6 +70,25 @@ export async function claimDeliveries(
   return withoutDamaged(openDeliveries, runner.cipher, rows);
 }
 
+/** Uses `outbox_pkey`. */
+export const PROLONG_DELIVERY = {
+  name: 'prolong_delivery',
+  text: `
+UPDATE outbox
+SET visible_at = now() + $3::double precision * interval '1 millisecond'
+WHERE id = $1::uuid AND state <> 'poisoned' AND attempts = $2::integer
+RETURNING id`,
+};
+
+/** Hides a claimed row for `visibilityMs` from now. False: the claim is no longer this attempt's (O2). */
+export async function prolongDelivery(
+  runner: StatementRunner,
+  { id, attempt }: Delivery,
+  visibilityMs: number,
+): Promise<boolean> {
+  return (await runner.run(PROLONG_DELIVERY, [id, attempt, visibilityMs])).length > 0;
+}
+
 /**
  * Uses `outbox_due`. Run outside a transaction, the locks end with the statement: they only keep rows out
  * of the answer that a turn is settling at this moment.
@@ -105,7 +124,7 @@ export interface FailedAttempt {
   readonly id: string;
   /** `Delivery.attempt` of the attempt that reports. */
   readonly attempt: number;
-  /** For people: kept in `last_error`. Never a payload or a secret. */
+  /** For people: kept in `last_error`. It may quote a remote service's answer, so it is never logged. */
   readonly error: string;
 }
 

@@ -1,0 +1,108 @@
+/** Reads a remote service's response within bounds, and words its failures for an operator. */
+import { parseRetryAfter } from '../../base/http/retry-after.ts';
+import { redactSecrets } from '../../base/redact-secrets.ts';
+import type { DeliveryResult } from '../../engine/ports/transport.ts';
+
+export type Failure = Extract<DeliveryResult, { kind: 'retry' | 'refused' }>;
+
+/** Statuses below 500 that say "not now" rather than "never". */
+const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
+
+/** Of the text in a failure. */
+export const MAX_QUOTED_LENGTH = 1_000;
+/** Far more than is shown, because half of a secret could no longer be recognised. */
+const MAX_QUOTED_BYTES = 65_536;
+/** The status has decided already, so a slow body is not waited for. */
+const QUOTE_WAIT_MS = 1_000;
+/** A shorter text is a part of too many words. A guess. */
+const MIN_HIDDEN_LENGTH = 4;
+
+export function plainRuleOf(status: number): 'accept' | 'wait' | 'retry' | 'fail' {
+  if (status < 300) return status === 200 ? 'accept' : 'wait';
+  return status >= 500 || RETRYABLE_STATUSES.has(status) ? 'retry' : 'fail';
+}
+
+export function retry(error: string): Failure {
+  return { kind: 'retry', error, retryAfterMs: null };
+}
+
+export function refused(error: string): Failure {
+  return { kind: 'refused', error };
+}
+
+/** The status, and the beginning of the body if that is text. @param secrets of the request, which a service may echo */
+export async function failureOf(
+  who: string,
+  response: Response,
+  isPassing: boolean,
+  secrets: readonly string[],
+): Promise<Failure> {
+  const text = quoted(await beginningOf(response), secrets);
+  const error = `${who} answered ${response.status}${text === '' ? '' : `: ${text}`}`;
+  if (!isPassing) return refused(error);
+  return {
+    kind: 'retry',
+    error,
+    retryAfterMs: parseRetryAfter(response.headers.get('retry-after'), Date.now()),
+  };
+}
+
+/** The quoted text is for operators. A sender whose instance has failed by it gets only the status. */
+export function withoutQuote(message: string): string {
+  return message.replace(/(the (?:peer|token endpoint) answered \d{3}): .*/s, '$1');
+}
+
+async function beginningOf({ body, headers }: Response): Promise<string> {
+  const reader = (body as ReadableStream<Uint8Array> | null)?.getReader();
+  if (reader === undefined) return '';
+  // An unread body would hold its connection. A failure to cancel changes nothing about the delivery.
+  const cancel = (): void => void reader.cancel().catch(() => {});
+  const timer = setTimeout(cancel, QUOTE_WAIT_MS);
+  const chunks: Uint8Array[] = [];
+  for (let size = 0; size < MAX_QUOTED_BYTES;) {
+    const chunk = (await reader.read().catch(() => null))?.value;
+    if (chunk === undefined) break;
+    chunks.push(chunk);
+    size += chunk.length;
+  }
+  clearTimeout(timer);
+  cancel();
+  const isLatin = /charset="?(?:iso-8859-1|windows-1252)\b/i.test(headers.get('content-type') ?? '');
+  return Buffer.concat(chunks).toString(isLatin ? 'latin1' : 'utf8', 0, MAX_QUOTED_BYTES);
+}
+
+function quoted(body: string, secrets: readonly string[]): string {
+  if (body.includes('\0')) return '';
+  const spellings = secrets
+    .filter((secret) => secret.length >= MIN_HIDDEN_LENGTH)
+    .flatMap((secret) => [secret, encodeURIComponent(secret), JSON.stringify(secret).slice(1, -1)])
+    .flatMap((spelling) => [spelling, spelling.replaceAll('/', '\\/')])
+    .sort((left, right) => right.length - left.length);
+  const hidden = spellings.reduce((text, spelling) => text.replaceAll(spelling, '***'), body);
+  // Control characters would be commands to an operator's terminal.
+  const text = redactSecrets(hidden)
+    .replaceAll(/(?!\n)\p{Cc}/gu, ' ')
+    .trim();
+  return text.length > MAX_QUOTED_LENGTH ? `${text.slice(0, MAX_QUOTED_LENGTH).toWellFormed()} […]` : text;
+}
+
+/** Null when the body is longer than `maxBytes`; what was read of it is dropped. */
+export async function readBounded(response: Response, maxBytes: number): Promise<Uint8Array | null> {
+  if (response.body === null) return new Uint8Array(0);
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  for await (const chunk of response.body as AsyncIterable<Uint8Array>) {
+    size += chunk.byteLength;
+    // Leaving the loop cancels the stream.
+    if (size > maxBytes) return null;
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks, size);
+}
+
+/** The end of a sentence, with the system's code (`ECONNREFUSED`), which names no address. */
+export function networkReason(error: unknown, signal: AbortSignal): string {
+  if (signal.aborted) return 'did not answer in time';
+  const code = error instanceof Error && 'code' in error ? error.code : null;
+  return typeof code === 'string' ? `could not be reached: ${code}` : 'could not be reached';
+}
