@@ -87,7 +87,12 @@ async function requestToken(
     }
     const token = tokenOf(await readBounded(response, MAX_ANSWER_BYTES), askedAt);
     // Not quoted: it may hold a token under another name.
-    return token ?? { kind: 'refused', error: 'the answer of the token endpoint has no access_token of the type Bearer' };
+    return (
+      token ?? {
+        kind: 'refused',
+        error: 'the answer of the token endpoint has no access_token of the type Bearer',
+      }
+    );
   } catch (error) {
     return retry(`the token endpoint ${networkReason(error, signal)}`);
   }

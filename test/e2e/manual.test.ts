@@ -124,6 +124,10 @@ describe('the manual', () => {
       assert.match(await follow(stepsOf(read('docs/messages-and-people.md'))), /messageUnbuffered/);
     });
 
+    it('takes an order and calls an API, as the page on connecting says', async () => {
+      assert.match(await follow(stepsOf(read('docs/connecting.md'))), /"end-accepted"/);
+    });
+
     it('has one worker do the tasks of a process and of a job, as the page on concepts says', async () => {
       assert.match(await follow(stepsOf(read('docs/concepts.md'))), /"end-accepted"/);
     });

@@ -45,8 +45,7 @@ describe('a channel that calls a real API', () => {
     return engine.deploy(flowPackage([channel], { step }, `m${(version += 1)}`));
   }
   const begin = async () =>
-    (await engine.post(`/sutra/processes/step/start?module=m${version}`, {})).body
-      .instanceId;
+    (await engine.post(`/sutra/processes/step/start?module=m${version}`, {})).body.instanceId;
   const run = async () => (await engine.ended(await begin())).status;
   async function failure() {
     const id = await begin();
@@ -193,7 +192,10 @@ describe('a channel that calls a real API', () => {
     const channels = [`name: api, transport: http, bind: '${service.url}'`, 'name: in, transport: http'];
     const step = 'steps: [{ start: in }, { call: api, retry: { max-attempts: 2, initial-delay: PT0.01S } }]';
     await engine.deploy(flowPackage(channels, { step }));
-    service.script = [[422, 'IBAN unknown'], [422, 'IBAN unknown']];
+    service.script = [
+      [422, 'IBAN unknown'],
+      [422, 'IBAN unknown'],
+    ];
     const { detail, attributes } = (await engine.post('/channels/t/shop/in', {})).body;
     assert.match(detail, /the peer answered 422$/);
     assert.match((await engine.instance(attributes.instanceId)).failure.message, /IBAN unknown/);
