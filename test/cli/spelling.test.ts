@@ -72,7 +72,7 @@ describe('sutra --help', () => {
   it('has every command, and no former name', async () => {
     const shown = [
       ...overview().matchAll(
-        /^ {2}(\S+)|(?:,|sutra) (assess|explain|undeploy|import-instances|completion|whoami)/gm,
+        /^ {2}(\S+)|(?:sutra|,(?! explain)) (assess|explain|undeploy|import-instances|completion|whoami)/gm,
       ),
     ].map(([, row, last]) => row ?? last);
     assert.deepEqual(shown.sort(), (await listedCommands()).map((command) => command.name()).sort());
