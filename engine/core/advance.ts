@@ -34,7 +34,7 @@ import { NeedsParts, NeedsRecord } from './state/incomplete.ts';
 import type { Snapshot } from './state/snapshot.ts';
 import { Step } from './state/step.ts';
 import type { AdvanceContext, Stimulus } from './state/stimulus.ts';
-import { assignUserTask, completeUserTask, describeUserTasks } from './user-task-commands.ts';
+import { assignUserTask, completeUserTask, describeUserTasks, updateUserTask } from './user-task-commands.ts';
 
 /**
  * Applies the stimulus to the instance and runs it until it waits or has ended.
@@ -114,6 +114,8 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return completeUserTask(step, stimulus);
     case 'assignUserTask':
       return assignUserTask(step, stimulus);
+    case 'updateUserTask':
+      return updateUserTask(step, stimulus);
     case 'describeUserTasks':
       return describeUserTasks(step);
     case 'launchActivity':

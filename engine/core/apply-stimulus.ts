@@ -356,7 +356,7 @@ export function retry(step: Step): AdvanceResult {
   // Joins that are stuck and conditions have no failed token: they are only asked again.
   if (failed.length === 0) step.history('retried', before.failure?.elementId ?? null);
   for (const token of failed) {
-    step.history('retried', token.elementId);
+    step.historyIn(token.scope, 'retried', token.elementId);
     step.enqueue(token, token.phase);
   }
   // A step that was stopped never asked its joins.

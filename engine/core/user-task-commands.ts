@@ -1,4 +1,5 @@
 /** What people do to user tasks. The instance's row lock orders the commands, so of two claims one wins. */
+import { MAX_CANDIDATES, type UserTaskFacts } from '../../definitions/model/user-task.ts';
 import {
   failedRefusal,
   historyOfVariables,
@@ -37,13 +38,36 @@ export function assignUserTask(step: Step, command: StimulusOf<'assignUserTask'>
   const wait = openTask(step, command);
   if (wait.kind !== 'user-task') return wait;
   const { assignee, user = null } = command;
-  const { assignee: _, ...others } = wait.task ?? {};
+  const { assignee: _, ...others } = settingsOf(step, wait);
   const token = tokenOf(step, wait);
   if (step.before.status === 'failed' && listenersAt(token, 'assigning').length > 0)
     return failedRefusal(step.before);
   const task = assignee === null ? others : { assignee, ...others };
   attempt(step, token, () => {
     changeTask(step, token, wait, { event: 'assigning', index: 0, task, user });
+  });
+  return step.finish();
+}
+
+/** Changes a task's settings. As an assignment, it also works while the instance has failed. */
+export function updateUserTask(step: Step, command: StimulusOf<'updateUserTask'>): AdvanceResult {
+  const wait = openTask(step, command);
+  if (wait.kind !== 'user-task') return wait;
+  const { settings, candidate, user = null } = command;
+  const token = tokenOf(step, wait);
+  if (step.before.status === 'failed' && listenersAt(token, 'updating').length > 0)
+    return failedRefusal(step.before);
+  const facts = { ...settingsOf(step, wait), ...settings };
+  if (candidate !== undefined) {
+    const { setting, name, isAdded } = candidate;
+    const others = (facts[setting] ?? []).filter((each) => each !== name);
+    if (isAdded && others.length >= MAX_CANDIDATES)
+      return refusal('SUTRA.USER_TASK.SETTING_INVALID', `the task has ${MAX_CANDIDATES} ${setting} already`);
+    facts[setting] = isAdded ? [...others, name] : others;
+  }
+  const task = Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== null));
+  attempt(step, token, () => {
+    changeTask(step, token, wait, { event: 'updating', index: 0, task, user });
   });
   return step.finish();
 }
@@ -59,6 +83,12 @@ export function describeUserTasks(step: Step): AdvanceResult {
     isChanged = true;
   }
   return isChanged ? step.finish() : refusal('SUTRA.CORE.WAIT_GONE', 'no user task lacks its settings');
+}
+
+/** A task of release 0.1.0 has them only in its row, which the commit writes anew from these. */
+function settingsOf(step: Step, wait: TaskWait): UserTaskFacts {
+  const described = withUserTaskFacts(step, wait);
+  return (described.kind === 'user-task' ? described.task : undefined) ?? {};
 }
 
 /** The wait, or the refusal. */

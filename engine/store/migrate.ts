@@ -60,6 +60,7 @@ import * as calledInstances from './migrations/0034-called-instances.ts';
 import * as auditChain from './migrations/0035-audit-chain.ts';
 import * as tenantRate from './migrations/0036-tenant-rate.ts';
 import * as erasure from './migrations/0037-erasure.ts';
+import * as instanceOutcomes from './migrations/0038-instance-outcomes.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -107,6 +108,7 @@ export const migrations: readonly Migration[] = [
   auditChain,
   tenantRate,
   erasure,
+  instanceOutcomes,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -63,7 +63,7 @@ import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
 import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
 import { MAX_FAIR_TASKS } from '../../engine/store/tasks/fair-claim.ts';
 import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engine/tasks/failure-text.ts';
-import { MAX_COUNTED_TASKS, MAX_TASKS_PER_PAGE } from '../../server/api/camunda/v8/user-tasks.ts';
+import { MAX_COUNTED, MAX_PAGE_ITEMS } from '../../server/api/camunda/v8/search.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
 import { MAX_SESSIONS } from '../../server/api/identity/authenticator.ts';
@@ -107,7 +107,7 @@ const values: Record<string, string> = {
   "Characters of a user task's": count(userTask.MAX_TITLE_LENGTH, userTask.MAX_DESCRIPTION_LENGTH),
   'Candidate users or groups': count(userTask.MAX_CANDIDATES, userTask.MAX_USER_NAME_LENGTH),
   'Rows of a list in a submitted form': count(MAX_FORM_ROWS, MAX_FIELD_ERRORS),
-  'User tasks in a page': count(MAX_TASKS_PER_PAGE, MAX_COUNTED_TASKS),
+  'User tasks in a page': count(MAX_PAGE_ITEMS, MAX_COUNTED),
   'Size of a form': size(MAX_FORM_BYTES),
   'Unacknowledged messages of a': count(MAX_PREFETCH, MAX_ADDRESS_BYTES),
   'Attempts to take a message': count(MAX_MESSAGE_ATTEMPTS),

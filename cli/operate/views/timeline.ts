@@ -41,6 +41,7 @@ const words: Readonly<Record<string, Describe>> = {
   decided: (detail) => `evaluated the decision ${shown(detail, 'decision')}; sutra instance explain says how`,
   variablesSet: (detail) => `variables written from outside: ${shown(detail, 'names')}`,
   userTaskAssigned: (detail) => `assigned to ${textOf(detail, 'assignee') ?? 'nobody'}${byUser(detail)}`,
+  userTaskUpdated: (detail) => `changed ${textOf(detail, 'names') ?? 'nothing'}${byUser(detail)}`,
   userTaskCompleted: (detail) => `submitted${byUser(detail)}`,
   failed: (detail) => `FAILED: ${shown(detail, 'code')}`,
   retried: () => 'run again by an operator',

@@ -46,6 +46,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Tone
   blocked: ['Blocked[ by {actor}][: {reason}]', 'bad'],
   incidentResolved: ['Incident resolved'],
   userTaskAssigned: ['Assignee set[ to {assignee}][ by {user}]', 'info'],
+  userTaskUpdated: ['User task changed[: {names}][ by {user}]', 'info'],
   userTaskCompleted: ['User task completed[ by {user}]', 'good'],
 };
 

@@ -24,7 +24,7 @@ const ANSWERED_EARLY =
 const DIFFERENCES: Readonly<Record<TaskListenerEvent, string | null>> = {
   creating: null,
   assigning: ANSWERED_EARLY,
-  updating: "never runs, because no request changes a task's settings",
+  updating: ANSWERED_EARLY,
   completing: ANSWERED_EARLY,
   canceling: "gets its job with the channel's retries, and the process does not wait for it",
 };

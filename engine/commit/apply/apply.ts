@@ -1,3 +1,7 @@
+import { EngineError } from '../../../base/engine-error.ts';
+import { messageTriggersOf } from '../../../definitions/model/model.ts';
+import { aliasKeyText } from '../../core/data/aliases.ts';
+import { deadJoins } from '../../core/semantics/dead-joins.ts';
 /**
  * Applies the turns of a batch to the instances that the batch has locked. It is pure: its input was read earlier, and its
  * results are written later.
@@ -8,10 +12,7 @@
  *    reads them and applies the whole batch again.
  * A4 A dry run sees the results of earlier turns, and changes nothing itself.
  */
-import { EngineError } from '../../../base/engine-error.ts';
-import { messageTriggersOf } from '../../../definitions/model/model.ts';
-import { aliasKeyText } from '../../core/data/aliases.ts';
-import { deadJoins } from '../../core/semantics/dead-joins.ts';
+import type { Effect } from '../../core/state/effect.ts';
 import type { AdvanceResult, AliasEffect } from '../../core/state/effect.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
@@ -364,7 +365,7 @@ class ApplyPass implements TurnSteps {
       if (!turn.settlesDelivery) work.withdrawAnswered(stimulus);
       work.apply(result.snapshot, result.effects, turn.cause, choice);
       work.noteTrace(stimulus);
-      if (stimulus.kind === 'cancel') work.cancel();
+      if (result.snapshot.status === 'terminated' && result.effects.some(isCancellation)) work.cancel();
       this.works.set(work.origin.id, work);
     }
     return {
@@ -426,4 +427,9 @@ interface UniqueConflict {
 /** A message can be refused and leave nothing; for anything else the element fails that cannot go on. */
 function isRefusable(stimulus: Stimulus): boolean {
   return stimulus.kind === 'start' || stimulus.kind === 'message';
+}
+
+/** Other commands than `cancel` cancel an instance too, if they leave nothing in it. */
+function isCancellation(effect: Effect): boolean {
+  return effect.kind === 'history' && effect.event === 'cancelled';
 }

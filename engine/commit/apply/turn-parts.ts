@@ -13,6 +13,7 @@ export function partOfStimulus(stimulus: Stimulus): number | null {
       return stimulus.key === null ? null : partOfKey(stimulus.key);
     case 'completeUserTask':
     case 'assignUserTask':
+    case 'updateUserTask':
       return stimulus.partId ?? null;
     default:
       return null;

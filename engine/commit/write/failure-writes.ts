@@ -1,10 +1,15 @@
-/** A batch's writes for instances that fail, stay failed or are repaired: their incidents, holds and blocks. */
 import { newId } from '../../../base/new-id.ts';
 import { BLOCKED, SUSPENDED } from '../../core/barrier.ts';
+/** A batch's writes for instances that fail, stay failed or are repaired: their incidents, holds and blocks. */
+import { callIdsOf } from '../../core/state/called-instance.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { blockInstance } from '../../store/instances/blocks.ts';
-import { raiseInstanceIncidents, resolveInstanceIncidents } from '../../store/instances/journal.ts';
+import {
+  markTerminatedByModel,
+  raiseInstanceIncidents,
+  resolveInstanceIncidents,
+} from '../../store/instances/journal.ts';
 import { holdInstances } from '../../store/tasks/settle.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 
@@ -19,9 +24,9 @@ const NONE: FailureWrites = { writes: [], released: null };
 /** To be sent behind the timers and the deliveries, so that those of a failed instance are held. */
 export function writeFailures(runner: StatementRunner, works: readonly InstanceWork[]): FailureWrites {
   if (!works.some((work) => isFailed(work.snapshot) || isFailed(work.readSnapshot))) return NONE;
-  const changed = works.filter((work) => incidentKind(work.snapshot) !== incidentKind(work.readSnapshot));
-  const resolved = changed.filter((work) => incidentKind(work.readSnapshot) !== null);
-  const raised = changed.filter((work) => incidentKind(work.snapshot) !== null);
+  const changed = works.filter((work) => incidentKey(work.snapshot) !== incidentKey(work.readSnapshot));
+  const resolved = changed.filter((work) => incidentKey(work.readSnapshot) !== null);
+  const raised = changed.filter((work) => incidentKey(work.snapshot) !== null);
   // One that stays failed may have timers and tasks that were made just now.
   const held = works.filter(
     (work) =>
@@ -50,11 +55,14 @@ function isFailed(snapshot: Snapshot | null): boolean {
   return snapshot?.status === 'failed';
 }
 
-/** Null: the instance has no incident of its own. A suspension has that of its task. */
-function incidentKind(snapshot: Snapshot | null): 'failure' | 'block' | null {
-  const code = snapshot?.failure?.code;
+/**
+ * Tells incidents apart: a repair that fails at another token raises a new one.
+ * Null: the instance has no incident of its own. A suspension has that of its task.
+ */
+function incidentKey(snapshot: Snapshot | null): string | null {
+  const { code, tokenId = null } = snapshot?.failure ?? {};
   if (!isFailed(snapshot) || code === SUSPENDED) return null;
-  return code === BLOCKED ? 'block' : 'failure';
+  return code === BLOCKED ? 'block' : `token ${String(tokenId)}`;
 }
 
 function idsOf(works: readonly InstanceWork[]): string[] {
@@ -69,8 +77,29 @@ function incidentOf(work: InstanceWork): Parameters<typeof raiseInstanceIncident
     module: work.origin.module,
     processId: work.origin.processId,
     instanceId: work.origin.id,
+    callId: failedCallId(work),
     elementId: failure?.elementId ?? '',
     code: failure?.code ?? 'SUTRA.INTAKE.TURN_FAILED',
     message: failure?.message ?? '',
   };
+}
+
+function failedCallId(work: InstanceWork): number {
+  const snapshot = work.snapshotWith('all');
+  if (snapshot === null) return 0;
+  const tokens = [snapshot, ...(snapshot.parts ?? [])].flatMap((each) => each.tokens);
+  return callIdsOf(snapshot)(tokens.find(({ id }) => id === snapshot.failure?.tokenId)?.scopeId ?? 0);
+}
+
+/** To be sent behind the rows of the instances. */
+export function writeTerminations(
+  runner: StatementRunner,
+  works: readonly InstanceWork[],
+): Promise<unknown>[] {
+  if (!works.some(isTerminatedByModel)) return [];
+  return [markTerminatedByModel(runner, idsOf(works.filter(isTerminatedByModel)))];
+}
+
+function isTerminatedByModel({ snapshot, isCancelled }: InstanceWork): boolean {
+  return snapshot?.status === 'terminated' && !isCancelled;
 }

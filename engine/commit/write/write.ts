@@ -41,7 +41,7 @@ import { timerText } from '../read/read.ts';
 import type { CachedInstance } from '../read/row-cache.ts';
 import type { SettledTriggers } from '../read/trigger-settlements.ts';
 import { writeBuffer } from './buffer-writes.ts';
-import { writeBlocks, writeFailures } from './failure-writes.ts';
+import { writeBlocks, writeFailures, writeTerminations } from './failure-writes.ts';
 import { journalText } from './journal-text.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
@@ -137,6 +137,7 @@ export function writeBatch(
     ...writeDeliveries(transaction, sent.outbox, settled),
     ...writeEnds(transaction, settled.ends),
     ...writeBlocks(transaction, changed),
+    ...writeTerminations(transaction, changed),
     ...writeUserTasks(transaction, changed, options.models),
   ];
   const withdrawals = writeWithdrawals(transaction, changed);

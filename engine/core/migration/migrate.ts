@@ -115,7 +115,7 @@ function tell(step: Step, next: Step, pairs: ProcessPairs): void {
     if (token === undefined || token.elementId === elementId || isRun(token)) continue;
     entryCount += 1;
     if (entryCount > MAX_ELEMENT_ENTRIES) break;
-    next.history('elementMigrated', elementId, { to: token.elementId });
+    next.historyIn(token.scope, 'elementMigrated', elementId, { to: token.elementId });
   }
   for (const wait of next.waits.values()) {
     if (wait.kind === 'call') tellCall(step, next, pairs, wait);

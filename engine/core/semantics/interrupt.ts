@@ -56,7 +56,13 @@ export function openEventSubProcess(
 
 /** Ends all that the activity at which the token is still does: its waits, its calls, what is inside it. */
 export function interruptActivity(step: Step, token: LiveToken): void {
-  step.historyIn(token.scope, 'interrupted', token.elementId);
+  const index = isRun(token) ? token.scope.index : undefined;
+  step.historyIn(
+    token.scope,
+    'interrupted',
+    token.elementId,
+    index === undefined ? undefined : { loopCounter: index + 1 },
+  );
   keepUnfinished(step, token);
   sendCancelingJobs(step, token);
   removeInside(step, token);

@@ -118,7 +118,7 @@ function carryOn(step: Step, holder: LiveToken | LiveScope, node: FlowNode): Liv
     .facts(holder.elementId)
     .outgoing.find((candidate) => candidate.targetId === node.id);
   if (flow === undefined) throw new InvariantError(`no flow leads from ${holder.elementId} to ${node.id}`);
-  step.history('flowTaken', holder.elementId, { flowId: flow.id });
+  step.historyIn(holder.scope, 'flowTaken', holder.elementId, { flowId: flow.id });
   step.historyIn(holder.scope, 'entered', node.id);
   step.withdrawWaits(holder);
   step.moveToken(holder, node.id, flow.id, 'completing');

@@ -1,5 +1,5 @@
 /**
- * The creation, assignment and completion of a user task, each after the listeners that Camunda 8 models have for it.
+ * The creation, assignment, update and completion of a user task, each after the listeners that Camunda 8 models have for it.
  *
  * L1 The listeners of an event run one after the other, each as a call of the task's token. The task takes no command meanwhile.
  * L2 Corrections count once the last listener is done. A listener that denies the change leaves the task as it was.
@@ -8,6 +8,7 @@
 import {
   CORRECTED_SETTINGS,
   LISTENER_RESULT,
+  USER_TASK_SETTING_NAMES,
   USER_TASK_SETTINGS,
   type UserTaskFacts,
 } from '../../../definitions/model/user-task.ts';
@@ -34,7 +35,7 @@ export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change:
   const listener = listenersAt(token, change.event)[change.index];
   const target = listener === undefined ? null : callTarget(listener);
   if (listener === undefined || target === null) {
-    makeChange(step, token, { ...settled(wait), task: change.task }, change);
+    makeChange(step, token, settled(wait), change);
     return;
   }
   step.replaceWait({ ...wait, change });
@@ -43,10 +44,16 @@ export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change:
   startCall(step, token, { ...listener, job }, target, null, change.variables);
 }
 
-function makeChange(step: Step, token: LiveToken, wait: TaskWait, change: TaskChange): void {
+function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: TaskChange): void {
   const { event, task, user, assignee, variables = {} } = change;
+  const wait = { ...earlier, task };
   step.replaceWait(wait);
-  if (event === 'assigning') {
+  if (event === 'updating') {
+    const changed = USER_TASK_SETTING_NAMES.filter(
+      (name) => JSON.stringify(task[name]) !== JSON.stringify(earlier.task?.[name]),
+    );
+    step.history('userTaskUpdated', wait.elementId, { names: changed.join(', '), user: user ?? null });
+  } else if (event === 'assigning') {
     step.history('userTaskAssigned', wait.elementId, { assignee: task.assignee ?? null, user: user ?? null });
   } else if (event === 'completing') {
     // Without listeners the command has written this entry, before that of its variables.

@@ -43,10 +43,17 @@ export function listenerHeaders(
     ([, setting]) => JSON.stringify(task[setting]) !== JSON.stringify(wait.task?.[setting]),
   );
   const assigns = task.assignee === undefined ? 'unassign' : 'assign';
+  const actions = {
+    creating: undefined,
+    assigning: assigns,
+    updating: 'update',
+    completing: 'complete',
+    canceling: undefined,
+  };
   const values = {
     listenerEventType: event,
     userTaskId: wait.taskId,
-    action: event === 'assigning' ? assigns : event === 'completing' ? 'complete' : undefined,
+    action: actions[event],
     assignee: task.assignee,
     candidateUsers: JSON.stringify(task.candidateUsers ?? []),
     candidateGroups: JSON.stringify(task.candidateGroups ?? []),

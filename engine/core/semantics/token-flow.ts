@@ -19,7 +19,7 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
   }
   const { node, outgoing } = token.scope.graph.facts(token.elementId);
   if (outgoing.length > 1) {
-    for (const flow of flows) step.history('flowTaken', node.id, { flowId: flow.id });
+    for (const flow of flows) step.historyIn(token.scope, 'flowTaken', node.id, { flowId: flow.id });
   }
   step.moveToken(token, first.targetId, first.id);
   if (flows.length === 1) return;

@@ -1,9 +1,10 @@
+import type { CalledInstanceEffect } from './effect.ts';
+import type { LiveScope } from './live-state.ts';
 /**
  * A called instance is a called process that clients see as an instance. It still runs as a scope of its root instance, in
  * the same snapshot and commit. Its `callId` is the id of that scope, and 0 stands for the root.
  */
-import type { CalledInstanceEffect } from './effect.ts';
-import type { LiveScope } from './live-state.ts';
+import type { Snapshot } from './snapshot.ts';
 
 /** The variable that holds the business key, and the alias by which its instance is found. */
 export const BUSINESS_KEY = 'businessKey';
@@ -35,4 +36,13 @@ export function calledInstanceEffect(
 ): CalledInstanceEffect {
   const place = { callId: id, parentCallId: parent?.callId ?? 0, partId, elementId };
   return { kind: 'calledInstance', ...place, deploymentId, processId: graph.process.id, status, businessKey };
+}
+
+/** Gives the called instance that a scope of the snapshot or its parts belongs to. */
+export function callIdsOf({ scopes, parts = [] }: Snapshot): (scopeId: number) => number {
+  const callIds = new Map<number | null, number>();
+  // A scope comes after its parent.
+  for (const { id, parentId, called } of [...scopes, ...parts.flatMap((part) => part.scopes)])
+    callIds.set(id, called?.isInstance === true ? id : (callIds.get(parentId) ?? 0));
+  return (scopeId) => callIds.get(scopeId) ?? 0;
 }

@@ -137,6 +137,7 @@ export interface HistoryEffect {
     | 'decided'
     | 'variablesSet'
     | 'userTaskAssigned'
+    | 'userTaskUpdated'
     | 'userTaskCompleted'
     | 'failed'
     | 'retried'

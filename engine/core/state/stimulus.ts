@@ -1,10 +1,11 @@
-/** What `advance` takes: the one thing that happened to one instance. */
 import type { TraceContext } from '../../../base/trace-context.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CompiledExpression, CostLimits } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
+/** What `advance` takes: the one thing that happened to one instance. */
+import type { UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { RecordKey } from './effect.ts';
 import type { InboundMessage } from './inbound-message.ts';
@@ -70,6 +71,7 @@ export type Stimulus =
   | (UserTaskCommand & { readonly kind: 'completeUserTask'; readonly variables: Context })
   /** Null: the task has no assignee afterwards. */
   | (UserTaskCommand & { readonly kind: 'assignUserTask'; readonly assignee: string | null })
+  | (UserTaskCommand & UserTaskUpdate & { readonly kind: 'updateUserTask' })
   /** Evaluates the settings of the user tasks that release 0.1.0 created. */
   | { readonly kind: 'describeUserTasks' }
   /** Somebody starts an activity of the ad hoc sub-process at which `tokenId` waits. */
@@ -118,6 +120,17 @@ export interface UserTaskCommand {
   readonly unlessOtherThan?: string;
   /** The assignee by the task's row. It counts for a wait of release 0.1.0, which records none. */
   readonly listedAssignee?: string | null;
+}
+
+export interface UserTaskUpdate {
+  /** Null clears a setting. */
+  readonly settings: { readonly [Name in UserTaskSetting]?: UserTaskFacts[Name] | null };
+  /** Changes one name of a list as it is in this turn, so that two such updates keep each other's. */
+  readonly candidate?: {
+    readonly setting: 'candidateUsers' | 'candidateGroups';
+    readonly name: string;
+    readonly isAdded: boolean;
+  };
 }
 
 export type UserTaskStimulus = Extract<Stimulus, { readonly kind: `${string}UserTask` }>;

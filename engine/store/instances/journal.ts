@@ -19,6 +19,8 @@ export interface InstanceIncident {
   readonly module: string;
   readonly processId: string;
   readonly instanceId: string;
+  /** Its called instance; 0: the root. */
+  readonly callId: number;
   readonly elementId: string;
   readonly code: string;
   readonly message: string;
@@ -27,10 +29,10 @@ export interface InstanceIncident {
 export const RAISE_INSTANCE_INCIDENTS = {
   name: 'raise_instance_incidents',
   text: `
-INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, code, message)
-SELECT i.id, 'instance-failed', i.tenant, i.module, i.process_id, i.instance_id, i.element_id, i.code, i.message
-FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::text[], $7::text[], $8::text[])
-  AS i (id, tenant, module, process_id, instance_id, element_id, code, message)`,
+INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, code, message, call_id)
+SELECT i.id, 'instance-failed', i.tenant, i.module, i.process_id, i.instance_id, i.element_id, i.code, i.message, i.call_id
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::text[], $7::text[], $8::text[], $9::integer[])
+  AS i (id, tenant, module, process_id, instance_id, element_id, code, message, call_id)`,
 };
 
 export async function raiseInstanceIncidents(
@@ -46,6 +48,7 @@ export async function raiseInstanceIncidents(
     incidents.map((incident) => incident.elementId),
     incidents.map((incident) => incident.code),
     incidents.map((incident) => runner.cipher.seal(incident.message, incident.instanceId)),
+    incidents.map((incident) => incident.callId),
   ]);
 }
 
@@ -59,3 +62,14 @@ WHERE instance_id = ANY($1::uuid[]) AND kind = 'instance-failed' AND resolved_at
 
 export const resolveInstanceIncidents =
   returningNothing<[instanceIds: readonly string[]]>(RESOLVE_INSTANCE_INCIDENTS);
+
+/** Of instances that have reached a terminate end event. Uses the primary key. */
+export const MARK_TERMINATED_BY_MODEL = {
+  name: 'mark_terminated_by_model',
+  text: `
+UPDATE instance SET is_terminated_by_model = true
+WHERE id = ANY($1::uuid[])`,
+};
+
+export const markTerminatedByModel =
+  returningNothing<[instanceIds: readonly string[]]>(MARK_TERMINATED_BY_MODEL);

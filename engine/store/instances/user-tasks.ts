@@ -48,14 +48,14 @@ function sealedJson({ cipher }: StatementRunner, tasks: readonly UserTaskWrite[]
   );
 }
 
-/** Claims, task listeners and migrations change a row. */
+/** Claims, updates, task listeners and migrations change a row. */
 export const UPSERT_USER_TASKS = {
   name: 'upsert_user_tasks',
   text: `${INSERT}
 ON CONFLICT (instance_id, token_id) DO UPDATE
 SET assignee = excluded.assignee, deployment_id = excluded.deployment_id, element_id = excluded.element_id,
   candidate_users = excluded.candidate_users, candidate_groups = excluded.candidate_groups, due_at = excluded.due_at,
-  follow_up_at = excluded.follow_up_at, priority = excluded.priority`,
+  follow_up_at = excluded.follow_up_at, priority = excluded.priority, title = excluded.title`,
 };
 
 export async function upsertUserTasks(

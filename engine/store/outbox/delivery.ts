@@ -1,3 +1,7 @@
+import { redactSecrets } from '../../../base/redact-secrets.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Delivery } from '../../ports/transport.ts';
+import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 /**
  * The outbox table as the relay uses it: take due rows, and settle what did not get through.
  *
@@ -14,10 +18,7 @@
  *
  * Where ids are given, rows are asked for as not poisoned and by `= ANY`: see `outbox.ts`.
  */
-import { redactSecrets } from '../../../base/redact-secrets.ts';
-import type { StatementRunner } from '../../ports/statement-runner.ts';
-import type { Delivery } from '../../ports/transport.ts';
-import { opening, withoutDamaged } from '../encryption/open-rows.ts';
+import { CALL_OF_KEY } from '../queries/called-instances.ts';
 
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
@@ -190,10 +191,12 @@ WITH poisoned AS (
     AND o.id = p.id
     AND o.state <> 'poisoned'
     AND o.attempts <= p.attempt
-  RETURNING p.incident_id, o.tenant, o.module, o.process_id, o.instance_id, o.element_id, o.id, p.code, p.error
+  RETURNING p.incident_id, o.tenant, o.module, o.process_id, o.instance_id, o.element_id, o.id, p.code, p.error,
+    o.idempotency_key
 )
-INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, subject_id, code, message)
-SELECT incident_id, 'delivery-poisoned', tenant, module, process_id, instance_id, element_id, id, code, error
+INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, subject_id, code, message, call_id)
+SELECT incident_id, 'delivery-poisoned', tenant, module, process_id, instance_id, element_id, id, code, error,
+  ${CALL_OF_KEY}
 FROM poisoned
 RETURNING subject_id`,
 };

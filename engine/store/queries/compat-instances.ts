@@ -9,7 +9,7 @@
 import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
 import { returningIds } from '../driver/returning.ts';
-import { CALL_OF_KEY, instancesAndCalls } from './called-instances.ts';
+import { instancesAndCalls } from './called-instances.ts';
 import { openInstanceRow, selectInstanceRow, type InstanceRow, type InstanceSummary } from './instances.ts';
 import { runComposed } from './list.ts';
 import type { Scoped } from './scope.ts';
@@ -81,11 +81,10 @@ export async function countLiveInstances(database: Database, filter: LiveInstanc
 }
 
 /** A root has all incidents in it. A called instance has those of its own tasks, and a failure, which stops all calls. */
-const HAS_INCIDENT = `EXISTS (
+export const HAS_INCIDENT = `EXISTS (
   SELECT FROM incident AS i
   WHERE i.instance_id = instance.root_id AND i.resolved_at IS NULL
-    AND (instance.call_id = 0 OR i.kind = 'instance-failed'
-      OR instance.call_id = (SELECT ${CALL_OF_KEY} FROM external_task WHERE id = i.subject_id)))`;
+    AND (instance.call_id IN (0, i.call_id) OR (i.kind = 'instance-failed' AND instance.ended_at IS NULL)))`;
 
 /** A called instance that waits for a message registers its key as an alias of the root, whose key it is not. */
 const isKeyOfRoot = (alias: string): string => `(

@@ -1,3 +1,8 @@
+import { newId } from '../../../base/new-id.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
+import { RowParameters } from '../driver/row-parameters.ts';
+import { guardKey } from '../instances/writes.ts';
 /**
  * Writes what `engine/tasks/end-attempt.ts` has decided. It has no rule of its own. Only a task that is done is deleted
  * elsewhere, in the statement that writes its instance.
@@ -7,11 +12,7 @@
  * E2 It waits for no task. A turn locks tasks in an order of its own, so waiting could deadlock with it.
  * E3 An attempt has one row, which never changes. A second one for it is a write conflict, and its turn is judged again.
  */
-import { newId } from '../../../base/new-id.ts';
-import type { StatementRunner } from '../../ports/statement-runner.ts';
-import type { Statement } from '../driver/database.ts';
-import { RowParameters } from '../driver/row-parameters.ts';
-import { guardKey } from '../instances/writes.ts';
+import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import type { Attempt } from './receipts.ts';
 import type { TaskRecord } from './settle.ts';
 
@@ -114,7 +115,7 @@ WITH ended AS (
       IS NOT DISTINCT FROM (c.was_generation, c.was_owner, c.was_token_hash, c.was_state, c.was_retries, c.was_policy)
     AND (t.lock_owner IS NOT NULL AND t.visible_at > now()) = c.was_lock_current
   RETURNING t.id, t.tenant, t.module, t.process_id, t.instance_id, t.element_id, t.held, t.last_error, c.was_state,
-    t.policy, c.is_caught, c.incident_id, c.incident_code
+    t.policy, t.idempotency_key, c.is_caught, c.incident_id, c.incident_code
 ),
 attempted AS (${inserting(CHANGES.parameterCount, 'a.task_id <> ALL ($1::uuid[]) OR a.task_id IN (SELECT id FROM ended)')}
 ),
@@ -127,8 +128,9 @@ resolved AS (
     AND resolved_at IS NULL
 ),
 raised AS (
-  INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, subject_id, code, message)
-  SELECT incident_id, 'task-terminal', tenant, module, process_id, instance_id, element_id, id, incident_code, last_error
+  INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, subject_id, code, message, call_id)
+  SELECT incident_id, 'task-terminal', tenant, module, process_id, instance_id, element_id, id, incident_code, last_error,
+    ${CALL_OF_KEY}
   FROM ended
   WHERE incident_code IS NOT NULL AND NOT is_caught
 ),

@@ -74,9 +74,9 @@ export const compatCodes = {
     httpStatus: 400,
     retry: 'after-change',
     meaning:
-      'Finding the receivers of a message by variables alone would mean reading more instances than is allowed, or their variables are too large for one answer.',
+      'A search, or a message that is correlated by variables, would read more instances than is allowed, or the answer would be too large.',
     remedy:
-      'Nothing was changed. Send the business key, which is indexed, or the id of the process instance.',
+      'Nothing was changed. Give the id of the process instance or its business key, or ask for a smaller page.',
   },
   'SUTRA.COMPAT.MESSAGE_EXISTS': {
     httpStatus: 409,

@@ -12,7 +12,11 @@ import type { Context } from '../../../definitions/values/value.ts';
 import { checkForm } from '../../../engine/codec/form-check.ts';
 import { MAX_FIELD_ERRORS } from '../../../engine/codec/form-components.ts';
 import type { RowOrigins } from '../../../engine/codec/form-rows.ts';
-import type { UserTaskCommand, UserTaskStimulus } from '../../../engine/core/state/stimulus.ts';
+import type {
+  UserTaskCommand,
+  UserTaskStimulus,
+  UserTaskUpdate,
+} from '../../../engine/core/state/stimulus.ts';
 import { isInScope } from '../../../engine/ports/scope.ts';
 import { deleteUserTasks } from '../../../engine/store/instances/user-tasks.ts';
 import type { Page } from '../../../engine/store/queries/list.ts';
@@ -131,6 +135,17 @@ export class UserTasks {
   async assign(id: string, assignee: string): Promise<UserTaskRow> {
     const task = await this.#findToChange(id, assignee);
     return this.#assign(task, assignee, this.#actor(task, null));
+  }
+
+  async update(task: UserTaskRow, update: UserTaskUpdate): Promise<void> {
+    if (!this.#holds('instances:write', task))
+      throw forbidden("only an operator can change a task's settings");
+    await this.#send(task, {
+      kind: 'updateUserTask',
+      ...addressOf(task),
+      ...update,
+      ...this.#actor(task, null),
+    });
   }
 
   /** @throws EngineError SUTRA.USER_TASK.FORM_INVALID, SUTRA.USER_TASK.ALREADY_ASSIGNED */

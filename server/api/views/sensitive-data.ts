@@ -1,12 +1,14 @@
-/** What is sensitive in one instance, read for a view of something else: a task, an incident, an error message. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
+/** What is sensitive in one instance, read for a view of something else: a task, an incident, an error message. */
+import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
 import { covers, type Scope } from '../../../engine/ports/scope.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
+import { readCalledInstances } from '../../../engine/store/queries/called-instances.ts';
 import { listInstanceParts, readInstance } from '../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../engine/turns/instance-parts.ts';
@@ -82,7 +84,8 @@ export async function readSensitiveData(
   const own = deploymentId === null ? [] : [await deployments.model(deploymentId)];
   const known = new SensitiveData(own);
   if (deploymentId !== null && known.isEmpty && !hasSensitivePackage(deps)) return known;
-  const row = await readInstance(database, instanceId);
+  const [called] = isCalledInstanceId(instanceId) ? await readCalledInstances(database, [instanceId]) : [];
+  const row = await readInstance(database, called?.instanceId ?? instanceId);
   const found = row === null ? null : await wholeInstance(database, row);
   if (found === null) return known;
   const snapshot = await withParts(deps, found.snapshot);
@@ -136,9 +139,10 @@ export function namesOf({ processes }: PackageModel): ReadonlySet<string> {
 export async function withParts(
   { database }: Pick<SensitiveDeps, 'database'>,
   snapshot: Snapshot,
+  maxParts = MAX_PARTS_READ,
 ): Promise<Snapshot> {
   if (!hasParts(snapshot)) return snapshot;
-  const rows = await listInstanceParts(database, snapshot.instanceId, 0, MAX_PARTS_READ);
+  const rows = await listInstanceParts(database, snapshot.instanceId, 0, maxParts);
   return { ...snapshot, parts: rows.map((row) => decodePart(row.data)) };
 }
 

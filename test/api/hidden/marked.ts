@@ -7,7 +7,7 @@ export const MARKER = 'card-4111-1111';
 
 const SENSITIVE = { card: { sensitive: true } };
 const flow = (...steps) => JSON.stringify({ variables: SENSITIVE, audit: true, steps });
-const copies = { set: { copy: '=card', order: '={id: "A-1", note: "for " + card}' } };
+const copies = { set: { step: '=1', copy: '=card', order: '={id: "A-1", note: "for " + card}' } };
 const byCard = { alias: { byCard: { expression: '=payload.card', unique: false } } };
 
 const FLOWS = {

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
-import { keyOf } from '../../../server/api/camunda/v8/keys.ts';
+import { innerKeyOf } from '../../../server/api/camunda/v8/keys.ts';
 import { grantRows } from '../../../server/api/http/grants.ts';
 import { routeTable } from '../../../server/api/route-table.ts';
 import { Worker } from '../../../worker/index.ts';
@@ -42,6 +42,12 @@ const routes = routeTable(
 /** What the first parameter of a path stands for: makers of `marked.ts`. The first pattern that fits counts. */
 const SUBJECTS = [
   [/\/ad-hoc\//, ['adHoc']],
+  [/\/resolution$/, ['failure']],
+  [/\/incidents?\/\{/, ['failure', 'taskIncident']],
+  [/\/job\/\{/, ['job']],
+  [/\/activity-instance\/\{/, ['activity']],
+  [/\/variable-instance\/\{|\/v2\/variables\/\{/, ['variable']],
+  [/\}\/incidents\/search$/, ['stuck', 'failed']],
   [/\/move$/, ['running', 'named']],
   [/\/user-tasks\/\{tokenId/, ['asking']],
   [
@@ -105,6 +111,8 @@ const REQUESTS = [
   [/\/dead-letters\/\{id\}\/replay$/, [{}, { body: { card: 'none' } }]],
   [/\/external-task\/retries$/, (id) => [{ retries: 1, externalTaskIds: [id] }]],
   [/\/retries$/, [{ retries: 1 }]],
+  [/\/identity-links/, [{ type: 'candidate', userId: 'bob' }]],
+  [/^PATCH /, [{ changeset: { priority: 1 } }]],
   [/\/priority$/, [{ priority: 1 }]],
   [/\/(assign|assignment)$/, [{ assignee: 'ann' }]],
   [/\/task\/\{id\}\/(claim|assignee)$/, [{ userId: 'ann' }]],
@@ -205,6 +213,11 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
       definition: async () => (await admin.get('/engine-rest/process-definition/key/free')).body.id,
       decision: async () => (await admin.get('/engine-rest/decision-definition/key/risk')).body.id,
       service: () => 'limited',
+      failure: () => firstOf('incident?processInstanceId', made.failed),
+      taskIncident: () => firstOf('incident?processInstanceId', made.stuck),
+      job: () => firstOf('job?processInstanceId', made.failed),
+      activity: () => firstOf('history/activity-instance?processInstanceId', made.running),
+      variable: () => firstOf('variable-instance?processInstanceIdIn', made.running),
     };
     for (const role of [...ROLES, 'worker'])
       callers[role] = await principalWith(admin, [{ role }], role === 'user' ? { name: 'ann' } : {});
@@ -224,6 +237,10 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
     peer.close().closeAllConnections();
   });
 
+  async function firstOf(query, makeInstance) {
+    return (await admin.get(`/engine-rest/${query}=${await makeInstance()}`)).body[0].id;
+  }
+
   async function allOf(path, field, query = '') {
     const { body } = await admin.get(path + query);
     return [
@@ -237,7 +254,9 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
     const tokenId = route.path.includes('{tokenId}') && (await admin.instance(id)).tokens[0].id;
     const given = { ...PARAMETERS, tokenId, key: pick(KEYS, route) ?? 1 };
     const path =
-      id === null ? route.path : route.path.replace(/\{\w+\}/, route.path.startsWith('/v2') ? keyOf(id) : id);
+      id === null
+        ? route.path
+        : route.path.replace(/\{\w+\}/, route.path.startsWith('/v2') ? innerKeyOf(id) : id);
     const names = path.includes('{name}') ? pick(NAMES, route) : [null];
     const query = /^PUT \S+data-stores/.test(nameOf(route)) ? '?tenant=test' : '';
     return names.map(
@@ -300,14 +319,28 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
         `/sutra/${list}?variable=${name}&value=${value}`,
       ]),
       ...[`eq_${value}`, `like_${value.slice(0, 4)}%25`, 'gt_a'].flatMap((test) =>
-        ['', '/count'].map(
-          (end) => `/engine-rest/process-instance${end}?processInstanceIds=${id}&variables=${name}_${test}`,
-        ),
+        ['', '/count'].flatMap((end) => [
+          `/engine-rest/process-instance${end}?processInstanceIds=${id}&variables=${name}_${test}`,
+          `/engine-rest/history/process-instance${end}?processInstanceIds=${id}&variables=${name}_${test}`,
+          `/engine-rest/variable-instance${end}?processInstanceIdIn=${id}&variableValues=${name}_${test}`,
+        ]),
       ),
     ];
     for (const path of searches('plain', 'shown')) assert.equal(await countOf(path), 1, path);
     for (const path of [...searches('card', MARKER), ...searches('copy', MARKER)])
       assert.equal(await countOf(path), 0, path);
+    for (const [name, $like, count] of [
+      ['plain', '*show*', 1],
+      ['card', '*', 0],
+      ['copy', '*', 0],
+      ['order', '*card*', 0],
+    ]) {
+      const own = { processInstanceKey: innerKeyOf(id) };
+      for (const [path, filter] of Object.entries({ variables: { name, value: { $like } }, 'process-instances': { variables: [{ name, value: { $like } }] } })) {
+        const { body } = await callers.viewer.post(`/v2/${path}/search`, { filter: { ...own, ...filter } });
+        assert.equal(body.page.totalItems, count, `${path} ${name}`);
+      }
+    }
   });
 
   it("is not confirmed to a sender who guesses it in Camunda's correlationKeys", async () => {

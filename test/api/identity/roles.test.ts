@@ -48,7 +48,14 @@ const ALLOWED: [RegExp, string][] = [
     /^GET \S+\/(user-tasks|task)\b|^POST \S+\/(task|task\/count|user-tasks\/.*search)$/,
     'viewer user operator',
   ],
-  [/^GET |^POST \/engine-rest\/(external-task|process-instance)(\/count)?$/, 'viewer operator'],
+  [
+    /^GET |\/search$|^POST \/engine-rest\/(external-task|job|(history\/)?\w+-instance)(\/count)?$/,
+    'viewer operator',
+  ],
+  [
+    /^(PUT|PATCH) \S+\/(user-tasks|task)\/\{\w+\}$|\/task\/\{id\}\/(identity-links|variables)|\/(job|incidents)\/\{/,
+    'operator',
+  ],
   [/\/sutra\/user-tasks\/\{id\}\/assign$|\/instances\/.*\/user-tasks\//, 'operator'],
   [/\/(user-tasks|task)\//, 'user operator'],
   [/^PUT \/engine-rest\/external-task\/.*(retries|priority)$/, 'operator'],

@@ -54,6 +54,7 @@ const KINDS = [
   [/\/(external-tasks?|jobs)\/\{/, 'tasks'],
   [/\/deployments?\/\{/, 'deployments'],
   [/\/deliveries\/\{/, 'deliveries'],
+  [/\/incidents?\/\{/, 'incidents'],
   [/\/dead-letters\/\{/, 'letters'],
   [/\/buffered-messages\/\{/, 'messages'],
 ];
@@ -135,8 +136,31 @@ for (const target of testDatabases()) {
           assert.equal(status, isCovered(scope, thing) ? 200 : 404, `${path}/${thing.id}`);
         }
       }
+      await checkQueries(caller, scope);
       const definitions = (await caller.get('/engine-rest/process-definition?key=order')).body;
       assert.equal(definitions.length, PLACES.filter((place) => isCovered(scope, place)).length);
+    }
+
+    async function checkQueries(caller, scope) {
+      const own = idsOf(all.instances.filter((thing) => isCovered(scope, thing)));
+      const stuck = all.incidents.filter((thing) => thing.instanceId !== null && isCovered(scope, thing));
+      for (const [path, expected] of [
+        ...['process', 'activity', 'variable'].map((kind) => [`history/${kind}-instance`, own]),
+        ['variable-instance', own],
+        ['incident', stuck.map(({ instanceId }) => instanceId).sort()],
+      ]) {
+        const { body } = await caller.get(`/engine-rest/${path}`);
+        assert.deepEqual(
+          [...new Set(body.map((row) => row.processInstanceId ?? row.id))].sort(),
+          expected,
+          path,
+        );
+      }
+      for (const path of ['process-instances', 'variables']) {
+        const { items } = (await caller.post(`/v2/${path}/search`, {})).body;
+        assert.deepEqual(new Set(items.map((row) => row.processInstanceKey)), new Set(own.map(keyOf)), path);
+      }
+      assert.equal((await caller.post('/v2/incidents/search', {})).body.page.totalItems, stuck.length);
     }
 
     async function checkTopics(caller, scope) {

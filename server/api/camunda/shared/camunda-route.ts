@@ -75,6 +75,10 @@ export function notFound(message: string): EngineError {
   return new EngineError('SUTRA.COMPAT.NOT_FOUND', message);
 }
 
+export function tooWide(message: string): EngineError {
+  return new EngineError('SUTRA.COMPAT.SEARCH_TOO_WIDE', message);
+}
+
 /** Null, an empty list or an empty map: what generated clients send for a field that the application has not set. */
 export function isUnset(value: unknown): boolean {
   if (Array.isArray(value)) return value.length === 0;

@@ -1,7 +1,6 @@
 /** A client's instance id names a root instance or a called instance in one. This turns it into both parts, and back. */
 import { isUuid } from '../../../../base/new-id.ts';
 import { calledInstanceId, isCalledInstanceId } from '../../../../engine/core/state/called-instance.ts';
-import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import {
   readCalledInstances,
@@ -42,13 +41,4 @@ export async function resolveInstances(
 
 export async function resolveInstance(database: Database, clientId: string): Promise<InstanceRef | null> {
   return (await resolveInstances(database, [clientId]))[0] ?? null;
-}
-
-/** Gives the called instance that a scope of the snapshot or its parts belongs to. */
-export function callIdsOf({ scopes, parts = [] }: Snapshot): (scopeId: number) => number {
-  const callIds = new Map<number | null, number>();
-  // A scope comes after its parent.
-  for (const { id, parentId, called } of [...scopes, ...parts.flatMap((part) => part.scopes)])
-    callIds.set(id, called?.isInstance === true ? id : (callIds.get(parentId) ?? 0));
-  return (scopeId) => callIds.get(scopeId) ?? 0;
 }

@@ -1,6 +1,7 @@
-/** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
+/** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
+import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { CalledInstanceRow } from '../../../../engine/store/queries/called-instances.ts';
@@ -10,7 +11,8 @@ import { wholeInstance } from '../../../../engine/store/queries/whole-instance.t
 import type { Services } from '../../services.ts';
 import { copyFilter, snapshotView, tellsOfSensitive, type ScopeView } from '../../views/instance-view.ts';
 import { processesOf, withParts } from '../../views/sensitive-data.ts';
-import { calledAmong, callIdsOf, type InstanceRef } from './instance-ids.ts';
+import { activeElementsOf, type ActiveElements } from './active-elements.ts';
+import { calledAmong, type InstanceRef } from './instance-ids.ts';
 
 /** One instance at its last commit: a root, or a called instance. */
 export interface InstanceReading {
@@ -31,6 +33,9 @@ export interface InstanceReading {
   readonly scopes: readonly ScopeView[];
   /** One entry for each message wait of the root and of all called instances in it. */
   readonly messageWaits: readonly MessageWaitReading[];
+  readonly active: () => ActiveElements;
+  /** How many scopes were read for it, those of other calls included. */
+  readonly scopeCount: number;
 }
 
 interface MessageWaitReading {
@@ -45,9 +50,13 @@ type ReadingDeps = Pick<Services, 'database' | 'deployments'>;
 /** Bounds the text that one statement reads. */
 const INSTANCES_PER_READ = 25;
 
-/** Undefined: there is none of that id. */
-export async function readInstanceState(deps: ReadingDeps, id: string): Promise<InstanceReading | undefined> {
-  for await (const reading of instanceStates(deps, [id])) return reading;
+/** Undefined: there is none of that id. @param maxParts default: as many as operators are shown */
+export async function readInstanceState(
+  deps: ReadingDeps,
+  id: string,
+  maxParts?: number,
+): Promise<InstanceReading | undefined> {
+  for await (const reading of instanceStates(deps, [id], maxParts)) return reading;
   return undefined;
 }
 
@@ -55,6 +64,7 @@ export async function readInstanceState(deps: ReadingDeps, id: string): Promise<
 export async function* instanceStates(
   deps: ReadingDeps,
   ids: readonly string[],
+  maxParts?: number,
 ): AsyncGenerator<InstanceReading> {
   for (let at = 0; at < ids.length; at += INSTANCES_PER_READ) {
     const asked = ids.slice(at, at + INSTANCES_PER_READ);
@@ -65,7 +75,7 @@ export async function* instanceStates(
     ])) {
       const found = await wholeInstance(deps.database, row);
       if (found === null) continue;
-      const snapshot = await withParts(deps, found.snapshot);
+      const snapshot = await withParts(deps, found.snapshot, maxParts);
       if (asked.includes(row.id)) yield await readingOf(deps, found.summary, snapshot, null);
       for (const call of called.filter(({ instanceId }) => instanceId === row.id))
         yield await readingOf(deps, found.summary, await withPartOf(deps, snapshot, call), call);
@@ -99,6 +109,7 @@ async function readingOf(
   const summary = call === null ? root : calledSummary(root, call, own !== undefined);
   const process = processOf(summary.deploymentId, summary.processId) ?? undefined;
   const variables = own === undefined ? {} : own.variables;
+  let filter: InstanceReading['withoutCopies'] | undefined;
   return {
     ref: { instanceId: root.id, callId },
     parentId: call?.parentId ?? null,
@@ -107,9 +118,11 @@ async function readingOf(
     variables,
     isSecret: (name) =>
       tellsOfSensitive(snapshot, processOf, process, name, ownProperty(variables ?? {}, name)),
-    withoutCopies: (shown) => copyFilter(snapshot, processOf)(shown),
+    withoutCopies: (shown) => (filter ??= copyFilter(snapshot, processOf))(shown),
     scopes: view.scopes.filter(({ id }) => id !== callId && callIdOf(id) === callId),
     messageWaits: messageWaits(snapshot, callIdOf),
+    active: () => activeElementsOf(snapshot, callId),
+    scopeCount: view.scopes.length + 1,
   };
 }
 

@@ -103,3 +103,21 @@ export function versionNumbers(rows: readonly DeploymentRow[]): ReadonlyMap<stri
   }
   return numbers;
 }
+
+/** A guess: long enough that busy workers cost no statement a poll, short enough that nobody waits for a new number. */
+const NUMBERS_KEPT_MS = 5_000;
+
+/** Of each server, by deployment. */
+const keptNumbers = new WeakMap<Services, { numbers: ReadonlyMap<string, number>; readAtMs: number }>();
+
+/** The version number of all that the deployment has. It may be some seconds out of date. */
+export async function versionNumberOf(services: Services, deploymentId: string): Promise<number> {
+  let kept = keptNumbers.get(services);
+  if (kept?.numbers.has(deploymentId) !== true || performance.now() - kept.readAtMs > NUMBERS_KEPT_MS) {
+    const numbers = versionNumbers(await allDeployments(services.database, null));
+    kept = { numbers, readAtMs: performance.now() };
+    keptNumbers.set(services, kept);
+  }
+  // What has a model and no row was deployed by nobody: only a deployment that is being removed.
+  return kept.numbers.get(deploymentId) ?? 1;
+}

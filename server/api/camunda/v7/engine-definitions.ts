@@ -10,6 +10,7 @@ import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
 import { readInstanceState } from '../shared/instance-reading.ts';
+import { isLike, MAX_PATTERN_CHARACTERS } from '../shared/like.ts';
 import {
   latestDefinitions,
   liveDefinitions,
@@ -24,7 +25,6 @@ import { definitionIdOf, hrefOf, NO_TENANT, parseDefinitionId, type DefinitionKe
 import { tenantsOf, TENANT_PARAMETERS, listRoutes, type SortKeys } from './engine-queries.ts';
 import { instanceView } from './instance-view.ts';
 import { route } from './protocol.ts';
-import { isLike, MAX_PATTERN_CHARACTERS } from './variable-conditions.ts';
 import { readVariables, writeVariables } from './variables.ts';
 
 /** How a path names a definition. */

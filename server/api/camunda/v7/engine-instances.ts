@@ -15,14 +15,15 @@ import {
 } from '../../../../engine/store/queries/compat-instances.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
-import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
+import { notFound, tooWide, type CamundaCall } from '../shared/camunda-route.ts';
 import { instanceStates, readInstanceState, type InstanceReading } from '../shared/instance-reading.ts';
 import { BUSINESS_KEY } from './business-key.ts';
-import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
+import { bodyFields, queryFields, type CamundaFields } from './camunda-request.ts';
 import { definitionIdOf, parseDefinitionId } from './engine-ids.ts';
 import {
   MAX_RESULTS,
   PAGE_PARAMETERS,
+  readOrders,
   readPage,
   tenantsOf,
   TENANT_PARAMETERS,
@@ -140,7 +141,7 @@ function readSearch(fields: CamundaFields, scope: Scope): Search {
 async function list(services: Services, { query, body: fields = query, scope }: SearchCall): Promise<Answer> {
   const { offset, limit } = readPage(query);
   const { filter, conditions } = readSearch(fields, scope);
-  const orders = readOrders(fields);
+  const orders = readOrders(fields, LIVE_INSTANCE_ORDERS);
   if (filter === null) return jsonAnswer(200, []);
   if (conditions.length > 0) {
     const found = await compared(services, filter, conditions, orders);
@@ -194,35 +195,6 @@ async function compared(
     if (conditions.every((holds) => holds(shown))) fitting.add(summary.id);
   }
   return candidates.filter(({ id }) => fitting.has(id));
-}
-
-export function tooWide(message: string): EngineError {
-  return new EngineError('SUTRA.COMPAT.SEARCH_TOO_WIDE', message);
-}
-
-/** `sortBy` and `sortOrder`, or the list `sorting` of a body. */
-function readOrders(fields: CamundaFields): readonly LiveInstanceOrder[] {
-  const listed: unknown = fields.raw('sorting') ?? [];
-  if (!Array.isArray(listed)) throw fields.refuse('sorting', 'must be a list');
-  const sortings = [
-    ...(fields.has('sortBy') || fields.has('sortOrder') ? [fields] : []),
-    ...listed.map(
-      (item: unknown) => new CamundaFields(item, ['sortBy', 'sortOrder', 'parameters'], 'sorting.'),
-    ),
-  ];
-  return sortings.map(orderOf);
-}
-
-function orderOf(fields: CamundaFields): LiveInstanceOrder {
-  const [by, direction] = [fields.text('sortBy') ?? '', fields.text('sortOrder') ?? ''];
-  if (!isOrder(by))
-    throw fields.refuse('sortBy', `must be one of ${Object.keys(LIVE_INSTANCE_ORDERS).join(', ')}`);
-  if (direction !== 'asc' && direction !== 'desc') throw fields.refuse('sortOrder', 'must be asc or desc');
-  return { by, direction };
-}
-
-function isOrder(text: string): text is LiveInstanceOrder['by'] {
-  return Object.hasOwn(LIVE_INSTANCE_ORDERS, text);
 }
 
 async function get(services: Services, { params: { id = '' } }: CamundaCall): Promise<Answer> {

@@ -26,14 +26,14 @@ import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/t
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
-import type { CamundaCall } from '../shared/camunda-route.ts';
+import { tooWide, type CamundaCall } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
 import { clientIdOf } from '../shared/instance-ids.ts';
 import { readInstanceState } from '../shared/instance-reading.ts';
 import { businessKeyOf, withBusinessKey } from './business-key.ts';
 import { bodyFields, requestInvalid, type CamundaFields } from './camunda-request.ts';
 import { NO_TENANT, tenantIdOf } from './engine-ids.ts';
-import { instanceViews, tooWide } from './engine-instances.ts';
+import { instanceViews } from './engine-instances.ts';
 import {
   findWaits,
   modelsOf,

@@ -2,9 +2,10 @@ import type { Scope } from '../../../../engine/ports/scope.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaRoute, CamundaCall } from '../shared/camunda-route.ts';
-import { queryFields, type CamundaFields } from './camunda-request.ts';
+import { CamundaFields, queryFields } from './camunda-request.ts';
 import { NO_TENANT } from './engine-ids.ts';
 import { route } from './protocol.ts';
+import { readCamundaDate } from './typed-values.ts';
 /** The parameters that all queries share: tenants, paging and sorting. */
 
 export const TENANT_PARAMETERS = ['tenantIdIn', 'withoutTenantId'] as const;
@@ -95,4 +96,43 @@ export function listRoutes<Row>(
         jsonAnswer(200, { count: (await matching(services, query, scope)).length }),
     ),
   ];
+}
+
+export function dateOf(fields: CamundaFields, name: string): Date | null {
+  const text = fields.text(name);
+  if (text === null) return null;
+  const date = readCamundaDate(text);
+  if (date === null)
+    throw fields.refuse(name, "must be as yyyy-MM-dd'T'HH:mm:ss.SSSZ, such as 2026-03-01T10:00:00.000+0000");
+  return date;
+}
+
+export interface CamundaOrder<By> {
+  readonly by: By;
+  readonly direction: 'asc' | 'desc';
+}
+
+const MAX_ORDERS = 10;
+
+/** `sortBy` and `sortOrder`, or the list `sorting` of a body. @param known has the values of `sortBy` as its keys */
+export function readOrders<By extends string>(
+  fields: CamundaFields,
+  known: Readonly<Record<By, unknown>>,
+): readonly CamundaOrder<By>[] {
+  const listed: unknown = fields.raw('sorting') ?? [];
+  if (!Array.isArray(listed) || listed.length > MAX_ORDERS)
+    throw fields.refuse('sorting', `must be an array of at most ${MAX_ORDERS} orders`);
+  if (fields.has('sortOrder') && !fields.has('sortBy'))
+    throw fields.refuse('sortOrder', 'is given without sortBy');
+  const sortings = listed.map(
+    (item: unknown, index) =>
+      new CamundaFields(item, [...SORT_PARAMETERS, 'parameters'], `sorting[${index}].`),
+  );
+  const isKnown = (text: string): text is By => Object.hasOwn(known, text);
+  return [...(fields.has('sortBy') ? [fields] : []), ...sortings].map((each) => {
+    const [by, direction] = [each.text('sortBy') ?? '', each.text('sortOrder')];
+    if (!isKnown(by)) throw each.refuse('sortBy', `must be one of ${Object.keys(known).join(', ')}`);
+    if (direction !== 'asc' && direction !== 'desc') throw each.refuse('sortOrder', 'must be asc or desc');
+    return { by, direction };
+  });
 }

@@ -1,4 +1,3 @@
-/** Finds the possible receivers of a message: the waits of live instances, and message start events. */
 import { isUuid } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { TraceContext } from '../../../../base/trace-context.ts';
@@ -13,10 +12,12 @@ import {
   listLiveInstances,
 } from '../../../../engine/store/queries/compat-instances.ts';
 import type { Services } from '../../services.ts';
+/** Finds the possible receivers of a message: the waits of live instances, and message start events. */
+import { tooWide } from '../shared/camunda-route.ts';
 import { clientIdOf, type InstanceRef } from '../shared/instance-ids.ts';
 import { instanceStates } from '../shared/instance-reading.ts';
 import { requestInvalid } from './camunda-request.ts';
-import { MAX_COMPARED, tooWide } from './engine-instances.ts';
+import { MAX_COMPARED } from './engine-instances.ts';
 import { equalToAll } from './variable-conditions.ts';
 import { isNote } from './variables.ts';
 

@@ -100,7 +100,7 @@ function dispositionOf(filename: string): string {
   return `attachment; filename="${plain}"; filename*=UTF-8''${escaped}`;
 }
 
-function put(body: unknown, name: string): Context {
+export function put(body: unknown, name: string): Context {
   return readVariables({ [checkName(name)]: body ?? {} }, 'the body');
 }
 
@@ -115,12 +115,12 @@ function checkName(name: string): string {
 }
 
 /** A deleted variable is null from then on, which is all that an expression can tell. */
-function deleted(name: string): Context {
+export function deleted(name: string): Context {
   checkName(name);
   return { [name]: null, [noteOf(name)]: null };
 }
 
-function modified(fields: CamundaFields): Context {
+export function modified(fields: CamundaFields): Context {
   const gone = (fields.texts('deletions') ?? []).flatMap((name) => Object.entries(deleted(name)));
   const changed = readVariables(fields.raw('modifications') ?? {}, 'modifications');
   return { ...Object.fromEntries(gone), ...changed };

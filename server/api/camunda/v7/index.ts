@@ -1,4 +1,3 @@
-/** The REST API of Camunda 7 at `/engine-rest`. */
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -9,8 +8,14 @@ import { deploymentRoutes } from './engine-deployments.ts';
 import { instanceRoutes } from './engine-instances.ts';
 import { messageRoute } from './engine-messages.ts';
 import { variableRoutes } from './engine-variables.ts';
+import { activityTreeRoute } from './operations/activity-tree.ts';
 import { decisionRoutes } from './operations/decisions.ts';
+import { historyRoutes } from './operations/history.ts';
+import { incidentRoutes } from './operations/incidents.ts';
 import { signalRoute } from './operations/signals.ts';
+/** The REST API of Camunda 7 at `/engine-rest`. */
+import { taskUpdateRoutes } from './operations/task-updates.ts';
+import { variableInstanceRoutes } from './operations/variable-instances.ts';
 import { route } from './protocol.ts';
 import { fetchRoute } from './task-fetch.ts';
 import { taskQueryRoutes } from './task-queries.ts';
@@ -42,5 +47,10 @@ export function camunda7Routes(services: Services): readonly Route[] {
     ...instanceRoutes,
     ...variableRoutes,
     ...userTaskRoutes,
+    ...taskUpdateRoutes,
+    activityTreeRoute,
+    ...historyRoutes,
+    ...incidentRoutes,
+    ...variableInstanceRoutes,
   ].map((bind) => bind(services));
 }

@@ -11,21 +11,27 @@ import {
   readTaskErrors,
   type CompatTask,
   type CompatTaskFilter,
-  type CompatTaskOrder,
 } from '../../../../engine/store/queries/compat-tasks.ts';
 import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { readSensitiveData } from '../../views/sensitive-data.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { clientIdOfTask, resolveInstances } from '../shared/instance-ids.ts';
-import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
+import { bodyFields, queryFields, type CamundaFields } from './camunda-request.ts';
 import { NO_TENANT, parseDefinitionId } from './engine-ids.ts';
-import { MAX_RESULTS, PAGE_PARAMETERS, readPage, inAll, type SearchCall } from './engine-queries.ts';
+import {
+  MAX_RESULTS,
+  PAGE_PARAMETERS,
+  readOrders,
+  readPage,
+  dateOf,
+  inAll,
+  type SearchCall,
+} from './engine-queries.ts';
 import { route } from './protocol.ts';
 import { taskModels } from './task-model.ts';
 import { taskIdOf } from './task-request.ts';
 import { taskView } from './task-view.ts';
-import { readCamundaDate } from './typed-values.ts';
 
 const FILTERS = [
   ...[
@@ -115,7 +121,7 @@ async function listTopicNames({ database }: Services, { query: fields, scope }: 
 
 /** Over `MAX_RESULTS` without a page is refused: a list that ends where nobody said is a wrong one. */
 async function list(services: Services, { query, body, scope }: SearchCall): Promise<Answer> {
-  const orders = body === undefined ? ordersOfQuery(query) : ordersOfBody(body);
+  const orders = readOrders(body ?? query, COMPAT_TASK_ORDERS);
   const { offset, limit } = readPage(query);
   const filter = await readFilter(services.database, body ?? query, scope);
   if (filter === null || limit === 0) return jsonAnswer(200, []);
@@ -210,40 +216,4 @@ function choice(fields: CamundaFields, name: string, opposite: string): boolean 
 
 function isContradiction(fields: CamundaFields, name: string, opposite: string): boolean {
   return fields.flag(name) === true && fields.flag(opposite) === true;
-}
-
-function dateOf(fields: CamundaFields, name: string): Date | null {
-  const text = fields.text(name);
-  if (text === null) return null;
-  const date = readCamundaDate(text);
-  if (date === null)
-    throw fields.refuse(name, "must be as yyyy-MM-dd'T'HH:mm:ss.SSSZ, such as 2026-03-01T10:00:00.000+0000");
-  return date;
-}
-
-function ordersOfQuery(fields: CamundaFields): readonly CompatTaskOrder[] {
-  if (fields.has('sortBy')) return [orderOf(fields)];
-  if (fields.has('sortOrder')) throw fields.refuse('sortOrder', 'is given without sortBy');
-  return [];
-}
-
-function ordersOfBody(fields: CamundaFields): readonly CompatTaskOrder[] {
-  const sorting = fields.raw('sorting') ?? [];
-  if (!Array.isArray(sorting) || sorting.length > 10)
-    throw fields.refuse('sorting', 'must be an array of at most 10 orders');
-  return sorting.map((order: unknown, index) =>
-    orderOf(new CamundaFields(order, QUERY_ORDER, `sorting[${String(index)}].`)),
-  );
-}
-
-function orderOf(fields: CamundaFields): CompatTaskOrder {
-  const by = fields.text('sortBy');
-  const direction = fields.text('sortOrder');
-  if (direction !== 'asc' && direction !== 'desc') throw fields.refuse('sortOrder', 'must be asc or desc');
-  if (by !== null && isOrder(by)) return { by, direction };
-  throw fields.refuse('sortBy', `must be one of ${Object.keys(COMPAT_TASK_ORDERS).join(', ')}`);
-}
-
-function isOrder(name: string): name is CompatTaskOrder['by'] {
-  return Object.hasOwn(COMPAT_TASK_ORDERS, name);
 }

@@ -100,7 +100,7 @@ function get(
   const options = { grant, checksScope: true, query: queryFields(known) } as const;
   return route('GET', `task/{id}${path}`, options, async (services, call) => {
     const tasks = new UserTasks(services, call);
-    return jsonAnswer(200, await answer(await tasks.find(idOf(call)), tasks, call.query, services));
+    return jsonAnswer(200, await answer(await tasks.find(userTaskIdOf(call)), tasks, call.query, services));
   });
 }
 
@@ -111,7 +111,7 @@ function post(
 ): CamundaRoute {
   const options = { grant: 'user-tasks:work', checksScope: true, body: bodyFields(known) } as const;
   return command('POST', `task/{id}/${path}`, options, (services, call) =>
-    act(new UserTasks(services, call), idOf(call), call.body),
+    act(new UserTasks(services, call), userTaskIdOf(call), call.body),
   );
 }
 
@@ -130,7 +130,7 @@ function complete(tasks: UserTasks, id: string, body: CamundaFields): Promise<un
   return tasks.complete(id, { variables: values, notes, isFormOptional: true });
 }
 
-function idOf({ params: { id = '' } }: CamundaCall): string {
+export function userTaskIdOf({ params: { id = '' } }: CamundaCall): string {
   if (!isUuid(id)) throw taskNotFound(id);
   return id.toLowerCase();
 }

@@ -1,11 +1,12 @@
-/**
- * Conditions on variables. In a query's URL they are `name_operator_value` with commas between, in a body objects with
- * `name`, `operator` and `value`; in a message's correlation keys typed values that are equal.
- */
 import { numberLiteral, readNumberLiteral } from '../../../../definitions/values/number-literal.ts';
 import { compare, isFeelNumber } from '../../../../definitions/values/number.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { ownProperty, Temporal, type Context, type Value } from '../../../../definitions/values/value.ts';
+/**
+ * Conditions on variables. In a query's URL they are `name_operator_value` with commas between, in a body objects with
+ * `name`, `operator` and `value`; in a message's correlation keys typed values that are equal.
+ */
+import { isLike, MAX_PATTERN_CHARACTERS } from '../shared/like.ts';
 import { CamundaFields } from './camunda-request.ts';
 
 export type VariableCondition = (variables: Context) => boolean;
@@ -25,7 +26,6 @@ const COMPARISONS: Readonly<Record<string, Comparison>> = {
 
 /** Enough for any query that a person writes; each is held against each instance that is read. */
 const MAX_CONDITIONS = 50;
-export const MAX_PATTERN_CHARACTERS = 500;
 
 /** None: the query has none. */
 export function readConditions(fields: CamundaFields, name: string): readonly VariableCondition[] {
@@ -116,57 +116,4 @@ function order(actual: Value, wanted: Value): -1 | 0 | 1 | null {
   if (isFeelNumber(left) && isFeelNumber(right)) return compare(left, right);
   if (typeof left !== 'string' || typeof right !== 'string') return null;
   return left === right ? 0 : left < right ? -1 : 1;
-}
-
-/** `%` stands for any text, `_` for one character. Linear in the text for each part between `%`: no pattern can hang it. */
-export function isLike(text: string, pattern: string): boolean {
-  const parts = pattern.split('%');
-  const [head = '', ...rest] = parts;
-  const tail = rest.pop();
-  if (tail === undefined) return text.length === pattern.length && fitsAt(text, pattern, 0);
-  if (text.length < head.length + tail.length || !fitsAt(text, head, 0)) return false;
-  const end = text.length - tail.length;
-  if (!fitsAt(text, tail, end)) return false;
-  let at = head.length;
-  for (const part of rest) {
-    at = indexOfPart(text, part, at);
-    if (at < 0 || at + part.length > end) return false;
-    at += part.length;
-  }
-  return true;
-}
-
-/** The shift-and search: it compares 32 characters of the part in one step. Trying each position took seconds for 10 MB. */
-function indexOfPart(text: string, part: string, from: number): number {
-  if (!part.includes('_')) return text.indexOf(part, from);
-  const words = (part.length + 31) >> 5;
-  const maskOf = (char: string): Int32Array => {
-    const mask = new Int32Array(words);
-    for (let index = 0; index < part.length; index += 1) {
-      if (part[index] === char || part[index] === '_')
-        mask[index >> 5] = (mask[index >> 5] ?? 0) | (1 << index);
-    }
-    return mask;
-  };
-  const masks = new Map(part.split('').map((char) => [char, maskOf(char)]));
-  const otherwise = maskOf('_');
-  // Bit n: the first n + 1 characters of the part fit the text up to here.
-  const fits = new Int32Array(words);
-  for (let at = from; at < text.length; at += 1) {
-    const mask = masks.get(text.charAt(at)) ?? otherwise;
-    for (let word = 0, carry = 1; word < words; word += 1) {
-      const before = fits[word] ?? 0;
-      fits[word] = ((before << 1) | carry) & (mask[word] ?? 0);
-      carry = before >>> 31;
-    }
-    if ((fits[words - 1] ?? 0) & (1 << (part.length - 1))) return at + 1 - part.length;
-  }
-  return -1;
-}
-
-function fitsAt(text: string, part: string, at: number): boolean {
-  for (let index = 0; index < part.length; index += 1) {
-    if (part[index] !== '_' && part[index] !== text[at + index]) return false;
-  }
-  return true;
 }

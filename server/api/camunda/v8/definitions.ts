@@ -9,7 +9,7 @@ import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { OutgoingRow } from '../../../../engine/ports/transport.ts';
 import type { Services } from '../../services.ts';
 import { notFound } from '../shared/camunda-route.ts';
-import { allDeployments, versionNumbers } from '../shared/live-definitions.ts';
+import { versionNumberOf } from '../shared/live-definitions.ts';
 import { definitionKeyOf, definitionPlaceOf } from './keys.ts';
 import { tenantIdOf } from './tenants.ts';
 
@@ -18,24 +18,6 @@ export interface Definition {
   readonly processDefinitionId: string;
   readonly processDefinitionVersion: number;
   readonly tenantId: string;
-}
-
-/** A guess: long enough that busy workers cost no statement a poll, short enough that nobody waits for a new number. */
-const NUMBERS_KEPT_MS = 5_000;
-
-/** Of each server, by deployment. */
-const keptNumbers = new WeakMap<Services, { numbers: ReadonlyMap<string, number>; readAtMs: number }>();
-
-/** The version number of all that the deployment has. */
-export async function versionNumberOf(services: Services, deploymentId: string): Promise<number> {
-  let kept = keptNumbers.get(services);
-  if (kept?.numbers.has(deploymentId) !== true || performance.now() - kept.readAtMs > NUMBERS_KEPT_MS) {
-    const numbers = versionNumbers(await allDeployments(services.database, null));
-    kept = { numbers, readAtMs: performance.now() };
-    keptNumbers.set(services, kept);
-  }
-  // What has a model and no row was deployed by nobody: only a deployment that is being removed.
-  return kept.numbers.get(deploymentId) ?? 1;
 }
 
 /** @throws SUTRA.COMPAT.NOT_FOUND when this replica cannot read the deployment; it can read all that is live. */
@@ -54,17 +36,23 @@ export function definitionsIn(model: PackageModel, version: number): readonly De
   return processIdsOf(model).map((processId) => definitionIn(model, processId, version));
 }
 
-/** The deployment and the process that a key is of. @throws SUTRA.COMPAT.NOT_FOUND */
-export async function processOfKey(
-  { deployments }: Services,
-  key: string,
-  scope: Scope,
-): Promise<{ readonly model: PackageModel; readonly processId: string }> {
+interface KeyedProcess {
+  readonly model: PackageModel;
+  readonly processId: string;
+}
+
+/** The deployment and the process that a key is of. Null: there is none. */
+export async function findProcess({ deployments }: Services, key: string): Promise<KeyedProcess | null> {
   const place = definitionPlaceOf(key);
   const model = place === null ? null : await deployments.model(place.deploymentId);
   const processId = model === null || place === null ? undefined : processIdsOf(model)[place.index - 1];
-  if (model !== null && processId !== undefined && isInScope(scope, model.identity))
-    return { model, processId };
+  return model === null || processId === undefined ? null : { model, processId };
+}
+
+/** @throws SUTRA.COMPAT.NOT_FOUND */
+export async function processOfKey(services: Services, key: string, scope: Scope): Promise<KeyedProcess> {
+  const found = await findProcess(services, key);
+  if (found !== null && isInScope(scope, found.model.identity)) return found;
   throw notFound(`Expected to find a process definition with key ${key.slice(0, 50)}, but none was found.`);
 }
 

@@ -1,9 +1,10 @@
-/** The REST API of Camunda 8 at `/v2`, as far as workers and those who start processes need it. */
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { activateJobsRoute } from './activate-jobs.ts';
 import { decisionRoute } from './decisions.ts';
 import { deploymentsRoute } from './deployments.ts';
+/** The REST API of Camunda 8 at `/v2`. */
+import { incidentRoutes } from './incidents.ts';
 import { messageRoutes } from './messages.ts';
 import { processInstanceRoutes } from './process-instances.ts';
 import { reportJobsRoutes } from './report-jobs.ts';
@@ -11,6 +12,7 @@ import { signalRoute } from './signals.ts';
 import { startProcessRoute } from './start-process.ts';
 import { topologyRoute } from './topology.ts';
 import { userTaskRoutes } from './user-tasks.ts';
+import { variableRoutes } from './variables.ts';
 
 export function camunda8Routes(services: Services): readonly Route[] {
   return [
@@ -18,6 +20,8 @@ export function camunda8Routes(services: Services): readonly Route[] {
     ...reportJobsRoutes,
     startProcessRoute,
     ...processInstanceRoutes,
+    ...incidentRoutes,
+    ...variableRoutes,
     ...userTaskRoutes,
     ...messageRoutes,
     signalRoute,

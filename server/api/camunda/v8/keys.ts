@@ -4,13 +4,15 @@
  * | key of                    | value                                                                       |
  * |---------------------------|-----------------------------------------------------------------------------|
  * | job, process instance     | the 128 bits of the UUID                                                    |
+ * | variable, inner scope     | as the instance's, then 64 bits of a hash                                   |
  * | deployment                | the 96 bits of `dep-` and 24 hex digits, then 16 bits that are 0            |
  * | process definition, form… | as the deployment's, ending in the id's position in the sorted list, from 1 |
  *
  * K1 Every id has one key, and `idOf(keyOf(id)) === id`. A string that no id produces is not a key.
- * K2 A key has up to 39 digits. That exceeds a Java `long`, and the 25 digits that the clients' response validation allows.
+ * K2 A key has up to 39 digits, or 58 inside an instance. That exceeds a Java `long`, and the 25 digits that the clients' response validation allows.
  */
 const UUID_BITS = 128n;
+const INNER_BITS = 64n;
 const INDEX_BITS = 16n;
 const MAX_INDEX = (1n << INDEX_BITS) - 1n;
 const DEPLOYMENT_BITS = 96n;
@@ -28,6 +30,21 @@ export function idOf(key: string): string | null {
   if (bits >> UUID_BITS !== 0n) return null;
   const hex = bits.toString(16).padStart(32, '0');
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
+}
+
+/** Of an instance's id, or of a variable's or a scope's, which is that and 16 hex digits after a colon. */
+export function innerKeyOf(id: string): string {
+  return keyOf(id.replace(':', ''));
+}
+
+/** Null: nothing has that key. */
+export function innerIdOf(key: string): string | null {
+  if (!/^[1-9]\d{39,57}$/.test(key)) return idOf(key);
+  const instanceId = idOf(String(BigInt(key) >> INNER_BITS));
+  return (
+    instanceId &&
+    `${instanceId}:${BigInt.asUintN(Number(INNER_BITS), BigInt(key)).toString(16).padStart(16, '0')}`
+  );
 }
 
 /** `index` 0: of the deployment itself. */

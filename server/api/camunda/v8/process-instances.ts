@@ -1,62 +1,130 @@
-/** `GET /v2/process-instances/{key}` and its cancellation. */
+/** Camunda 8's `process-instances` resource: search, state and cancellation. */
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { CalledInstanceRow } from '../../../../engine/store/queries/called-instances.ts';
-import { countLiveInstances } from '../../../../engine/store/queries/compat-instances.ts';
-import { readInstanceStanding, type InstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
-import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { ownProperty } from '../../../../definitions/values/value.ts';
+import type { FoundInstance } from '../../../../engine/store/queries/compat-search.ts';
+import { UUID_PART } from '../../../../engine/store/queries/list.ts';
+import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
 import { calledAmong } from '../shared/instance-ids.ts';
+import { findOne, instances, isIn, type Criterion } from '../shared/lists/listing.ts';
 import { definitionOf } from './definitions.ts';
 import { idOf, keyOf } from './keys.ts';
 import { route, command } from './protocol.ts';
-import { optionalBody, type RequestBody } from './request-body.ts';
+import { optionalBody, RequestBody } from './request-body.ts';
+import {
+  byDefinitionKey,
+  byTenant,
+  is,
+  key,
+  oneOf,
+  search,
+  searchBody,
+  textTest,
+  time,
+  type Resource,
+} from './search.ts';
 
 /** One that has failed can be repaired and go on: there it is active, with an incident. */
 const STATES = {
-  running: 'ACTIVE',
-  failed: 'ACTIVE',
+  active: 'ACTIVE',
   completed: 'COMPLETED',
-  terminated: 'TERMINATED',
-} as const satisfies Readonly<Record<InstanceStanding['status'], string>>;
+  cancelled: 'TERMINATED',
+  interrupted: 'TERMINATED',
+} as const;
+
+const MAX_VARIABLE_FILTERS = 50;
+
+const resource: Resource<FoundInstance> = {
+  listing: instances,
+  idShape: UUID_PART,
+  filters: {
+    processInstanceKey: key('instanceId'),
+    parentProcessInstanceKey: key('parentId'),
+    processDefinitionId: is('processId'),
+    processDefinitionKey: byDefinitionKey,
+    state: oneOf('outcome', {
+      ACTIVE: ['active'],
+      COMPLETED: ['completed'],
+      TERMINATED: ['cancelled', 'interrupted'],
+    }),
+    hasIncident: (filter, name) => [isIn('hasIncident', filter.optionalBoolean(name))],
+    startDate: time('startedAt'),
+    endDate: time('endedAt'),
+    tenantId: byTenant,
+    variables: byVariables,
+  },
+  orders: {
+    processInstanceKey: 'instanceId',
+    processDefinitionId: 'processId',
+    startDate: 'startedAt',
+    endDate: 'endedAt',
+    tenantId: 'tenant',
+  },
+  view: instanceView,
+};
 
 const PATH = 'process-instances/{processInstanceKey}';
 const cancellation = optionalBody(['operationReference']);
 
 export const processInstanceRoutes = [
-  route('GET', PATH, { grant: 'read' }, getInstance),
+  route('POST', 'process-instances/search', { grant: 'read', body: searchBody(resource) }, (services, call) =>
+    search(resource, services, call),
+  ),
+  route('GET', PATH, { grant: 'read' }, async (services, call) =>
+    jsonAnswer(200, await instanceView(await requireInstance(services, call), services)),
+  ),
   command('POST', `${PATH}/cancellation`, { grant: 'instances:write', body: cancellation }, cancelInstance),
 ];
 
-async function getInstance(services: Services, { params }: CamundaCall): Promise<Answer> {
-  const instanceId = instanceIdOf(params);
-  const [called] = await calledAmong(services.database, [instanceId]);
-  const standing = await (called === undefined
-    ? readInstanceStanding(services.database, instanceId)
-    : standingOf(services, called));
-  if (standing === null) throw noInstance(params);
-  const { deploymentId, processId, status, createdAt, endedAt, hasIncident } = standing;
-  const definition = await definitionOf(services, standing);
-  const name = (await services.deployments.model(deploymentId))?.processes.get(processId)?.name ?? processId;
-  return jsonAnswer(200, {
-    processInstanceKey: params['processInstanceKey'],
-    ...(called && {
-      parentProcessInstanceKey: keyOf(called.parentId),
-      rootProcessInstanceKey: keyOf(called.instanceId),
-    }),
-    ...definition,
-    processDefinitionName: name,
-    state: STATES[status],
-    startDate: createdAt.toISOString(),
-    ...(endedAt === null ? {} : { endDate: endedAt.toISOString() }),
-    hasIncident,
-    tags: [],
+/** @throws EngineError SUTRA.COMPAT.NOT_FOUND */
+export async function requireInstance(
+  services: Services,
+  { params, scope }: CamundaCall,
+): Promise<FoundInstance> {
+  const found = await findOne(instances, services, scope, isIn('instanceId', instanceIdOf(params)));
+  if (found === null) throw noInstance(params);
+  return found;
+}
+
+/** As in Camunda, a value is compared as its JSON text. */
+function byVariables(filter: RequestBody, field: string): readonly Criterion<FoundInstance>[] {
+  const given = filter.raw(field);
+  if (!Array.isArray(given) || given.length > MAX_VARIABLE_FILTERS)
+    throw filter.refusal(field, `must be a list of at most ${MAX_VARIABLE_FILTERS} entries`);
+  return given.map((item: unknown) => {
+    const entry = new RequestBody(item, ['name', 'value'], `filter.${field}`);
+    const [name, isWanted] = [entry.text('name'), textTest(entry, 'value')];
+    if (!entry.has('value')) throw entry.refusal('value', 'is required');
+    return {
+      holdsIn: ({ variables, scopes, withoutCopies }) =>
+        [variables, ...scopes.map((scope) => scope.variables)].some((own) => {
+          const value = ownProperty(withoutCopies(own ?? {}), name);
+          return value !== undefined && isWanted(toPlainJson(value));
+        }),
+    };
   });
 }
 
-async function standingOf({ database }: Services, called: CalledInstanceRow): Promise<InstanceStanding> {
-  const count = await countLiveInstances(database, { scope: null, ids: [called.id], hasIncident: true });
-  return { ...called, failureCode: null, hasIncident: count > 0 };
+async function instanceView(row: FoundInstance, services: Services): Promise<object> {
+  const { deploymentId, processId, parentId, endedAt } = row;
+  const process = (await services.deployments.model(deploymentId))?.processes.get(processId);
+  return {
+    processInstanceKey: keyOf(row.id),
+    ...(parentId !== null && {
+      parentProcessInstanceKey: keyOf(parentId),
+      rootProcessInstanceKey: keyOf(row.rootId),
+    }),
+    ...(await definitionOf(services, row)),
+    processDefinitionName: process?.name ?? processId,
+    ...(process?.versionTag !== undefined && { processDefinitionVersionTag: process.versionTag }),
+    state: STATES[row.outcome],
+    startDate: row.startedAt.toISOString(),
+    ...(endedAt !== null && { endDate: endedAt.toISOString() }),
+    hasIncident: row.hasIncident,
+    tags: [],
+  };
 }
 
 /** As in Camunda 8, only a root can be cancelled. */

@@ -1,7 +1,12 @@
-/** Camunda 8's `user-tasks` resource. Only open tasks exist, so every task is in the state `CREATED`. */
-import { isUserName } from '../../../../definitions/model/user-task.ts';
+import {
+  CORRECTED_SETTINGS,
+  isUserName,
+  USER_TASK_SETTINGS,
+} from '../../../../definitions/model/user-task.ts';
 import { parseZonedTime } from '../../../../definitions/time/calendar-text.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+/** Camunda 8's `user-tasks` resource. Only open tasks exist, so every task is in the state `CREATED`. */
+import type { Value } from '../../../../definitions/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type {
   UserTaskFilter,
@@ -14,10 +19,12 @@ import type { TaskReading } from '../../user-tasks/task-reading.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { clientIdOf, resolveInstance } from '../shared/instance-ids.ts';
-import { definitionOf, processOfKey, versionNumberOf } from './definitions.ts';
+import { versionNumberOf } from '../shared/live-definitions.ts';
+import { definitionOf, processOfKey } from './definitions.ts';
 import { idOf, keyOf } from './keys.ts';
 import { route, command } from './protocol.ts';
 import { optionalBody, RequestBody, requiredBody } from './request-body.ts';
+import { MAX_COUNTED, readPage, readSort, shownCursor } from './search.ts';
 import { tenantIdOf, tenantOf } from './tenants.ts';
 
 const PATH = 'user-tasks/{userTaskKey}';
@@ -25,9 +32,6 @@ const FILTERS = [
   ...['state', 'assignee', 'candidateGroup', 'candidateUser', 'elementId', 'tenantId', 'dueDate'],
   ...['userTaskKey', 'processDefinitionId', 'processDefinitionKey', 'processInstanceKey'],
 ];
-/** Camunda stops counting there too. */
-export const MAX_COUNTED_TASKS = 10_000;
-export const MAX_TASKS_PER_PAGE = 1_000;
 
 const reading = { grant: 'user-tasks:read', checksScope: true } as const;
 const working = { grant: 'user-tasks:work', checksScope: true } as const;
@@ -41,6 +45,12 @@ export const userTaskRoutes = [
   ),
   route('GET', `${PATH}/form`, reading, getForm),
   route('POST', `${PATH}/variables/search`, { ...reading, body: optionalBody(SEARCH) }, searchVariables),
+  command(
+    'PATCH',
+    PATH,
+    { ...working, grant: 'instances:write', body: requiredBody(['changeset', 'action']) },
+    update,
+  ),
   command('POST', `${PATH}/assignment`, { ...working, body: assignment }, assign),
   command('DELETE', `${PATH}/assignee`, working, (services, call) =>
     new UserTasks(services, call).unclaim(taskIdOf(call)),
@@ -95,6 +105,26 @@ function assign(services: Services, call: CamundaCall<RequestBody>): Promise<unk
   return isClaim ? tasks.claim(taskIdOf(call), assignee) : tasks.assign(taskIdOf(call), assignee);
 }
 
+/** Null keeps a setting. An empty date or list clears it. */
+async function update(services: Services, call: CamundaCall<RequestBody>): Promise<void> {
+  const names = Object.entries(CORRECTED_SETTINGS).filter(([name]) => name !== 'assignee');
+  const changeset = call.body.object(
+    'changeset',
+    names.map(([name]) => name),
+  );
+  const settings = names
+    .filter(([name]) => changeset.has(name))
+    .map(([name, setting]) => {
+      const [given, { read, wanted }] = [changeset.raw(name) as Value, USER_TASK_SETTINGS[setting]];
+      const fact = given === '' ? null : read(given, () => NaN);
+      if (fact === undefined)
+        throw changeset.refusal(name, `must be ${name.endsWith('Date') ? 'a date and time' : wanted}`);
+      return [setting, fact] as const;
+    });
+  const tasks = new UserTasks(services, call);
+  await tasks.update(await tasks.find(taskIdOf(call)), { settings: Object.fromEntries(settings) });
+}
+
 function complete(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const tasks = new UserTasks(services, call);
   return tasks.complete(taskIdOf(call), { variables: call.body.variables(), isFormOptional: true });
@@ -114,40 +144,25 @@ async function search(services: Services, call: CamundaCall<RequestBody>): Promi
     scope,
     new RequestBody(body.raw('filter') ?? {}, FILTERS, 'filter'),
   );
-  const { rows, nextCursor } = await tasks.list(filter, readPage(body));
-  const count = await tasks.count(filter, MAX_COUNTED_TASKS + 1);
+  const { rows, nextCursor } = await tasks.list(filter, taskPageOf(body));
+  const count = await tasks.count(filter, MAX_COUNTED + 1);
   const items = [];
   for (const task of rows) items.push(await taskView(services, task));
   const page = {
-    totalItems: Math.min(count, MAX_COUNTED_TASKS),
-    hasMoreTotalItems: count > MAX_COUNTED_TASKS,
+    totalItems: Math.min(count, MAX_COUNTED),
+    hasMoreTotalItems: count > MAX_COUNTED,
   };
-  return jsonAnswer(200, { items, page: nextCursor === null ? page : { ...page, endCursor: nextCursor } });
+  return jsonAnswer(200, { items, page: nextCursor === null ? page : { ...page, endCursor: shownCursor(nextCursor) } });
 }
 
-function readPage(body: RequestBody): UserTaskPageRequest {
-  const page = new RequestBody(body.raw('page') ?? {}, ['limit', 'from', 'after'], 'page');
-  const [limit, offset] = [page.optionalInteger('limit') ?? 100, page.optionalInteger('from') ?? 0];
-  if (limit < 1 || limit > MAX_TASKS_PER_PAGE)
-    throw page.refusal('limit', `must be from 1 to ${MAX_TASKS_PER_PAGE}`);
-  if (offset < 0 || offset > MAX_COUNTED_TASKS)
-    throw page.refusal('from', `must be from 0 to ${MAX_COUNTED_TASKS}; use after`);
-  const sorts = body.raw('sort') ?? [];
-  if (!Array.isArray(sorts) || sorts.length > 1)
-    throw body.refusal('sort', 'must be a list of at most one entry');
-  const sort = new RequestBody(sorts[0] ?? { field: 'creationDate' }, ['field', 'order'], 'sort');
-  const [field, direction] = [sort.text('field'), sort.optionalText('order')?.toUpperCase() ?? 'ASC'];
-  const order = field === 'creationDate' ? 'created' : field === 'dueDate' ? 'due' : field;
-  if (order !== 'created' && order !== 'due' && order !== 'priority')
-    throw sort.refusal('field', 'must be creationDate, dueDate or priority');
-  if (direction !== 'ASC' && direction !== 'DESC') throw sort.refusal('order', 'must be ASC or DESC');
-  return {
-    limit,
-    offset,
-    cursor: page.optionalText('after'),
-    order,
-    isReversed: (direction === 'DESC') !== (order === 'priority'),
-  };
+function taskPageOf(body: RequestBody): UserTaskPageRequest {
+  const [sort] = readSort(
+    body,
+    { creationDate: 'created', dueDate: 'due', priority: 'priority' } as const,
+    1,
+  );
+  const { field: order = 'created', isDescending = false } = sort ?? {};
+  return { ...readPage(body), order, isReversed: isDescending !== (order === 'priority') };
 }
 
 async function readFilter(services: Services, scope: Scope, filter: RequestBody): Promise<UserTaskFilter> {

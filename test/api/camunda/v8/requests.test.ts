@@ -468,7 +468,7 @@ for (const target of testDatabases()) {
       test('only the job of a task listener takes a result', async () => {
         await start();
         const held = await activate();
-        const answer = await post(`/v2/jobs/${held.jobKey}/completion`, '{"result":{"type":"userTask"}}');
+        const answer = await post(`/v2/jobs/${held.jobKey}/completion`, '{"result":{"denied":true}}');
         assert.equal(answer.status, 400);
         assert.match((JSON.parse(answer.text) as Problem).detail, /^result /);
         await complete(held);

@@ -6,6 +6,7 @@ import { jsonAnswer, type Answer } from '../../../http/answer.ts';
 import type { Services } from '../../../services.ts';
 import { evaluateDecision } from '../../../views/evaluate-decision.ts';
 import { notFound, type CamundaCall } from '../../shared/camunda-route.ts';
+import { isLike, MAX_PATTERN_CHARACTERS } from '../../shared/like.ts';
 import {
   decisionsOfDeployment,
   liveDecisions,
@@ -18,7 +19,6 @@ import { camundaDate, NO_TENANT, parseDefinitionId } from '../engine-ids.ts';
 import { listRoutes, TENANT_PARAMETERS, tenantsOf } from '../engine-queries.ts';
 import { route } from '../protocol.ts';
 import { writeTyped, type CamundaVariable } from '../typed-values.ts';
-import { isLike, MAX_PATTERN_CHARACTERS } from '../variable-conditions.ts';
 import { readVariables } from '../variables.ts';
 
 const viewOf = (found: DeployedDecision): DefinitionView =>

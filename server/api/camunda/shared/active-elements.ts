@@ -1,0 +1,69 @@
+/** Where one instance is now, as Camunda sees it: a tree of the elements that have a token. It holds no variables. */
+import { getOrAdd } from '../../../../base/get-or-add.ts';
+import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
+import type { Snapshot, Token } from '../../../../engine/core/state/snapshot.ts';
+
+export interface ActiveElement {
+  readonly tokenId: number;
+  readonly elementId: string;
+  /** The token of the element around it. Null: the process. */
+  readonly parentTokenId: number | null;
+  /** It stands for a loop as a whole, and each run is an element inside it. */
+  readonly isLoop: boolean;
+  /** The failed tokens, and the idempotency keys of the calls, at it or hidden in it. */
+  readonly failedAt: Set<string>;
+  readonly keys: Set<string>;
+}
+
+export interface ActiveElements {
+  /** Each after its parent. */
+  readonly elements: readonly ActiveElement[];
+  /** The element that has the scope's variables. Null: the process. */
+  readonly ownerOf: (scopeId: number) => ActiveElement | null;
+  readonly timers: readonly { readonly waitId: number; readonly elementId: string; readonly dueAt: Date }[];
+}
+
+/** A call activity is a leaf, also if what it calls is no instance of its own. */
+export function activeElementsOf(snapshot: Snapshot, callId: number): ActiveElements {
+  const all = [snapshot, ...(snapshot.parts ?? [])];
+  const callIdOf = callIdsOf(snapshot);
+  const tokensIn = new Map<number, Token[]>();
+  for (const token of all.flatMap(({ tokens }) => tokens))
+    getOrAdd(tokensIn, token.scopeId, () => []).push(token);
+  const elements: ActiveElement[] = [];
+  const [byToken, owners] = [
+    new Map<number | null, ActiveElement>(),
+    new Map<number, ActiveElement | null>(),
+  ];
+  const calledScopes = new Set<number | null>();
+  // A scope comes after its parent.
+  for (const { id, parentId, ownerTokenId, kind, index } of all.flatMap(({ scopes }) => scopes)) {
+    if (callIdOf(id) !== callId) continue;
+    const owner = byToken.get(ownerTokenId) ?? null;
+    owners.set(id, owner);
+    if (id !== callId && (kind === 'called' || calledScopes.has(parentId))) calledScopes.add(id);
+    // A frame that only holds an activity's local variables is that activity.
+    const isHidden = calledScopes.has(id) || (kind === 'frame' && index === undefined);
+    for (const { id: tokenId, elementId, loop, state } of tokensIn.get(id) ?? []) {
+      const own = { tokenId, elementId, parentTokenId: owner?.tokenId ?? null, isLoop: loop !== undefined };
+      const element = (isHidden && owner) || { ...own, failedAt: new Set<string>(), keys: new Set<string>() };
+      if (element !== owner) elements.push(element);
+      if (state === 'failed') element.failedAt.add(elementId);
+      byToken.set(tokenId, element);
+      if (kind === 'frame') owners.set(id, element);
+    }
+  }
+  const timers = [];
+  for (const wait of all.flatMap(({ waits }) => waits)) {
+    const element = byToken.get(wait.tokenId);
+    if (wait.kind === 'call') element?.keys.add(wait.idempotencyKey);
+    if (wait.kind === 'timer' && (element !== undefined || owners.has(wait.scopeId ?? -1)))
+      timers.push({ waitId: wait.id, elementId: wait.elementId, dueAt: new Date(wait.dueAtMs) });
+  }
+  return { elements, ownerOf: (scopeId) => owners.get(scopeId) ?? null, timers };
+}
+
+/** Null stands for the process, whose activity instance has the id of the instance. */
+export function activityInstanceIdOf(instanceId: string, element: ActiveElement | null): string {
+  return element === null ? instanceId : `${element.elementId}:${instanceId}:${element.tokenId}`;
+}

@@ -1,0 +1,252 @@
+/**
+ * The lists that both Camunda APIs search. Each API is a table from its filters to conditions on the fields of these rows.
+ *
+ * L1 Every row has the fields of its instance. The database applies the conditions on those, and the caller's scope.
+ * L2 What is inside an instance is encrypted and in no index, so the instances are read one by one. A search that would
+ *    read too much is refused, never cut short. Without an order it stops reading when its page is full.
+ */
+import { heapLimits } from '../../../../../base/heap-limits.ts';
+import { memorySize } from '../../../../../definitions/values/memory-size.ts';
+import { MAX_RUNS } from '../../../../../engine/core/semantics/loops.ts';
+import {
+  incidentTable,
+  instanceTable,
+  isInstanceField,
+  type Cell,
+  type Condition,
+  type FoundIncident,
+  type FoundInstance,
+  type InstanceRelation,
+  type RowSearch,
+} from '../../../../../engine/store/queries/compat-search.ts';
+import type { Services } from '../../../services.ts';
+import { readSensitiveData } from '../../../views/sensitive-data.ts';
+import { tooWide } from '../camunda-route.ts';
+import { readInstanceState, type InstanceReading } from '../instance-reading.ts';
+
+export type FieldOf<Row> = (keyof Row & string) | InstanceRelation;
+
+/** What a filter asks for. `holds` is for what no field can say, and only for lists that L2 applies to. */
+export type Criterion<Row> =
+  | Condition<FieldOf<Row>>
+  | { readonly holds: (row: Row) => boolean }
+  | { readonly holdsIn: (reading: InstanceReading) => boolean };
+
+export interface Search<Row> extends Omit<RowSearch, 'conditions'> {
+  readonly criteria: readonly Criterion<Row>[];
+}
+
+export interface Listing<Row> {
+  find(services: Services, search: Search<Row>, offset: number, limit: number): Promise<readonly Row[]>;
+  /** With a `limit` it stops counting there, and where it would have to refuse. */
+  count(services: Services, search: Search<Row>, limit: number | null): Promise<Counted>;
+}
+
+export interface Counted {
+  readonly count: number;
+  /** There may be more. */
+  readonly isCut: boolean;
+}
+
+export function isIn<Field extends string>(field: Field, ...value: readonly Cell[]): Condition<Field> {
+  return { field, operator: 'in', value };
+}
+
+export function exists<Field extends string>(field: Field, value: boolean): Condition<Field> {
+  return { field, operator: 'exists', value };
+}
+
+/** Instances that one search reads whole. A guess: some megabytes, and about a second. */
+export const MAX_READ_INSTANCES = 500;
+/** Scopes and history entries that one search reads. The widest loop fits. */
+const MAX_READ_ITEMS = 3 * MAX_RUNS;
+
+/** What one search has read. */
+export class Reader {
+  readonly services: Services;
+  #itemCount = 0;
+  #last: InstanceReading | undefined;
+
+  constructor(services: Services) {
+    this.services = services;
+  }
+
+  /** With all its parts. Undefined: it has gone. */
+  async read(instanceId: string): Promise<InstanceReading | undefined> {
+    if (this.#last?.summary.id === instanceId) return this.#last;
+    this.#last = await readInstanceState(this.services, instanceId, MAX_READ_ITEMS);
+    this.spend(this.#last?.scopeCount ?? 0);
+    return this.#last;
+  }
+
+  /** @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
+  spend(itemCount: number): void {
+    this.#itemCount += itemCount;
+    if (this.#itemCount > MAX_READ_ITEMS)
+      throw tooWide(
+        `the instances have more than ${MAX_READ_ITEMS} scopes and history entries; ask for fewer instances`,
+      );
+  }
+}
+
+/** L2. @param rowsOf in the order of their ids, if the list has cursors */
+export function insideInstances<Row extends FoundInstance>(
+  rowsOf: (instance: FoundInstance, reader: Reader) => Promise<readonly Row[]>,
+): Listing<Row> {
+  /** Calls `take` for each match until it says that it has enough. @returns whether instances were left unread */
+  async function scan(
+    services: Services,
+    { scope, criteria }: Search<Row>,
+    take: (row: Row) => boolean,
+  ): Promise<boolean> {
+    const conditions = conditionsOf(criteria).filter(({ field }) => isInstanceField(field));
+    const found = await instanceTable.find(
+      services.database,
+      { scope, conditions, orders: [] },
+      0,
+      MAX_READ_INSTANCES + 1,
+    );
+    const reader = new Reader(services);
+    const tests = criteria.filter((each) => 'holdsIn' in each);
+    for (const instance of found.slice(0, MAX_READ_INSTANCES)) {
+      const reading = tests.length === 0 ? undefined : await reader.read(instance.id);
+      if (!tests.every(({ holdsIn }) => reading !== undefined && holdsIn(reading))) continue;
+      for (const row of await rowsOf(instance, reader))
+        if (criteria.every((each) => fits(row, each)) && take(row)) return false;
+    }
+    return found.length > MAX_READ_INSTANCES;
+  }
+  return {
+    find: async (services, search, offset, limit) => {
+      const { orders, after } = search;
+      const compare = (one: readonly Cell[], other: readonly Cell[]): number =>
+        compareKeys(orders, one, other);
+      const rows: Row[] = [];
+      let bytes = 0;
+      const isCut = await scan(services, search, (row) => {
+        if (after !== undefined && compare(keyOfRow(orders, row), after) <= 0) return false;
+        bytes += 'value' in row ? memorySize(row.value) : 0;
+        if (bytes > heapLimits.batchBytes && rows.length > 0)
+          throw tooWide('the variables are too large for one answer; ask for them by name, or for fewer');
+        return rows.push(row) >= offset + limit && orders.length === 0;
+      });
+      if (isCut) throw tooManyInstances();
+      // Stable, so that rows stay in their own order where the orders see no difference.
+      const key = (row: Row): readonly Cell[] => keyOfRow(orders, row).slice(0, -1);
+      return rows.sort((one, other) => compare(key(one), key(other))).slice(offset, offset + limit);
+    },
+    count: async (services, search, limit) => {
+      let count = 0;
+      const isCut = await scan(services, search, () => (count += 1) > (limit ?? Infinity));
+      if (isCut && limit === null) throw tooManyInstances();
+      return counted(count, limit, isCut);
+    },
+  };
+}
+
+function tooManyInstances(): Error {
+  return tooWide(
+    `more than ${MAX_READ_INSTANCES} process instances would have to be read; narrow the search to some instances or a definition`,
+  );
+}
+
+function counted(count: number, limit: number | null, isCut = false): Counted {
+  return { count: Math.min(count, limit ?? count), isCut: isCut || count > (limit ?? count) };
+}
+
+function conditionsOf<Row>(criteria: readonly Criterion<Row>[]): readonly Condition[] {
+  return criteria.filter((each) => 'field' in each);
+}
+
+/** Its values for the orders, then its id. */
+export function keyOfRow(orders: RowSearch['orders'], row: FoundInstance): readonly Cell[] {
+  return [...orders.map(({ field }) => Reflect.get(row, field) as Cell), row.id];
+}
+
+function compareKeys(orders: RowSearch['orders'], one: readonly Cell[], other: readonly Cell[]): number {
+  for (const [index, cell] of one.entries()) {
+    const [left, right] = [cell?.valueOf() ?? null, other[index]?.valueOf() ?? null];
+    if (left === right) continue;
+    if (left === null || right === null) return left === null ? 1 : -1;
+    return left < right === (orders[index]?.isDescending === true) ? 1 : -1;
+  }
+  return 0;
+}
+
+/** As the database would judge it. */
+export function holds(cell: Cell, condition: Condition): boolean {
+  if (condition.operator === 'exists') return (cell !== null) === condition.value;
+  if (!(condition.value instanceof Date))
+    return (
+      condition.value.some((each) => each?.valueOf() === cell?.valueOf()) === (condition.operator === 'in')
+    );
+  if (cell === null) return false;
+  const sign = Math.sign(Number(cell) - Number(condition.value));
+  return condition.operator.includes(sign === 0 ? '=' : sign < 0 ? '<' : '>');
+}
+
+function fits<Row extends FoundInstance>(row: Row, criterion: Criterion<Row>): boolean {
+  if (!('field' in criterion)) return 'holdsIn' in criterion || criterion.holds(row);
+  return isInstanceField(criterion.field) || holds(Reflect.get(row, criterion.field) as Cell, criterion);
+}
+
+/** A list that the database searches by itself. Its text is shown without sensitive values. */
+function inDatabase<Row extends FoundInstance>(
+  table: typeof instanceTable | typeof incidentTable,
+  textField: keyof Row & string,
+  otherwise?: Listing<Row>,
+): Listing<Row> {
+  const listingFor = ({ criteria }: Search<Row>): Listing<Row> =>
+    otherwise !== undefined && criteria.some((each) => !('field' in each)) ? otherwise : own;
+  const own: Listing<Row> = {
+    find: ({ database }, { criteria, ...search }, offset, limit) =>
+      table.find(database, { conditions: conditionsOf(criteria), ...search }, offset, limit) as Promise<
+        readonly Row[]
+      >,
+    count: async ({ database }, { criteria, ...search }, limit) =>
+      counted(
+        await table.count(database, { conditions: conditionsOf(criteria), ...search }, limit && limit + 1),
+        limit,
+      ),
+  };
+  return {
+    count: (services, search, limit) => listingFor(search).count(services, search, limit),
+    find: async (services, search, offset, limit) => {
+      const rows = [];
+      for (const row of await listingFor(search).find(services, search, offset, limit)) {
+        const text = row[textField];
+        if (typeof text !== 'string') rows.push(row);
+        else rows.push({ ...row, [textField]: (await readSensitiveData(services, row.rootId, row.deploymentId)).text(text) });
+      }
+      return rows;
+    },
+  };
+}
+
+export const instances = inDatabase<FoundInstance>(
+  instanceTable,
+  'businessKey',
+  insideInstances((instance) => Promise.resolve([instance])),
+);
+
+export const incidents = inDatabase<FoundIncident>(incidentTable, 'message');
+
+/** Null: the caller sees none with that id. */
+export async function findOne<Row extends FoundInstance>(
+  listing: Listing<Row>,
+  services: Services,
+  scope: RowSearch['scope'],
+  ...criteria: readonly Criterion<Row>[]
+): Promise<Row | null> {
+  return (await listing.find(services, { scope, criteria, orders: [] }, 0, 1))[0] ?? null;
+}
+
+/** The open incidents of one instance. A wide loop may have one for each run. */
+export function openIncidentsOf(
+  { services }: Reader,
+  instanceId: string,
+  ...criteria: readonly Criterion<FoundIncident>[]
+): Promise<readonly FoundIncident[]> {
+  const all = [isIn('instanceId', instanceId), exists('resolvedAt', false), ...criteria];
+  return incidents.find(services, { scope: null, criteria: all, orders: [] }, 0, MAX_RUNS);
+}

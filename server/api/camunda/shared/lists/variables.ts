@@ -1,0 +1,50 @@
+/**
+ * The variables of instances, each as a row. An ended root keeps its last values; an ended call or sub-process keeps none.
+ * Sensitive variables and those that hold their values are left out before any filter sees them.
+ */
+import { createHash } from 'node:crypto';
+import { TYPE_TAG } from '../../../../../definitions/values/camunda-object.ts';
+import { ownProperty, type Value } from '../../../../../definitions/values/value.ts';
+import type { FoundInstance } from '../../../../../engine/store/queries/compat-search.ts';
+import { activityInstanceIdOf } from '../active-elements.ts';
+import { insideInstances } from './listing.ts';
+
+export interface FoundVariable extends FoundInstance {
+  readonly name: string;
+  readonly value: Value;
+  /** The type that a client of Camunda 7 gave it. */
+  readonly note: Value | undefined;
+  /** The id of the instance for the process's own scope. Else as `id`: that and 16 hex digits after a colon. */
+  readonly scopeId: string;
+  readonly activityInstanceId: string;
+}
+
+export const variables = insideInstances<FoundVariable>(async (instance, reader) => {
+  const { instanceId } = instance;
+  const reading = await reader.read(instanceId);
+  if (reading === undefined) return [];
+  const { ownerOf } = reading.active();
+  const idOf = (text: string): string =>
+    `${instanceId}:${createHash('sha256').update(text).digest('hex').slice(0, 16)}`;
+  const scopes = [{ id: instance.callId, variables: reading.variables }, ...reading.scopes];
+  return scopes
+    .flatMap(({ id, variables: own }) => {
+      const scopeId = id === instance.callId ? instanceId : idOf(String(id));
+      const place = {
+        ...instance,
+        scopeId,
+        activityInstanceId: activityInstanceIdOf(instanceId, ownerOf(id)),
+      };
+      const shown = reading.withoutCopies(own ?? {});
+      return Object.entries(shown)
+        .filter(([name]) => !name.endsWith(TYPE_TAG))
+        .map(([name, value]) => ({
+          name,
+          value,
+          note: ownProperty(shown, name + TYPE_TAG),
+          ...place,
+          id: idOf(`${id} ${name}`),
+        }));
+    })
+    .sort((one, other) => (one.id < other.id ? -1 : 1));
+});

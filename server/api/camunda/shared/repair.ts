@@ -1,0 +1,22 @@
+/** Repairs what an incident is about, as the admin routes do. The route must have the grant `operate`. */
+import { requeueDelivery } from '../../../../engine/store/outbox/repair.ts';
+import type { FoundIncident } from '../../../../engine/store/queries/compat-search.ts';
+import type { Services } from '../../services.ts';
+import type { CamundaCall } from './camunda-route.ts';
+
+/** For a failed instance or a poisoned delivery. A task is repaired by giving it retries. */
+export async function repair(
+  { instances, database, relay, log }: Services,
+  { caller }: Pick<CamundaCall, 'caller'>,
+  { rootId, subjectId }: FoundIncident,
+): Promise<void> {
+  if (subjectId === null) {
+    await instances.by(caller.principal).run(rootId, { kind: 'retry' }, 'retried by a client of Camunda');
+    return;
+  }
+  const delivery = await requeueDelivery(database, subjectId);
+  // Somebody else has just repaired it.
+  if (delivery === null) return;
+  log.info('outbox.delivery-requeued', { deliveryId: subjectId, transport: delivery.transport });
+  relay.wake(new Set([delivery.transport]));
+}

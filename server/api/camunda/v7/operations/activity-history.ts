@@ -1,0 +1,179 @@
+/**
+ * Reads an instance's history as Camunda's historic activity instances.
+ *
+ * H1 An entry names an element but no token. Where several tokens are at one element, the earliest visit ends first. The
+ *    runs of a loop are told apart by their counter.
+ * H2 A gateway leaves an entry only if it has several outgoing flows, and only when it is left.
+ */
+import { getOrAdd } from '../../../../../base/get-or-add.ts';
+import { isActivity, type FlowNode, type ProcessDefinition } from '../../../../../definitions/model/model.ts';
+import { instanceTable, type FoundInstance } from '../../../../../engine/store/queries/compat-search.ts';
+import { readHistory } from '../../../../../engine/store/queries/instances.ts';
+import { entriesOf, type TimelineEntry } from '../../../views/timeline.ts';
+import { insideInstances, isIn, type Reader } from '../../shared/lists/listing.ts';
+import { activityFacts, type ActivityFacts } from './activity-types.ts';
+
+interface Visit extends ActivityFacts {
+  readonly id: string;
+  readonly parentActivityInstanceId: string;
+  readonly occurrence: number;
+  readonly enteredAt: Date;
+  leftAt: Date | null;
+  visitMs: number | null;
+  isCanceled: boolean;
+  calledId: string | null;
+}
+
+export type FoundActivity = FoundInstance & Readonly<Visit>;
+
+const TURNS_PER_READ = 1_000;
+const EVENTS: ReadonlySet<string> = new Set([
+  ...['entered', 'completed', 'interrupted', 'moved', 'flowTaken', 'retried'],
+  ...['migrated', 'elementMigrated'],
+]);
+
+/** The entries of the root that a search has read last, by call. Its called instances follow each other. */
+const lastRead = new WeakMap<Reader, { rootId: string; byCall: ReadonlyMap<unknown, TimelineEntry[]> }>();
+
+export const activities = insideInstances<FoundActivity>(async (instance, reader) => {
+  const { rootId, callId, processId } = instance;
+  const known = lastRead.get(reader);
+  const byCall = known?.rootId === rootId ? known.byCall : await readEntries(reader, rootId);
+  lastRead.set(reader, { rootId, byCall });
+  const earlier = (byCall.get(0) ?? []).flatMap(({ event, detail }) =>
+    event === 'migrated' ? [String(detail['from'])] : [],
+  );
+  const processes = [];
+  for (const deploymentId of new Set([instance.deploymentId, ...earlier.toReversed()]))
+    processes.push((await reader.services.deployments.model(deploymentId))?.processes.get(processId));
+  const visits = new Visits(instance.id, processes);
+  for (const entry of byCall.get(callId) ?? []) visits.take(entry);
+  for (const visit of visits.all) if (instance.endedAt !== null) end(visit, instance.endedAt, true);
+  await nameCalled(reader, instance, visits.all);
+  return visits.all.map((visit) => ({ ...instance, ...visit }));
+});
+
+async function readEntries(reader: Reader, rootId: string): Promise<Map<unknown, TimelineEntry[]>> {
+  const byCall = new Map<unknown, TimelineEntry[]>();
+  for (let after: number | undefined = 0; after !== undefined;) {
+    const turns = await readHistory(reader.services.database, rootId, after, TURNS_PER_READ);
+    const entries = turns.flatMap(entriesOf);
+    reader.spend(entries.length);
+    // Without the payloads of audited elements.
+    for (const { at, turn, event, elementId, detail } of entries)
+      if (EVENTS.has(event))
+        getOrAdd(byCall, detail['callId'] ?? 0, () => []).push({ at, turn, event, elementId, detail });
+    after = turns.at(-1)?.turn;
+  }
+  return byCall;
+}
+
+/** The calls of an element began in the order of its visits. */
+async function nameCalled(reader: Reader, { id }: FoundInstance, visits: readonly Visit[]): Promise<void> {
+  const calls = visits.filter(({ activityType }) => activityType === 'callActivity');
+  if (calls.length === 0) return;
+  const search = {
+    scope: null,
+    conditions: [isIn('parentId', id)],
+    orders: [{ field: 'callId', isDescending: true }],
+  };
+  const ids = new Map<string | null, string[]>();
+  for (const called of await instanceTable.find(reader.services.database, search, 0, calls.length))
+    getOrAdd(ids, called.callElementId, () => []).push(called.id);
+  for (const visit of calls) visit.calledId = ids.get(visit.activityId)?.pop() ?? null;
+}
+
+function end(visit: Visit, at: Date, isCanceled: boolean): void {
+  if (visit.leftAt !== null) return;
+  visit.leftAt = at;
+  visit.visitMs = at.getTime() - visit.enteredAt.getTime();
+  // An error or terminate end event interrupts its scope, and has done its work by that.
+  visit.isCanceled = isCanceled && !visit.activityType.endsWith('EndEvent');
+}
+
+class Visits {
+  readonly all: Visit[] = [];
+  readonly #instanceId: string;
+  /** The present one, then those that the instance was migrated from. */
+  readonly #processes: readonly (ProcessDefinition | undefined)[];
+  /** By element, then by the counter of the run. The element as a whole has none. */
+  readonly #open = new Map<string, Map<unknown, Visit[]>>();
+  /** Failed elements that this turn runs again. Those that are entered again go on with their visit. */
+  #retried: TimelineEntry[] = [];
+  readonly #latest = new Map<string, Visit>();
+  #previous: TimelineEntry | undefined;
+
+  constructor(instanceId: string, processes: readonly (ProcessDefinition | undefined)[]) {
+    this.#instanceId = instanceId;
+    this.#processes = processes;
+  }
+
+  take(entry: TimelineEntry): void {
+    const { event, elementId, detail, at, turn } = entry;
+    // Not found: it is of a called process that is no instance of its own.
+    const node = this.#processes.map((process) => process?.nodes.get(elementId ?? '')).find(Boolean);
+    if (node === undefined) return;
+    if (turn !== this.#previous?.turn) this.#retried = [];
+    const { loopCounter } = detail;
+    const open = this.#openAt(node.id, loopCounter);
+    if (event === 'retried') this.#retried.push(entry);
+    else if (event === 'entered') {
+      const again = open.length === 0 ? -1 : this.#retried.findIndex((each) => each.elementId === node.id);
+      if (again >= 0) this.#retried.splice(again, 1);
+      else open.push(this.#begin(node, at, loopCounter !== undefined));
+    } else if (event === 'flowTaken') {
+      if (node.kind.endsWith('Gateway') && !this.#isSameFork(node, entry))
+        end(this.#begin(node, at, false), at, false);
+    } else if (event === 'elementMigrated') this.#migrate(node.id, String(detail['to']));
+    else this.#leave(node.id, loopCounter, at, event !== 'completed');
+    this.#previous = entry;
+  }
+
+  #openAt(elementId: string, loopCounter?: unknown): Visit[] {
+    return getOrAdd(
+      getOrAdd(this.#open, elementId, () => new Map<unknown, Visit[]>()),
+      loopCounter,
+      () => [],
+    );
+  }
+
+  #begin(node: FlowNode, enteredAt: Date, isRun: boolean): Visit {
+    const facts = activityFacts(node, !isRun && isActivity(node) && node.loop !== null);
+    const occurrence = this.all.length + 1;
+    const around = isRun ? this.#openAt(node.id).at(-1) : this.#latest.get(node.parentId);
+    const visit = {
+      id: `${node.id}:${this.#instanceId}:h${occurrence}`,
+      parentActivityInstanceId: around?.id ?? this.#instanceId,
+      ...{ occurrence, enteredAt, leftAt: null, visitMs: null, isCanceled: false, calledId: null },
+      ...facts,
+    };
+    this.all.push(visit);
+    this.#latest.set(node.id, visit);
+    return visit;
+  }
+
+  #leave(elementId: string, loopCounter: unknown, at: Date, isCanceled: boolean): void {
+    const open = this.#openAt(elementId, loopCounter);
+    const visit = open.shift();
+    if (visit !== undefined) end(visit, at, isCanceled);
+    if (loopCounter !== undefined || open.length > 0) return;
+    // Runs that their loop has cut short have no entry.
+    for (const run of [...(this.#open.get(elementId)?.values() ?? [])].flat()) end(run, at, true);
+    this.#open.delete(elementId);
+  }
+
+  #migrate(from: string, to: string): void {
+    for (const [loopCounter, visits] of this.#open.get(from) ?? [])
+      this.#openAt(to, loopCounter).push(...visits.splice(0));
+  }
+
+  /** A gateway writes one entry for each flow that it takes, in the order of its flows. */
+  #isSameFork({ id, kind, outgoing }: FlowNode, { detail, turn }: TimelineEntry): boolean {
+    const previous = this.#previous;
+    if (previous?.event !== 'flowTaken' || previous.elementId !== id || previous.turn !== turn) return false;
+    return (
+      kind !== 'exclusiveGateway' &&
+      outgoing.indexOf(String(previous.detail['flowId'])) < outgoing.indexOf(String(detail['flowId']))
+    );
+  }
+}

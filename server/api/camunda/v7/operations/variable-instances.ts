@@ -1,0 +1,86 @@
+/** `variable-instance` for live instances, and `history/variable-instance` for ended ones too. Both have the last values. */
+import { hasBehaviour } from '../../../../../definitions/edition.ts';
+import type { Value } from '../../../../../definitions/values/value.ts';
+import type { Services } from '../../../services.ts';
+import { exists } from '../../shared/lists/listing.ts';
+import { variables, type FoundVariable } from '../../shared/lists/variables.ts';
+import type { CamundaFields } from '../camunda-request.ts';
+import { countsFromZero, shiftLoopCounter } from '../task-model.ts';
+import { equalToAll, readConditions, type VariableCondition } from '../variable-conditions.ts';
+import { noteOf, writeVariables } from '../variables.ts';
+import {
+  byDefinition,
+  insideById,
+  is,
+  like,
+  nulls,
+  placeOf,
+  queryRoutes,
+  TENANT_FILTERS,
+  type Query,
+} from './search.ts';
+
+const fitting = (conditions: readonly VariableCondition[], name?: string) =>
+  conditions.map((holds) => ({ holds: (row: FoundVariable) => holds({ [name ?? row.name]: row.value }) }));
+
+const common = {
+  listing: variables,
+  byId: insideById,
+  options: ['deserializeValues'],
+  filters: {
+    variableName: is('name'),
+    variableNameLike: like((row) => row.name),
+    processInstanceIdIn: is('instanceId'),
+    executionIdIn: is('instanceId'),
+    activityInstanceIdIn: is('activityInstanceId'),
+    ...TENANT_FILTERS,
+  },
+} satisfies Partial<Query<FoundVariable>>;
+
+export const variableInstanceRoutes = [
+  ...queryRoutes<FoundVariable>({
+    ...common,
+    path: 'variable-instance',
+    always: [exists('endedAt', false)],
+    filters: { ...common.filters, variableValues: (fields, name) => fitting(readConditions(fields, name)) },
+    orders: { variableName: 'name', activityInstanceId: 'activityInstanceId', tenantId: 'tenant' },
+    view: async (...given) => ({ ...(await variableView(...given)), batchId: null }),
+  }),
+  ...queryRoutes<FoundVariable>({
+    ...common,
+    path: 'history/variable-instance',
+    filters: {
+      ...common.filters,
+      variableNameIn: is('name'),
+      // What an exact JSON reader accepts is a plain value.
+      variableValue: (fields, name) => fitting(equalToAll({ [name]: fields.raw(name) as Value }), name),
+      processInstanceId: is('instanceId'),
+      processDefinitionId: byDefinition,
+      processDefinitionKey: is('processId'),
+    },
+    orders: { instanceId: 'instanceId', variableName: 'name', tenantId: 'tenant' },
+    view: async (row, ...others) => ({
+      ...(await variableView(row, ...others)),
+      processDefinitionKey: row.processId,
+      rootProcessInstanceId: row.rootId,
+      state: 'CREATED',
+      ...nulls('caseDefinitionKey caseDefinitionId createTime removalTime'),
+    }),
+  }),
+];
+
+async function variableView(row: FoundVariable, services: Services, query: CamundaFields): Promise<object> {
+  const { id, name, value, note = null, activityInstanceId } = row;
+  const process = (await services.deployments.model(row.deploymentId))?.processes.get(row.processId);
+  const own = { [name]: value, [noteOf(name)]: note };
+  const shown = row.scopeId !== row.instanceId && countsFromZero(process) ? shiftLoopCounter(own, -1) : own;
+  const isAsked = (query.flag('deserializeValues') ?? query.flag('deserializeValue')) === true;
+  return {
+    id,
+    name,
+    ...writeVariables(shown, null, isAsked && hasBehaviour(process, 'camunda7-deserialised-values'))[name],
+    ...(await placeOf(services, row)),
+    activityInstanceId,
+    ...nulls('caseInstanceId caseExecutionId taskId errorMessage'),
+  };
+}

@@ -1,0 +1,77 @@
+/** Camunda 8's `variables` resource. A value is its JSON text, and is never truncated. */
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import { notFound } from '../shared/camunda-route.ts';
+import { findOne, isIn, type Criterion } from '../shared/lists/listing.ts';
+import { variables, type FoundVariable } from '../shared/lists/variables.ts';
+import { innerIdOf, innerKeyOf, keyOf } from './keys.ts';
+import { route } from './protocol.ts';
+import { byTenant, key, search, searchBody, textTest, type Filter, type Resource } from './search.ts';
+import { tenantIdOf } from './tenants.ts';
+
+/** Such a key names its instance too, so that only this one is read. */
+function byInnerKey(field: 'id' | 'scopeId'): Filter<FoundVariable> {
+  return (filter, name) =>
+    key(field, innerIdOf)(filter, name).flatMap((condition): Criterion<FoundVariable>[] =>
+      condition.operator === 'in'
+        ? [condition, isIn('instanceId', ...condition.value.map((id) => String(id).slice(0, 36)))]
+        : [condition],
+    );
+}
+
+function byText(textOf: (row: FoundVariable) => string): Filter<FoundVariable> {
+  return (filter, name) => {
+    const isWanted = textTest(filter, name);
+    return [{ holds: (row) => isWanted(textOf(row)) }];
+  };
+}
+
+const resource: Resource<FoundVariable> = {
+  listing: variables,
+  idShape: /^[-0-9a-f]{36}:[0-9a-f]{16}$/,
+  filters: {
+    processInstanceKey: key('instanceId'),
+    variableKey: byInnerKey('id'),
+    scopeKey: byInnerKey('scopeId'),
+    name: byText((row) => row.name),
+    value: byText((row) => toPlainJson(row.value)),
+    tenantId: byTenant,
+    isTruncated: (filter, name) => (filter.optionalBoolean(name) === true ? [isIn('instanceId')] : []),
+  },
+  orders: { name: 'name', variableKey: 'id', processInstanceKey: 'instanceId', tenantId: 'tenant' },
+  view: (row) => ({ ...variableView(row), isTruncated: false }),
+};
+
+export const variableRoutes = [
+  route('POST', 'variables/search', { grant: 'read', body: searchBody(resource) }, (services, call) =>
+    search(resource, services, call),
+  ),
+  route(
+    'GET',
+    'variables/{variableKey}',
+    { grant: 'read', checksScope: true },
+    async (services, { params: { variableKey = '' }, scope }) => {
+      const id = innerIdOf(variableKey) ?? '';
+      const found = await findOne(
+        variables,
+        services,
+        scope,
+        isIn('instanceId', id.slice(0, 36)),
+        isIn('id', id),
+      );
+      if (found !== null) return jsonAnswer(200, variableView(found));
+      throw notFound(`Expected to find a variable with key ${variableKey.slice(0, 70)}, but none was found.`);
+    },
+  ),
+];
+
+function variableView({ id, name, value, scopeId, instanceId, tenant }: FoundVariable): object {
+  return {
+    variableKey: innerKeyOf(id),
+    name,
+    value: toPlainJson(value),
+    scopeKey: innerKeyOf(scopeId),
+    processInstanceKey: keyOf(instanceId),
+    tenantId: tenantIdOf(tenant),
+  };
+}
