@@ -25,6 +25,7 @@ import {
 import { blockInstance, hasKeptOutcomes, meetBarrier, resumeCall, suspendCall } from './barrier.ts';
 import { cancelCall } from './cancel-call.ts';
 import { migrate } from './migration/migrate.ts';
+import { modify } from './modify.ts';
 import { moveTokens } from './move.ts';
 import { mustBeTaken, sizeError } from './size-limit.ts';
 import { startInstance } from './start.ts';
@@ -35,6 +36,8 @@ import type { Snapshot } from './state/snapshot.ts';
 import { Step } from './state/step.ts';
 import type { AdvanceContext, Stimulus } from './state/stimulus.ts';
 import { assignUserTask, completeUserTask, describeUserTasks, updateUserTask } from './user-task-commands.ts';
+
+const REPAIRS: ReadonlySet<Stimulus['kind']> = new Set(['retry', 'move', 'modify', 'cancelCall']);
 
 /**
  * Applies the stimulus to the instance and runs it until it waits or has ended.
@@ -87,7 +90,7 @@ function apply(
   };
   const result = applyOnce(false);
   // Only running a retry or a move shows whether it repairs the instance. If it does, the kept outcomes go with it.
-  const isRepair = stimulus.kind === 'retry' || stimulus.kind === 'move' || stimulus.kind === 'cancelCall';
+  const isRepair = REPAIRS.has(stimulus.kind);
   if (!isRepair || result.kind !== 'advanced' || result.snapshot.status === 'failed') return result;
   return hasKeptOutcomes(snapshot) ? applyOnce(true) : result;
 }
@@ -128,6 +131,8 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return retry(step);
     case 'move':
       return moveTokens(step, stimulus);
+    case 'modify':
+      return modify(step, stimulus);
     case 'migrate':
       return migrate(step, stimulus);
     case 'cancelCall':

@@ -4,7 +4,7 @@ import { keepOtherFailures } from './barrier.ts';
 import { interruptActivity } from './semantics/interrupt.ts';
 import { dropRun } from './semantics/loops.ts';
 import type { AdvanceResult } from './state/effect.ts';
-import { isRun, type LiveToken } from './state/live-state.ts';
+import { isRun, removeJoining, type LiveToken } from './state/live-state.ts';
 import type { Step } from './state/step.ts';
 
 /** @throws NeedsParts */
@@ -16,15 +16,26 @@ export function cancelCall(step: Step, { callId, reason }: StimulusOf<'cancelCal
   if (call === null) return calledInstanceGone(step, callId);
   const token = outermostWithOnly(call);
   if (token === null) return cancel(step, { kind: 'cancel', reason });
+  cancelToken(step, token);
+  return run(step, before.status === 'failed' && !keepOtherFailures(step));
+}
+
+/** Nothing goes on behind it. */
+export function cancelToken(step: Step, token: LiveToken): void {
   interruptActivity(step, token);
+  if (token.state === 'joining') removeJoining(token);
   if (isRun(token)) dropRun(step, token);
   else step.removeToken(token);
-  return run(step, before.status === 'failed' && !keepOtherFailures(step));
+}
+
+/** Whether the activity or process around the token would be left empty without it. */
+export function isOnlyOne(token: LiveToken): boolean {
+  const { tokens, owner } = token.scope;
+  return tokens.size === 1 && !(isRun(token) && (owner?.loop?.active ?? 1) > 1);
 }
 
 /** The token of the largest activity that would be left empty without this one. Null: the root would be. */
 function outermostWithOnly(token: LiveToken): LiveToken | null {
-  const { tokens, owner } = token.scope;
-  if (tokens.size > 1 || (isRun(token) && (owner?.loop?.active ?? 1) > 1)) return token;
-  return owner === null ? null : outermostWithOnly(owner);
+  if (!isOnlyOne(token)) return token;
+  return token.scope.owner && outermostWithOnly(token.scope.owner);
 }

@@ -126,7 +126,7 @@ function missing(message: string): Obstacle {
 }
 
 /** Tokens that run handlers beside the flow, and those at the handlers, have no way on. */
-function isMovable({ scope, compensating }: LiveToken): boolean {
+export function isMovable({ scope, compensating }: LiveToken): boolean {
   return compensating?.isDetached !== true && scope.kind !== 'handler' && scope.kind !== 'restored';
 }
 

@@ -30,9 +30,15 @@ describe('the route table', () => {
     ]);
   });
 
-  it('asks for the admin key below /admin and for deployments', () => {
+  it('asks for the admin key below /admin, and for deployments and repairs', () => {
     const others = routes.filter(({ grant, path }) => needsAdminKey(grant) !== path.startsWith('/admin/'));
-    assert.deepEqual(others.map(nameOf), ['POST /engine-rest/deployment/create', 'POST /v2/deployments']);
+    assert.deepEqual(others.map(nameOf), [
+      'POST /engine-rest/deployment/create',
+      'POST /engine-rest/process-instance/{id}/modification',
+      'PUT /engine-rest/job/{id}/retries',
+      'POST /v2/incidents/{incidentKey}/resolution',
+      'POST /v2/deployments',
+    ]);
   });
 
   it('lets a caller who may only read change nothing', () => {
@@ -42,11 +48,23 @@ describe('the route table', () => {
     // A worker's query takes its input as a body, and the Camunda APIs take their filters so.
     assert.deepEqual(posted, [
       'POST /sutra/instances/{id}/queries/{name}',
-      ...['external-task', 'process-instance', 'task'].flatMap((path) => [
-        `POST /engine-rest/${path}`,
-        `POST /engine-rest/${path}/count`,
-      ]),
-      'POST /v2/user-tasks/search',
+      ...[
+        'external-task',
+        'process-instance',
+        'task',
+        'history/process-instance',
+        'history/activity-instance',
+        'job',
+        'variable-instance',
+        'history/variable-instance',
+      ].flatMap((path) => [`POST /engine-rest/${path}`, `POST /engine-rest/${path}/count`]),
+      ...[
+        'process-instances',
+        'incidents',
+        'process-instances/{processInstanceKey}/incidents',
+        'variables',
+        'user-tasks',
+      ].map((path) => `POST /v2/${path}/search`),
       'POST /v2/user-tasks/{userTaskKey}/variables/search',
     ]);
   });

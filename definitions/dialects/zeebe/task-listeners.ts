@@ -1,10 +1,10 @@
+/** Camunda 8's task listeners. They run as engine/core/semantics/task-changes.ts says. */
 import { bpmnChildren } from '../../bpmn/read/context.ts';
 import { TASK_LISTENER_EVENTS, type TaskListenerEvent } from '../../model/user-task.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
-/** Camunda 8's task listeners. They run as engine/core/semantics/task-changes.ts says. */
 import { refuseListener } from '../listener-tasks.ts';
 import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
 import { constantText } from './expressions.ts';

@@ -1,7 +1,3 @@
-import { EngineError } from '../../../base/engine-error.ts';
-import { messageTriggersOf } from '../../../definitions/model/model.ts';
-import { aliasKeyText } from '../../core/data/aliases.ts';
-import { deadJoins } from '../../core/semantics/dead-joins.ts';
 /**
  * Applies the turns of a batch to the instances that the batch has locked. It is pure: its input was read earlier, and its
  * results are written later.
@@ -12,6 +8,10 @@ import { deadJoins } from '../../core/semantics/dead-joins.ts';
  *    reads them and applies the whole batch again.
  * A4 A dry run sees the results of earlier turns, and changes nothing itself.
  */
+import { EngineError } from '../../../base/engine-error.ts';
+import { messageTriggersOf } from '../../../definitions/model/model.ts';
+import { aliasKeyText } from '../../core/data/aliases.ts';
+import { deadJoins } from '../../core/semantics/dead-joins.ts';
 import type { Effect } from '../../core/state/effect.ts';
 import type { AdvanceResult, AliasEffect } from '../../core/state/effect.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';

@@ -1,6 +1,6 @@
+/** A batch's writes for instances that fail, stay failed or are repaired: their incidents, holds and blocks. */
 import { newId } from '../../../base/new-id.ts';
 import { BLOCKED, SUSPENDED } from '../../core/barrier.ts';
-/** A batch's writes for instances that fail, stay failed or are repaired: their incidents, holds and blocks. */
 import { callIdsOf } from '../../core/state/called-instance.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';

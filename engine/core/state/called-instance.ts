@@ -1,9 +1,9 @@
-import type { CalledInstanceEffect } from './effect.ts';
-import type { LiveScope } from './live-state.ts';
 /**
  * A called instance is a called process that clients see as an instance. It still runs as a scope of its root instance, in
  * the same snapshot and commit. Its `callId` is the id of that scope, and 0 stands for the root.
  */
+import type { CalledInstanceEffect } from './effect.ts';
+import type { LiveScope } from './live-state.ts';
 import type { Snapshot } from './snapshot.ts';
 
 /** The variable that holds the business key, and the alias by which its instance is found. */

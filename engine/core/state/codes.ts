@@ -368,7 +368,8 @@ export const coreCodes = {
   'SUTRA.CORE.POSITION_INVALID': {
     httpStatus: 400,
     retry: 'after-change',
-    meaning: 'An instance cannot begin at the elements that were named, or would fail there at once.',
+    meaning:
+      'An instance cannot begin, or be modified, at the elements that were named, or would fail there at once.',
     remedy: 'Nothing was changed. Correct the element, timer or variable that the message names.',
   },
   'SUTRA.CORE.STILL_FAILED': {

@@ -10,6 +10,11 @@ export class Placement {
   readonly #timers = new Map<LiveScope, ReadonlyMap<string, number>>();
   readonly #unarmed = new Map<LiveScope, Set<string>>();
 
+  /** A token has failed, or was interrupted, before it got to its position. */
+  get isPending(): boolean {
+    return this.#inside.size > 0;
+  }
+
   putInside(token: LiveToken, position: Position): void {
     this.#inside.set(token, position);
   }

@@ -1,10 +1,10 @@
+/** What `advance` takes: the one thing that happened to one instance. */
 import type { TraceContext } from '../../../base/trace-context.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CompiledExpression, CostLimits } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
-/** What `advance` takes: the one thing that happened to one instance. */
 import type { UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { RecordKey } from './effect.ts';
@@ -94,6 +94,13 @@ export type Stimulus =
   | { readonly kind: 'retry' }
   /** An operator puts tokens somewhere else. `variables` are written first, as seen from the root. */
   | { readonly kind: 'move'; readonly moves: readonly Move[]; readonly variables: Context }
+  /** An operator cancels and starts activities of a called instance, or with 0 of the root. `variables` are written first. */
+  | {
+      readonly kind: 'modify';
+      readonly callId: number;
+      readonly instructions: readonly Modification[];
+      readonly variables: Context;
+    }
   /**
    * An operator lets the instance go on with the process of another deployment, that of the same id. `elements`: ids of
    * flow nodes and sequence flows of the old model to those of the new one; what is not named keeps its id.
@@ -148,6 +155,14 @@ export interface Move {
   /** Null: there is but one at `from`. */
   readonly tokenId: number | null;
   readonly to: string;
+}
+
+export interface Modification {
+  readonly action: 'cancel' | 'start';
+  /** A flow node, or for a start also a sequence flow. */
+  readonly elementId: string;
+  /** To cancel: which token; null: all at the element. To start: that of the sub-process to begin in; 0: the process; null: any. */
+  readonly tokenId: number | null;
 }
 
 /** What `advance` may know of the world. Everything in it is a value. */

@@ -1,7 +1,3 @@
-import { redactSecrets } from '../../../base/redact-secrets.ts';
-import type { StatementRunner } from '../../ports/statement-runner.ts';
-import type { Delivery } from '../../ports/transport.ts';
-import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 /**
  * The outbox table as the relay uses it: take due rows, and settle what did not get through.
  *
@@ -18,6 +14,10 @@ import { opening, withoutDamaged } from '../encryption/open-rows.ts';
  *
  * Where ids are given, rows are asked for as not poisoned and by `= ANY`: see `outbox.ts`.
  */
+import { redactSecrets } from '../../../base/redact-secrets.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Delivery } from '../../ports/transport.ts';
+import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
 
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",

@@ -1,8 +1,3 @@
-import { newId } from '../../../base/new-id.ts';
-import type { StatementRunner } from '../../ports/statement-runner.ts';
-import type { Statement } from '../driver/database.ts';
-import { RowParameters } from '../driver/row-parameters.ts';
-import { guardKey } from '../instances/writes.ts';
 /**
  * Writes what `engine/tasks/end-attempt.ts` has decided. It has no rule of its own. Only a task that is done is deleted
  * elsewhere, in the statement that writes its instance.
@@ -12,6 +7,11 @@ import { guardKey } from '../instances/writes.ts';
  * E2 It waits for no task. A turn locks tasks in an order of its own, so waiting could deadlock with it.
  * E3 An attempt has one row, which never changes. A second one for it is a write conflict, and its turn is judged again.
  */
+import { newId } from '../../../base/new-id.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
+import { RowParameters } from '../driver/row-parameters.ts';
+import { guardKey } from '../instances/writes.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import type { Attempt } from './receipts.ts';
 import type { TaskRecord } from './settle.ts';

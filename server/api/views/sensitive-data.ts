@@ -1,8 +1,8 @@
+/** What is sensitive in one instance, read for a view of something else: a task, an incident, an error message. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
-/** What is sensitive in one instance, read for a view of something else: a task, an incident, an error message. */
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../engine/core/state/snapshot.ts';

@@ -1,10 +1,10 @@
 /** History, incidents, jobs, variables and updates of tasks in both Camunda APIs, with encryption on. */
-import { keysEnv } from '../../support/encryption.ts';
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { createCamundaClient } from '@camunda8/orchestration-cluster-api';
 import { idOf, keyOf } from '../../../server/api/camunda/v8/keys.ts';
 import { testDatabases } from '../../support/database.ts';
+import { keysEnv } from '../../support/encryption.ts';
 import {
   chain,
   clientOf,
@@ -69,7 +69,11 @@ const sevens = [
       flow('g', 'yes', '${points > 1}') +
       flow('g', 'no', '${points == 1}'),
   ),
-  seven('secret', 'c', element('callActivity', 'c', 'calledElement="vault"', '<camunda:in variables="all"/>')),
+  seven(
+    'secret',
+    'c',
+    element('callActivity', 'c', 'calledElement="vault"', '<camunda:in variables="all"/>'),
+  ),
   seven('vault', 'score', external('score')).replace(
     '<bpmn:startEvent id="s"/>',
     '<bpmn:extensionElements><q:variables xmlns:q="urn:sutra:q:1.0"><q:variable name="card" sensitive="true"/></q:variables></bpmn:extensionElements><bpmn:startEvent id="s"/>',
@@ -105,7 +109,11 @@ function strictClient(url) {
   const shortened = (name, value) => (name.endsWith('Key') ? value.slice(0, 18) : value);
   return createCamundaClient({
     env: {},
-    config: { CAMUNDA_REST_ADDRESS: url, CAMUNDA_SDK_LOG_LEVEL: 'silent', CAMUNDA_SDK_VALIDATION: 'res:strict' },
+    config: {
+      CAMUNDA_REST_ADDRESS: url,
+      CAMUNDA_SDK_LOG_LEVEL: 'silent',
+      CAMUNDA_SDK_VALIDATION: 'res:strict',
+    },
     fetch: async (...request) => Response.json(JSON.parse(await (await fetch(...request)).text(), shortened)),
   });
 }
@@ -317,7 +325,7 @@ for (const target of testDatabases()) {
       );
     });
 
-    test("a sensitive value of a called instance is in no answer about it", async () => {
+    test('a sensitive value of a called instance is in no answer about it', async () => {
       const called = await calledBy(await api.start('secret', { card: 'card-4111', plain: 'shown' }));
       await (
         await scoreTask(called)
@@ -331,6 +339,65 @@ for (const target of testDatabases()) {
         assert.match(text, /declined|shown/);
         assert.doesNotMatch(text, /4111/, path);
       }
+    });
+
+    test('a modification cancels and starts activities at any depth, all or none', async () => {
+      const root = await trip('m-1');
+      const called = await calledBy(root);
+      const path = (id) => `/engine-rest/process-instance/${id}/modification`;
+      const modify = (id, ...instructions) => api.ok('POST', path(id), { instructions });
+      const leaves = (node) =>
+        node.childActivityInstances.length === 0 ? [node] : node.childActivityInstances.flatMap(leaves);
+      const active = async (id) => leaves(await get(`process-instance/${id}/activity-instances`));
+      const where = async (id) => (await active(id)).map(({ activityId }) => activityId).sort();
+      const [cancel, start] = ['cancel', 'startBeforeActivity'].map((type) => (activityId) => ({
+        type,
+        activityId,
+      }));
+      const timers = () => api.ids(`job?processInstanceId=${root}`);
+
+      await modify(root, { type: 'cancel', activityInstanceId: (await active(root))[1].id });
+      assert.deepEqual(
+        await pluck(`history/activity-instance?processInstanceId=${root}&canceled=true`, 'activityId'),
+        ['pick'],
+      );
+      await refused('POST', path(root), { instructions: [cancel('c'), start('none')] }, /no element "none"/);
+      await refused(
+        'POST',
+        path(root),
+        { instructions: [{ type: 'cancel', activityInstanceId: 'c:1' }] },
+        /activityInstanceId/,
+      );
+      assert.deepEqual(await where(root), ['c', 'pick']);
+      // Started first, the sub-process stays open with its timer. Cancelled first, it is entered anew.
+      const armed = await timers();
+      await modify(root, start('pick'), { type: 'cancel', activityInstanceId: (await active(root))[0].id });
+      assert.deepEqual([await where(root), await timers()], [['c', 'pick', 'pick'], armed]);
+      await modify(root, cancel('pick#multiInstanceBody'), start('pick'));
+      assert.deepEqual(await where(root), ['c', 'pick', 'pick']);
+      assert.notDeepEqual(await timers(), armed);
+      assert.deepEqual(await get(`task/count?processInstanceId=${root}`), { count: 2 });
+
+      // It repairs a failure in the called instance, and writes that instance's variables.
+      await (
+        await scoreTask(called)
+      )('complete', {});
+      await modify(called, cancel('g'), { ...start('score'), variables: typed({ points: 1 }) });
+      assert.deepEqual(
+        [await where(called), await get(`incident?processInstanceId=${root}`)],
+        [['score'], []],
+      );
+      assert.deepEqual(
+        await pluck(
+          `variable-instance?processInstanceIdIn=${[root, called]}&variableName=points`,
+          'processInstanceId',
+        ),
+        [called],
+      );
+      await modify(called, cancel('score'));
+      assert.deepEqual(await where(root), ['pick', 'pick']);
+      await modify(root, cancel('sub'));
+      assert.equal((await get(`history/process-instance/${root}`)).state, 'EXTERNALLY_TERMINATED');
     });
 
     test('a task that was read can be sent back with changes, and gets candidates and variables', async () => {
@@ -384,9 +451,7 @@ for (const target of testDatabases()) {
         processDefinitionId: 'order',
         variables: { order_id: 'o-1', size: 3 },
       });
-      const instances = async (filter) =>
-        (
-          await client.searchProcessInstances({ filter }, now)).items;
+      const instances = async (filter) => (await client.searchProcessInstances({ filter }, now)).items;
       const [{ processInstanceKey }] = await instances({
         parentProcessInstanceKey: root,
         state: { $in: ['ACTIVE'] },
@@ -408,8 +473,7 @@ for (const target of testDatabases()) {
       const [{ jobKey }] = await api.jobs('pack');
       await client.failJob({ jobKey, retries: 0, errorMessage: 'no box' });
       const incidents = async (filter) =>
-        (
-          await client.searchIncidents({ filter: { processInstanceKey, ...filter } }, now)).items;
+        (await client.searchIncidents({ filter: { processInstanceKey, ...filter } }, now)).items;
       const [ofJob] = await incidents({ errorType: 'JOB_NO_RETRIES', jobKey });
       assert.deepEqual(
         [ofJob.errorMessage, ofJob.state, ofJob.processDefinitionId],

@@ -113,6 +113,10 @@ const REQUESTS = [
   [/\/retries$/, [{ retries: 1 }]],
   [/\/identity-links/, [{ type: 'candidate', userId: 'bob' }]],
   [/^PATCH /, [{ changeset: { priority: 1 } }]],
+  [
+    /\/modification$/,
+    [{ instructions: [{ type: 'startBeforeActivity', activityId: 'lost' }], annotation: MARKER }],
+  ],
   [/\/priority$/, [{ priority: 1 }]],
   [/\/(assign|assignment)$/, [{ assignee: 'ann' }]],
   [/\/task\/\{id\}\/(claim|assignee)$/, [{ userId: 'ann' }]],
@@ -336,7 +340,10 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
       ['order', '*card*', 0],
     ]) {
       const own = { processInstanceKey: innerKeyOf(id) };
-      for (const [path, filter] of Object.entries({ variables: { name, value: { $like } }, 'process-instances': { variables: [{ name, value: { $like } }] } })) {
+      for (const [path, filter] of Object.entries({
+        variables: { name, value: { $like } },
+        'process-instances': { variables: [{ name, value: { $like } }] },
+      })) {
         const { body } = await callers.viewer.post(`/v2/${path}/search`, { filter: { ...own, ...filter } });
         assert.equal(body.page.totalItems, count, `${path} ${name}`);
       }

@@ -231,7 +231,7 @@ function readStartInstructions(
 }
 
 /** The flow node or sequence flow at which the instruction's token begins. */
-function elementOf(instruction: CamundaFields, { nodes }: ProcessDefinition): string {
+export function elementOf(instruction: CamundaFields, { nodes }: ProcessDefinition): string {
   const type = instruction.text('type');
   if (type !== 'startBeforeActivity' && type !== 'startAfterActivity' && type !== 'startTransition')
     throw instruction.refuse('type', 'must be startBeforeActivity, startAfterActivity or startTransition');

@@ -1,3 +1,4 @@
+/** Finds the possible receivers of a message: the waits of live instances, and message start events. */
 import { isUuid } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { TraceContext } from '../../../../base/trace-context.ts';
@@ -12,7 +13,6 @@ import {
   listLiveInstances,
 } from '../../../../engine/store/queries/compat-instances.ts';
 import type { Services } from '../../services.ts';
-/** Finds the possible receivers of a message: the waits of live instances, and message start events. */
 import { tooWide } from '../shared/camunda-route.ts';
 import { clientIdOf, type InstanceRef } from '../shared/instance-ids.ts';
 import { instanceStates } from '../shared/instance-reading.ts';

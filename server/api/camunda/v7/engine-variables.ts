@@ -1,4 +1,3 @@
-import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
 /**
  * The variable routes of live instances, under `process-instance/{id}` and `execution/{id}`. An instance has exactly one
  * execution here, whatever scopes it contains.
@@ -7,6 +6,7 @@ import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
  * V2 Variables that the model declares sensitive are hidden from every caller.
  * V3 A write works like `POST /sutra/instances/{id}/variables`: it is a turn, with a reason in the history.
  */
+import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
 import { bytesAnswer, jsonAnswer, type Answer } from '../../http/answer.ts';

@@ -1,3 +1,4 @@
+/** The REST API of Camunda 7 at `/engine-rest`. */
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -12,8 +13,8 @@ import { activityTreeRoute } from './operations/activity-tree.ts';
 import { decisionRoutes } from './operations/decisions.ts';
 import { historyRoutes } from './operations/history.ts';
 import { incidentRoutes } from './operations/incidents.ts';
+import { modificationRoute } from './operations/modification.ts';
 import { signalRoute } from './operations/signals.ts';
-/** The REST API of Camunda 7 at `/engine-rest`. */
 import { taskUpdateRoutes } from './operations/task-updates.ts';
 import { variableInstanceRoutes } from './operations/variable-instances.ts';
 import { route } from './protocol.ts';
@@ -49,6 +50,7 @@ export function camunda7Routes(services: Services): readonly Route[] {
     ...userTaskRoutes,
     ...taskUpdateRoutes,
     activityTreeRoute,
+    modificationRoute,
     ...historyRoutes,
     ...incidentRoutes,
     ...variableInstanceRoutes,

@@ -1,11 +1,11 @@
-import { numberLiteral, readNumberLiteral } from '../../../../definitions/values/number-literal.ts';
-import { compare, isFeelNumber } from '../../../../definitions/values/number.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-import { ownProperty, Temporal, type Context, type Value } from '../../../../definitions/values/value.ts';
 /**
  * Conditions on variables. In a query's URL they are `name_operator_value` with commas between, in a body objects with
  * `name`, `operator` and `value`; in a message's correlation keys typed values that are equal.
  */
+import { numberLiteral, readNumberLiteral } from '../../../../definitions/values/number-literal.ts';
+import { compare, isFeelNumber } from '../../../../definitions/values/number.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { ownProperty, Temporal, type Context, type Value } from '../../../../definitions/values/value.ts';
 import { isLike, MAX_PATTERN_CHARACTERS } from '../shared/like.ts';
 import { CamundaFields } from './camunda-request.ts';
 

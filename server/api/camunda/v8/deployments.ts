@@ -1,3 +1,4 @@
+/** `POST /v2/deployments`: the uploaded models become a package. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
@@ -8,7 +9,6 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { formParts, type CamundaCall } from '../shared/camunda-route.ts';
 import { deployUpload, differencesOf } from '../shared/deploy-upload.ts';
-/** `POST /v2/deployments`: the uploaded models become a package. */
 import { versionNumberOf } from '../shared/live-definitions.ts';
 import { packagePathOf, type UploadedFile, type PackageRequest } from '../shared/package-of-files.ts';
 import { definitionsIn } from './definitions.ts';

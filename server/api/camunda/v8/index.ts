@@ -1,9 +1,9 @@
+/** The REST API of Camunda 8 at `/v2`. */
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { activateJobsRoute } from './activate-jobs.ts';
 import { decisionRoute } from './decisions.ts';
 import { deploymentsRoute } from './deployments.ts';
-/** The REST API of Camunda 8 at `/v2`. */
 import { incidentRoutes } from './incidents.ts';
 import { messageRoutes } from './messages.ts';
 import { processInstanceRoutes } from './process-instances.ts';

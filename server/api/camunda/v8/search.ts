@@ -182,7 +182,10 @@ export async function search<Row extends FoundInstance>(
     last &&
     keyOfRow(orders, last).map((cell) => (cell instanceof Date ? cell.toISOString() : String(cell ?? '')));
   const page = { totalItems: count, hasMoreTotalItems: isCut };
-  return jsonAnswer(200, { items, page: parts ? { ...page, endCursor: shownCursor(encodeCursor(list, parts)) } : page });
+  return jsonAnswer(200, {
+    items,
+    page: parts ? { ...page, endCursor: shownCursor(encodeCursor(list, parts)) } : page,
+  });
 }
 
 /** An empty part stands for null. The name of a field says what it holds. */
@@ -215,7 +218,11 @@ export function readPage(body: RequestBody): { offset: number; limit: number; cu
   if (offset < 0 || offset > MAX_COUNTED)
     throw page.refusal('from', `must be from 0 to ${MAX_COUNTED}; use after`);
   const cursor = page.optionalText('after');
-  return { offset, limit, cursor: cursor && cursor.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '') };
+  return {
+    offset,
+    limit,
+    cursor: cursor && cursor.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', ''),
+  };
 }
 
 /** Camunda's schema asks for padded base64, and ours are base64url. */

@@ -1,3 +1,4 @@
+/** Camunda 8's `user-tasks` resource. Only open tasks exist, so every task is in the state `CREATED`. */
 import {
   CORRECTED_SETTINGS,
   isUserName,
@@ -5,7 +6,6 @@ import {
 } from '../../../../definitions/model/user-task.ts';
 import { parseZonedTime } from '../../../../definitions/time/calendar-text.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-/** Camunda 8's `user-tasks` resource. Only open tasks exist, so every task is in the state `CREATED`. */
 import type { Value } from '../../../../definitions/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type {
@@ -152,7 +152,10 @@ async function search(services: Services, call: CamundaCall<RequestBody>): Promi
     totalItems: Math.min(count, MAX_COUNTED),
     hasMoreTotalItems: count > MAX_COUNTED,
   };
-  return jsonAnswer(200, { items, page: nextCursor === null ? page : { ...page, endCursor: shownCursor(nextCursor) } });
+  return jsonAnswer(200, {
+    items,
+    page: nextCursor === null ? page : { ...page, endCursor: shownCursor(nextCursor) },
+  });
 }
 
 function taskPageOf(body: RequestBody): UserTaskPageRequest {

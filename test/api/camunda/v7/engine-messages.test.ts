@@ -249,7 +249,8 @@ for (const target of testDatabases()) {
         { inner: inARow({ wait: catchMessage('wait', 'called') }) },
         '<bpmn:message id="called" name="called"/>',
       );
-      const call = '<bpmn:callActivity id="call" calledElement="inner"><bpmn:extensionElements><camunda:in businessKey="${execution.processBusinessKey}"/></bpmn:extensionElements></bpmn:callActivity>';
+      const call =
+        '<bpmn:callActivity id="call" calledElement="inner"><bpmn:extensionElements><camunda:in businessKey="${execution.processBusinessKey}"/></bpmn:extensionElements></bpmn:callActivity>';
       const outer = camundaModel(
         { outer: `${inARow({ call })}${stop}` },
         '<bpmn:message id="stop" name="stop"/>',

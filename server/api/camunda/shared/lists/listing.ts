@@ -216,7 +216,11 @@ function inDatabase<Row extends FoundInstance>(
       for (const row of await listingFor(search).find(services, search, offset, limit)) {
         const text = row[textField];
         if (typeof text !== 'string') rows.push(row);
-        else rows.push({ ...row, [textField]: (await readSensitiveData(services, row.rootId, row.deploymentId)).text(text) });
+        else
+          rows.push({
+            ...row,
+            [textField]: (await readSensitiveData(services, row.rootId, row.deploymentId)).text(text),
+          });
       }
       return rows;
     },
