@@ -50,8 +50,8 @@ export class Clients {
 
   /** @param trustsPublic besides the channel's own authority: a private API may have a public token endpoint */
   fetchOf(endpoint: ChannelEndpoint, trustsPublic = false): typeof fetch | Failure {
-    const { access, fetch, fetchWith } = this.#options;
-    if (endpoint.tls === undefined || fetchWith === undefined) return fetch;
+    const { access, fetchWith } = this.#options;
+    if (endpoint.tls === undefined || fetchWith === undefined) return this.#options.fetch;
     const pems: Record<string, string> = {};
     for (const [key, reference] of Object.entries(endpoint.tls)) {
       const found = access.secret(endpoint, reference);
