@@ -132,6 +132,23 @@ export const definitionsCodes = {
     remedy:
       'Give the process a shorter one under retention in package.yaml, or raise sutra.instance.max-retention.',
   },
+  'SUTRA.PACKAGE.STORE_INVALID': {
+    ...refused,
+    meaning: 'datastores.yaml, or a migration that it names, cannot be read.',
+    remedy: 'Correct what the finding names.',
+  },
+  'SUTRA.PACKAGE.STORE_UNDECLARED': {
+    ...refused,
+    meaning: 'A warning: a process uses a data store that datastores.yaml does not list.',
+    remedy: 'List the store, or check its name.',
+  },
+  'SUTRA.PACKAGE.TRANSACTION_WAITS': {
+    ...refused,
+    meaning:
+      'A transaction that writes or locks a store of datastores.yaml contains an element that can wait.',
+    remedy:
+      'Move the element out of the transaction, and use expect="unchanged" to notice changes meanwhile.',
+  },
   'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE': {
     ...refused,
     meaning: 'A path under searchable leads through a sensitive variable. No search finds a hidden value.',

@@ -238,6 +238,16 @@ export const behaviours = {
     now: '`concurrency-key`, `max-concurrent-per-key` and `per-minute-per-key` of a channel limit the tasks of each key.',
     before: 'They are refused.',
   },
+  'expect-unchanged': {
+    since: 3,
+    now: '`expect="unchanged"` on `q:store` writes only a record that is as the instance last read it.',
+    before: 'It is an expression that names a variable.',
+  },
+  'declared-stores': {
+    since: 3,
+    now: '`datastores.yaml` keeps data stores in a table of the package.',
+    before: 'The file is not read.',
+  },
   'called-instances': {
     since: 3,
     now: 'In the Camunda APIs, a process that a call activity of a Camunda file runs is an instance with its own id, business key and variables.',

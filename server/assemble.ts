@@ -99,6 +99,7 @@ export interface Components {
   readonly operations: Service;
   /** Null: the pool has one connection, which is not to be held by a vacuum. */
   readonly vacuum: VacuumLoop | null;
+  readonly deployer: Pick<Deployer, 'migrateStores'>;
   readonly folderWatch: FolderWatch | null;
   readonly registeredWorker: RegisteredWorker;
   readonly transports: readonly Transport[];
@@ -169,6 +170,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     scheduleLoop,
     sendLoop: createSendLoop(services, intake),
     ...housekeeping(services),
+    deployer,
     folderWatch: folderWatch(deps, deployer),
     registeredWorker: createRegisteredWorker(deps, { tasks: pull.tasks, deployments: registry }, replicaId),
     transports,

@@ -132,6 +132,7 @@ async function start(components: Components, database: Database): Promise<void> 
   const { folderWatch, registeredWorker, retention, vacuum } = components;
   await components.identity.start();
   await registry.start();
+  await components.deployer.migrateStores();
   await database.listen(DEPLOYMENTS_CHANGED, () => registry.notify());
   const loops = [
     relay,

@@ -20,7 +20,7 @@ const authKinds = [
 const newerKinds = ['stripe', 'slack', 'svix'] as const;
 /** Their signatures have a time. */
 const timedKinds: readonly string[] = ['standard-webhooks', ...newerKinds];
-const REFERENCE = /^(?:env|secret):[A-Za-z_][A-Za-z0-9_.-]{0,199}$/;
+export const REFERENCE = /^(?:env|secret):[A-Za-z_][A-Za-z0-9_.-]{0,199}$/;
 /** A header field name (RFC 9110). */
 export const HEADER_NAME = /^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$/;
 

@@ -13,6 +13,7 @@ import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
+import type { StoreReference, StoreTable } from './data-store.ts';
 import type { LoopDefinition } from './loop-definition.ts';
 import type {
   AliasDefinition,
@@ -52,6 +53,10 @@ export interface ProcessDefinition {
   readonly start: ScopeStart;
   /** The start event with a trigger at which it begins then, if `start` is empty. Absent: it cannot be started so. */
   readonly fallbackStartId?: string;
+  /** Of the stores in `datastores.yaml`, once the package is deployed. */
+  readonly storeTables?: ReadonlyMap<string, StoreTable>;
+  /** The transactions that write or lock such a store: each is a transaction of the database. */
+  readonly atomicIds?: ReadonlySet<string>;
   /** Event sub-processes directly inside the process, in document order. */
   readonly eventSubProcessIds: readonly string[];
   /** Declared variables (`q:variables`, data objects, properties), by name. */
@@ -147,20 +152,6 @@ export interface DataMapping {
   readonly to:
     | { readonly kind: 'variable'; readonly path: readonly string[] }
     | { readonly kind: 'store'; readonly store: StoreReference };
-  readonly place: Place;
-}
-
-/** `q:store` on a data store reference: one record of a data store. BPMN 2.0.2 §10.4.1, data store. */
-export interface StoreReference {
-  /** The store's name: that of the `dataStore` it refers to, else of the reference itself. */
-  readonly store: string;
-  readonly key: CompiledExpression;
-  /** The record stays locked until the turn's commit. */
-  readonly isForUpdate: boolean;
-  /** The property of the record that is read or written; null: the whole value. */
-  readonly field: string | null;
-  /** A write takes place only when the present value (of the field, if any) equals this; else the element fails. */
-  readonly expect: CompiledExpression | null;
   readonly place: Place;
 }
 

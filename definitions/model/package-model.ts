@@ -11,6 +11,7 @@ import type { CsvOptions } from '../formats/read-csv.ts';
 import type { PackageFile } from '../package-file.ts';
 import type { XsdCodec } from '../xsd/xsd-codec.ts';
 import type { Computed, Connector } from './connector.ts';
+import type { DeclaredStore } from './data-store.ts';
 import type { ProcessDefinition } from './model.ts';
 import type { RetrySettings } from './retry.ts';
 import type { KeyLimit, ServicePolicy } from './service-policy.ts';
@@ -144,6 +145,8 @@ export interface PackageModel {
   readonly subjectKeys?: readonly string[];
   /** How long ended instances are kept, in milliseconds by process id. Absent: as the operator's settings say. */
   readonly retention?: ReadonlyMap<string, number>;
+  /** Those of `datastores.yaml`. Absent: none. */
+  readonly stores?: readonly DeclaredStore[];
   readonly processes: ReadonlyMap<string, ProcessDefinition>;
   readonly decisions: DecisionDirectory;
   readonly forms: Forms;

@@ -28,11 +28,13 @@ import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
 import { readCodecFolders } from './codec-folders.ts';
 import { crossCheck } from './cross-check.ts';
+import { readStores } from './data-stores.ts';
 import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
 import { isFlow, layOut } from './layout.ts';
 import { retentionOf } from './retention.ts';
 import { checkSearchable } from './searchable.ts';
 import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
+import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../channels/read-channels.ts';
 
@@ -80,15 +82,15 @@ export function* packageSteps(
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
   const { edition = CURRENT_EDITION, maxExpressionLength = Infinity, isGenerated = false } = options;
-  const layout = layOut(files);
+  const stores = readStores(files, edition);
+  const layout = layOut(stores.others);
   const labels = readIdentity(files, options.folderName, edition);
-  const findings: Finding[] = [...layout.findings, ...labels.findings];
+  const findings: Finding[] = [...layout.findings, ...labels.findings, ...stores.findings];
 
-  const assumed = labels.identity ?? unknownIdentity;
   const { channels: declared, ...reading } = channelsOf(layout.channels, labels, options.ceilings, edition);
   findings.push(...reading.findings);
 
-  const { isOriginalFormat } = labels;
+  const { identity, isOriginalFormat } = labels;
   const schemas = yield* readCodecFolders(layout, declared, edition, isOriginalFormat);
   const rules = yield* decisionSteps(layout.decisions, edition, maxExpressionLength, isOriginalFormat);
   findings.push(...schemas.findings, ...rules.findings);
@@ -99,7 +101,7 @@ export function* packageSteps(
   if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared, edition))
     findings.push(noModel);
   const processes = yield* compileModels(layout.models, bpmn, found);
-  const implicit = addImplicitChannels(declared, found.channelRequests, assumed);
+  const implicit = addImplicitChannels(declared, found.channelRequests, identity ?? unknownIdentity);
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes);
   findings.push(...templates.finish(), ...implicit.findings);
   const forms = yield* readForms(layout.forms, processes.values(), findings);
@@ -113,8 +115,8 @@ export function* packageSteps(
     ...(yield* checkUses({ channels, schemas: known, processes: processes.values(), ...expressions })),
   );
 
-  const { identity } = labels;
   const declarations = declarationsOf(labels, processes, options, findings);
+  const linked = withStores(processes, stores.stores, findings);
   if (identity === null || findings.some(isError)) return { model: null, findings };
   const allFiles = withLabels(files, identity);
   const model: PackageModel = {
@@ -124,7 +126,8 @@ export function* packageSteps(
     channels,
     ...(reading.services?.length ? { services: reading.services } : {}),
     ...declarations,
-    processes: withSensitiveNames(withOrigins(processes, labels.deployedWith)),
+    ...linked,
+    processes: withSensitiveNames(withOrigins(linked.processes, labels.deployedWith)),
     decisions,
     forms,
     schemas: schemas.schemas,

@@ -23,6 +23,7 @@ import type { Database, Transaction } from '../store/driver/database.ts';
 import { knownFormat } from '../store/format/format.ts';
 import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
 import { isWriteConflict } from '../store/instances/writes.ts';
+import { TableRefusal } from '../store/tables/table-records.ts';
 import { graceRejectedTasks } from '../store/tasks/settle.ts';
 import type { PlanCompletion } from '../tasks/end-attempt.ts';
 import type { RetryDefaults } from '../tasks/next-attempt.ts';
@@ -203,6 +204,10 @@ async function failed(
   turns: readonly TurnRequest[],
   options: BatchOptions,
 ): Promise<readonly TurnAnswer[]> {
+  const { tableRefusals = [] } = options;
+  // The same turn again: now the element that uses the table fails, and the instance is kept with an incident.
+  if (error instanceof TableRefusal && turns.length === 1 && tableRefusals.length < maxConflicts)
+    return runBatch(turns, { ...options, tableRefusals: [...tableRefusals, error] });
   const isTooSlow = hasIdledTooLong(error);
   const isUnreachable =
     !isTooSlow && error instanceof EngineError && error.code === 'SUTRA.PERSISTENCE_UNAVAILABLE';

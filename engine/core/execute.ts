@@ -16,6 +16,7 @@ import { defaultLeave } from './behaviour/leave.ts';
 import { dropLocals, restoreLocals, saveLocals } from './data/camunda7-variables.ts';
 import { savePayload } from './data/camunda8-mappings.ts';
 import { giveOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
+import { withoutSensitiveValues } from './data/failure-message.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
 import { keepActivity } from './semantics/compensation-records.ts';
 import { ConditionWatch } from './semantics/conditions.ts';
@@ -26,8 +27,9 @@ import { beginRuns, endRun } from './semantics/loops.ts';
 import { endToken } from './semantics/token-flow.ts';
 import type { CoreCode } from './state/codes.ts';
 import { ElementFailure } from './state/element-failure.ts';
-import { isRun, type LiveToken } from './state/live-state.ts';
+import { isRun, isWithin, type LiveToken } from './state/live-state.ts';
 import { hasFrames } from './state/loop-facts.ts';
+import type { Failure } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 
 /** Flow nodes that a turn may execute. A guess: far above a sensible model, and some tens of milliseconds. */
@@ -68,7 +70,7 @@ export function runToQuiescence(step: Step, isFresh = false): void {
       runToken(step, token);
       step.payForCopies();
     }
-  } while (!step.budget.isSpent && (conditions.fire() || fireJoin(step)));
+  } while (settleTransaction(step) || (!step.budget.isSpent && (conditions.fire() || fireJoin(step))));
   failStuckJoins(step);
 }
 
@@ -78,7 +80,7 @@ export function attempt(step: Step, token: LiveToken, work: () => void): void {
     work();
   } catch (error) {
     if (!(error instanceof ElementFailure)) throw error;
-    step.rollBackRecords();
+    step.records?.rollBackPhase();
     step.historyIn(token.scope, 'failed', token.elementId, { code: error.code });
     failToken(step, token, error.code, error.message);
   }
@@ -89,7 +91,7 @@ function runToken(step: Step, token: LiveToken): void {
   const node = token.scope.graph.node(token.elementId);
   const behaviour = behaviourOf(node);
   attempt(step, token, () => {
-    step.beginPhase();
+    step.records?.beginPhase();
     if (token.phase === 'entering') {
       const entered = enter(step, token, node, behaviour);
       if (entered !== 'done') {
@@ -97,13 +99,13 @@ function runToken(step: Step, token: LiveToken): void {
         return;
       }
       token.phase = 'completing';
-      step.beginPhase();
+      step.records?.beginPhase();
     }
     if (token.phase === 'completing') {
       complete(step, token, node, behaviour);
       if (hasMovedOn(token)) return;
       token.phase = 'leaving';
-      step.beginPhase();
+      step.records?.beginPhase();
     }
     leave(step, token, node, behaviour);
   });
@@ -169,7 +171,7 @@ function recordHistory(step: Step, token: LiveToken, node: FlowNode, event: 'ent
     step.historyIn(token.scope, event, node.id, { loopCounter: (token.scope.index ?? 0) + 1 });
 }
 
-function failToken(step: Step, token: LiveToken, code: CoreCode, message: string): void {
+function failToken(step: Step, token: LiveToken, code: Failure['code'], message: string): void {
   saveLocals(token);
   step.withdrawWaits(token);
   // An activity that could not begin begins anew.
@@ -188,9 +190,36 @@ function failToken(step: Step, token: LiveToken, code: CoreCode, message: string
 /** Keeps everything that was still to run as failed, each token with the phase that it was about to do. */
 function stopAtLimit(step: Step, first: LiveToken, code: CoreCode, message: string): void {
   step.history('failed', first.elementId, { code });
-  for (let token: LiveToken | undefined = first; token !== undefined; token = step.dequeue()) {
-    failToken(step, token, code, message);
-  }
+  failToken(step, first, code, message);
+  do {
+    for (let token = step.dequeue(); token !== undefined; token = step.dequeue())
+      failToken(step, token, code, message);
+  } while (abortTransaction(step));
+}
+
+/** No token of the open transaction is ready: a join in it fires, or it has failed. False: none is open. */
+function settleTransaction(step: Step): boolean {
+  const scope = step.records?.transaction?.scope;
+  return scope !== undefined && (fireJoin(step, scope) || abortTransaction(step));
+}
+
+/** Rolls the open transaction back. It fails as a whole, so that a retry reads its records again. False: none is open. */
+function abortTransaction(step: Step): boolean {
+  const scope = step.records?.transaction?.scope;
+  const owner = scope?.owner ?? null;
+  if (scope === undefined || owner === null) return false;
+  const failure = step.failures.find(({ tokenId }) =>
+    isWithin(step.tokens.get(tokenId ?? 0)?.scope ?? step.root, scope),
+  );
+  // The sensitive variables of the transaction are about to go.
+  const cause = failure && withoutSensitiveValues(failure, [...step.scopes.values()]);
+  const code = cause?.code ?? 'SUTRA.CORE.JOIN_STUCK';
+  const why =
+    cause === undefined ? 'it cannot come to its end' : `${cause.elementId} failed: ${cause.message}`;
+  step.historyIn(owner.scope, 'failed', owner.elementId, { code });
+  owner.phase = 'entering';
+  failToken(step, owner, code, `the transaction was rolled back, because ${why}`);
+  return true;
 }
 
 /**

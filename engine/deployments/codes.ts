@@ -48,6 +48,13 @@ export const deploymentCodes = {
       "A warning: a route of an optional API has an HTTP channel's path, or clients would rewrite that path.",
     remedy: 'The package is deployed. Give the channel another path, and deploy it again.',
   },
+  'SUTRA.DEPLOYMENT.STORE_UNUSABLE': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      "A store of datastores.yaml is not in the engine's database, or its credentials, migrations or table do not work. Nothing was deployed.",
+    remedy: 'Correct what the message names. The migrations of the stores before it have run.',
+  },
   'SUTRA.DEPLOYMENT.SECRET_FORBIDDEN': {
     httpStatus: 422,
     retry: 'after-change',

@@ -23,6 +23,7 @@ import {
   type TaskCeilings,
 } from '../../definitions/package/package.ts';
 import { savedPackageSteps, withStandardPaths } from '../../definitions/package/standard-names.ts';
+import { withStoreTables } from '../../definitions/package/store-uses.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Transport } from '../ports/transport.ts';
 import {
@@ -39,6 +40,7 @@ import { requireFormat } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { checkAccess } from './check-access.ts';
 import { recordContracts } from './contract-versions.ts';
+import { prepareStores } from './declared-stores.ts';
 import type { DeploymentRegistry } from './registry.ts';
 import { requirePlace } from './scope-checks.ts';
 import { seedServices } from './service-catalog.ts';
@@ -100,6 +102,7 @@ export class Deployer {
     checkAccess(model, this.#options.access);
     const unset = toleratedFaults(model, faults);
     this.#checkBinds(model, scope);
+    const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
     const stored = {
       ...model.identity,
@@ -107,6 +110,7 @@ export class Deployer {
       files: model.files,
       edition: Math.trunc(edition),
       searchable: model.searchable,
+      storeTables,
       retention: model.retention,
     };
     const warnings = [...findings, ...unset, ...this.#options.pathWarnings(model)];
@@ -118,12 +122,23 @@ export class Deployer {
     };
     const isNew = await insertDeployment(database, stored, triggersAt, succession, alongside);
     if (!isNew) await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
-    this.#options.registry.keep(model);
+    this.#options.registry.keep(withStoreTables(model, storeTables));
     this.#options.activated();
     await this.published();
     warnings.push(...(await this.#downWarnings(model)));
     this.#options.log.info('deployed', { deploymentId: model.deploymentId, ...model.identity, isNew });
     return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
+  }
+
+  /** Runs the migrations of the active deployments' stores again. A failure is logged, so that other packages still run. */
+  async migrateStores(): Promise<void> {
+    const { database, registry, access, log } = this.#options;
+    for (const { id, state, model } of registry.live()) {
+      if (state !== 'active') continue;
+      await prepareStores(database, access, model).catch((error: unknown) => {
+        log.warn('store-not-migrated', { deploymentId: id, error: asError(error).message });
+      });
+    }
   }
 
   /** It starts no more instances and retires when nothing of it is left. @throws SUTRA.DEPLOYMENT.NOT_FOUND */

@@ -16,13 +16,21 @@ import { EngineError } from '../../base/engine-error.ts';
 import { Poll } from '../../base/poll.ts';
 import { runInSlices, type Steps } from '../../base/steps.ts';
 import { GENERATED_EDITION } from '../../definitions/edition.ts';
+import type { StoreTable } from '../../definitions/model/data-store.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import { STORES_FILE } from '../../definitions/package/data-stores.ts';
 import { packageSteps, type CompileOptions } from '../../definitions/package/package.ts';
+import { withStoreTables } from '../../definitions/package/store-uses.ts';
 import { withEnvironment, type ReadVariable } from '../../definitions/package/with-environment.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import { readDeploymentFiles, reopenDeployments, retireDeployments } from '../store/deployments.ts';
+import {
+  readDeploymentFiles,
+  readStoreTables,
+  reopenDeployments,
+  retireDeployments,
+} from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readDeployment, type DeploymentRow } from '../store/queries/deployments.ts';
 import { listServedDeployments, readRunChannelFiles } from '../store/runs/channels.ts';
@@ -151,7 +159,9 @@ export class DeploymentRegistry implements Service {
     if (files.length === 0) return null;
     try {
       const edition = isGenerated ? GENERATED_EDITION : await editionOf(runner, deploymentId);
-      return await runInSlices(this.#compile(deploymentId, files, { edition, isGenerated }));
+      const hasStores = files.some(({ path }) => path === STORES_FILE);
+      const tables = hasStores ? await readStoreTables(runner, deploymentId) : new Map<string, StoreTable>();
+      return await runInSlices(this.#compile(deploymentId, files, { edition, isGenerated }, tables));
     } catch (error) {
       if (!isOfNewerRelease(error)) throw error;
       this.#broken.add(deploymentId);
@@ -177,6 +187,7 @@ export class DeploymentRegistry implements Service {
     deploymentId: string,
     files: readonly PackageFile[],
     options: CompileOptions,
+    tables: ReadonlyMap<string, StoreTable>,
   ): Steps<PackageModel | null> {
     // Another caller may have compiled it while this one waited for its turn.
     const known = this.#models.get(deploymentId);
@@ -187,7 +198,7 @@ export class DeploymentRegistry implements Service {
       this.#options.log.error('deployment-unreadable', { deploymentId, findings: findings.slice(0, 5) });
       return null;
     }
-    const here = this.withEnvironment(model).model;
+    const here = withStoreTables(this.withEnvironment(model).model, tables);
     this.keep(here);
     return here;
   }

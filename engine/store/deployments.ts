@@ -8,6 +8,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
 import { returningIds, returningRows } from './driver/returning.ts';
+import type { StoreTable } from './tables/table-records.ts';
 import {
   disarmModule,
   insertSignalStarts,
@@ -31,6 +32,8 @@ export interface NewDeployment {
   readonly edition: number;
   /** The paths at which its instances are indexed. */
   readonly searchable?: readonly string[] | undefined;
+  /** By the name of a declared store. */
+  readonly storeTables?: ReadonlyMap<string, StoreTable>;
   /** Milliseconds by process id. */
   readonly retention?: ReadonlyMap<string, number> | undefined;
 }
@@ -73,8 +76,8 @@ interface IdRow {
 export const INSERT_DEPLOYMENT: Statement = {
   name: 'insert_deployment',
   text: `
-INSERT INTO deployment (id, tenant, module, version, edition, searchable, retention, state, drained_at)
-VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], $7::jsonb, 'draining', now())
+INSERT INTO deployment (id, tenant, module, version, edition, searchable, retention, store_tables, state, drained_at)
+VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], $7::jsonb, $8::jsonb, 'draining', now())
 ON CONFLICT (id) DO NOTHING
 RETURNING id`,
 };
@@ -141,7 +144,17 @@ export function insertDeployment(
   succession: Succession | null = null,
   alongside?: Alongside,
 ): Promise<boolean> {
-  const { id, tenant, module, version, edition, files, searchable = null, retention } = deployment;
+  const {
+    id,
+    tenant,
+    module,
+    version,
+    edition,
+    files,
+    searchable = null,
+    retention,
+    storeTables,
+  } = deployment;
   return database.transaction(async (connection) => {
     const inserted = await connection.run<IdRow>(INSERT_DEPLOYMENT, [
       id,
@@ -151,6 +164,7 @@ export function insertDeployment(
       edition,
       searchable,
       retention === undefined ? null : JSON.stringify(Object.fromEntries(retention)),
+      storeTables?.size ? JSON.stringify([...storeTables]) : null,
     ]);
     if (inserted.length === 0) return false;
     await connection.run(INSERT_DEPLOYMENT_FILES, [
@@ -286,6 +300,23 @@ WHERE id = $1::text`,
 export async function isDeploymentKnown(database: Database, id: string): Promise<boolean> {
   const found = await database.run<IdRow>(IS_DEPLOYMENT_KNOWN, [id]);
   return found.length === 1;
+}
+
+export const READ_STORE_TABLES: Statement = {
+  name: 'read_store_tables',
+  text: `
+SELECT store_tables AS tables
+FROM deployment
+WHERE id = $1::text`,
+};
+
+/** By the name of a declared store. Empty also for a deployment that is not stored. */
+export async function readStoreTables(
+  runner: StatementRunner,
+  id: string,
+): Promise<ReadonlyMap<string, StoreTable>> {
+  const [row] = await runner.run<{ tables: [string, StoreTable][] | null }>(READ_STORE_TABLES, [id]);
+  return new Map(row?.tables);
 }
 
 /** Migrations that ran in one transaction have the same time. If 24 and 25 did not, release 0.2.0 has run on this database. */

@@ -61,6 +61,7 @@ import * as auditChain from './migrations/0035-audit-chain.ts';
 import * as tenantRate from './migrations/0036-tenant-rate.ts';
 import * as erasure from './migrations/0037-erasure.ts';
 import * as instanceOutcomes from './migrations/0038-instance-outcomes.ts';
+import * as dataStores from './migrations/0039-data-stores.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -109,6 +110,7 @@ export const migrations: readonly Migration[] = [
   tenantRate,
   erasure,
   instanceOutcomes,
+  dataStores,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -8,7 +8,8 @@
  * Source: BPMN 2.0.2 §10.4.2 (data associations and their execution).
  */
 import type { CompiledExpression } from '../../feel.ts';
-import type { DataMapping, StoreReference } from '../../model/model.ts';
+import type { StoreReference } from '../../model/data-store.ts';
+import type { DataMapping } from '../../model/model.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { type DataIndex, dataIndexOf, type DataItem } from '../data-index.ts';

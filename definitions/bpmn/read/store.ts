@@ -1,5 +1,6 @@
 /** `q:store` on a data store reference: one record of a data store. BPMN 2.0.2 §10.4.1, data store. */
-import type { StoreReference } from '../../model/model.ts';
+import { hasBehaviour, keptMeaning } from '../../edition.ts';
+import type { StoreReference } from '../../model/data-store.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { REPORTED } from '../expressions.ts';
 import { MAX_NAME_LENGTH } from '../q-values.ts';
@@ -39,9 +40,18 @@ function readAnew(context: ReadContext, reference: XmlElement): StoreReference |
     key: context.expressions.attribute(store, 'key') ?? REPORTED,
     isForUpdate: attributeOf(store, 'forUpdate') === 'true',
     field: attributeOf(store, 'field'),
-    expect: context.expressions.attribute(store, 'expect'),
+    expect: readExpect(context, store),
     place,
   };
+}
+
+function readExpect(context: ReadContext, store: XmlElement): StoreReference['expect'] {
+  if (attributeOf(store, 'expect')?.trim().toLowerCase() === 'unchanged') {
+    if (hasBehaviour(context, 'expect-unchanged')) return 'unchanged';
+    const { code, message } = keptMeaning('expect="unchanged" names a variable');
+    context.report.warning(code, store, message);
+  }
+  return context.expressions.attribute(store, 'expect');
 }
 
 function storeName(reference: XmlElement, dataStore: XmlElement | null): string | null {

@@ -20,6 +20,7 @@ import { MAX_ALIAS_HOLDERS, type AliasKey } from '../../store/instances/aliases.
 import type { RecordWrite } from '../../store/instances/data-records.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { LockedInstance } from '../../store/instances/instances.ts';
+import type { TableRefusal } from '../../store/tables/table-records.ts';
 import type { PartsRead } from '../../turns/instance-parts.ts';
 import { InstanceWork, type InstanceOrigin } from '../../turns/instance-work.ts';
 import { busyError } from '../../turns/turn-answers.ts';
@@ -59,6 +60,8 @@ export interface LockedState extends AdvanceState {
   readonly recordedKeys: ReadonlyMap<string, string>;
   /** By `recordText`: what was read of data stores. */
   readonly records: ReadonlyMap<string, ReadRecord>;
+  /** What packages' tables have refused in earlier tries at this batch. */
+  readonly tableRefusals: readonly TableRefusal[];
   /** Null: no turn of the batch concerns the message buffer. */
   readonly buffer: BufferState | null;
   /** By `aliasText`: the live instances of channels that limit them. Null: no turn starts one there. */
@@ -107,7 +110,7 @@ class ApplyPass implements TurnSteps {
     this.#size = size;
     this.#places = state.takenPlaces && new ChannelPlaces(state.takenPlaces);
     this.#state = state;
-    this.records = new RecordView(state.records);
+    this.records = new RecordView(state.records, state.tableRefusals);
     this.#advance = new WorkAdvance(state, this.records, this.needs);
     this.buffer = state.buffer && new BufferedTurns(this, state.buffer, this.needs);
   }

@@ -5,6 +5,7 @@
  * V1 A turn sees its own write as soon as it is accepted. Other turns see it once the turn is kept.
  * V2 A record is written only if this batch has read it for update.
  */
+import { toPlainJson } from '../../../definitions/values/plain-json.ts';
 import { encodeValue, parseWithValues } from '../../../definitions/values/value-codec.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import type { Effect } from '../../core/state/effect.ts';
@@ -16,6 +17,7 @@ import {
   type RecordState,
   type RecordWrite,
 } from '../../store/instances/data-records.ts';
+import type { TableRefusal } from '../../store/tables/table-records.ts';
 
 /** `here`: it can be had. `missing`: it must be read. `locked-elsewhere`: not before another commit is over. */
 export type Availability = 'here' | 'missing' | 'locked-elsewhere';
@@ -27,27 +29,44 @@ export interface ReadRecord {
   readonly value: string | null;
   /** Kept, because a loop may read one record many times. */
   decoded?: Value;
+  readonly revision?: RecordState['revision'] | undefined;
+  /** The row of a package's table holds no JSON that can be read. */
+  readonly isUnreadable?: true;
 }
 
 interface Write extends RecordName {
   readonly value: Value;
   readonly exists: boolean;
+  readonly rev: number;
 }
 
 export class RecordView {
   /** By `recordText`. */
   readonly #read: ReadonlyMap<string, ReadRecord>;
+  readonly #refusals: readonly TableRefusal[];
   readonly #kept = new Map<string, Write>();
   readonly #pending = new Map<string, Write>();
 
-  constructor(read: ReadonlyMap<string, ReadRecord>) {
+  constructor(read: ReadonlyMap<string, ReadRecord>, refusals: readonly TableRefusal[]) {
     this.#read = read;
+    this.#refusals = refusals;
   }
 
   reader(tenant: string): RecordReader {
     return {
-      get: ({ store, key, isForUpdate }) => {
-        const request = { tenant, store, key, isForUpdate };
+      revisionOf: (key) => {
+        const request = { tenant, ...key };
+        return this.availability(request) === 'here' ? this.#revisionOf(recordText(request)) : undefined;
+      },
+      faultOf: (key, isWrite) => {
+        const refusal = this.#refusals.find(
+          ({ schema, isOfWrite }) => schema === key.table?.schema && (isWrite || !isOfWrite),
+        );
+        const isUnreadable = this.#read.get(recordText({ tenant, ...key }))?.isUnreadable === true;
+        return refusal?.message ?? (isUnreadable ? 'has a row under this key that is not JSON' : null);
+      },
+      get: (key) => {
+        const request = { tenant, ...key };
         if (this.availability(request) !== 'here') return undefined;
         const text = recordText(request);
         const written = this.#written(text);
@@ -76,15 +95,15 @@ export class RecordView {
     if (!effects.some(({ kind }) => kind === 'recordWritten')) return [];
     const writes = effects
       .filter((effect) => effect.kind === 'recordWritten')
-      .map(({ store, key, value }) => ({ tenant, store, key, value }));
+      .map(({ kind: _, ...write }) => ({ tenant, ...write }));
     const obstacles = writes
-      .map(({ store, key }): RecordRequest => ({ tenant, store, key, isForUpdate: true }))
+      .map(({ value: _, ...name }): RecordRequest => ({ isForUpdate: true, ...name }))
       .filter((request) => this.availability(request) !== 'here');
     if (obstacles.length > 0) return obstacles;
     for (const write of writes) {
       const text = recordText(write);
-      const state = this.#read.get(text);
-      this.#pending.set(text, { ...write, exists: (state?.value ?? state?.decoded) !== undefined });
+      const exists = this.#read.get(text)?.revision !== undefined;
+      this.#pending.set(text, { exists, rev: this.#revisionOf(text).rev + 1, ...write });
     }
     return [];
   }
@@ -106,8 +125,15 @@ export class RecordView {
   writes(): readonly RecordWrite[] {
     return [...this.#kept.values()].map((write) => ({
       ...write,
-      value: write.value === null ? null : encodeValue(write.value),
+      value:
+        write.value === null ? null : (write.table === undefined ? encodeValue : toPlainJson)(write.value),
     }));
+  }
+
+  #revisionOf(text: string): { readonly rev: number; readonly atMs: number | null } {
+    const written = this.#written(text);
+    if (written !== undefined) return { rev: written.rev, atMs: null };
+    return this.#read.get(text)?.revision ?? { rev: 0, atMs: null };
   }
 
   #written(text: string): Write | undefined {

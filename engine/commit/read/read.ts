@@ -4,6 +4,7 @@
  */
 import type { CostLimits } from '../../../definitions/feel.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { parseExactJsonText } from '../../../definitions/values/exact-json.ts';
 import { memorySize } from '../../../definitions/values/memory-size.ts';
 import { parseWithValues } from '../../../definitions/values/value-codec.ts';
 import type { Value } from '../../../definitions/values/value.ts';
@@ -15,7 +16,12 @@ import { lockBufferedMessages } from '../../store/buffer/messages.ts';
 import { deadLettersExist, lockDeadLetters, type LetterKey } from '../../store/dead-letters.ts';
 import { findInstancesByAlias, findUniqueConflicts, type AliasKey } from '../../store/instances/aliases.ts';
 import { lockAndCountPlaces } from '../../store/instances/channel-places.ts';
-import { readRecords, recordText, type RecordRequest } from '../../store/instances/data-records.ts';
+import {
+  readRecords,
+  recordText,
+  type RecordRequest,
+  type RecordState,
+} from '../../store/instances/data-records.ts';
 import { findInboxRows, type InboxKey } from '../../store/instances/inbox.ts';
 import {
   instancesExist,
@@ -28,6 +34,7 @@ import { readAllParts, readParts, type PartKey, type PartRow } from '../../store
 import { itemText, lockOperationItems } from '../../store/operations/items.ts';
 import { lockOutboxRows, outboxRowsExist } from '../../store/outbox/outbox.ts';
 import { lockSent, sentExist } from '../../store/send-queue.ts';
+import type { TableRefusal } from '../../store/tables/table-records.ts';
 import type { TaskRecord } from '../../store/tasks/settle.ts';
 import { lockSignalDeliveries, signalDeliveriesExist } from '../../store/triggers/signals.ts';
 import { lockStartTimers, startTimersDue } from '../../store/triggers/start-timers.ts';
@@ -169,6 +176,7 @@ export interface BatchStateOptions {
   readonly bufferLimits: BufferLimits;
   /** The ceiling for the retries that a model gives a task. */
   readonly maxRetries: number;
+  readonly tableRefusals?: readonly TableRefusal[];
 }
 
 export class BatchState implements LockedState {
@@ -188,6 +196,7 @@ export class BatchState implements LockedState {
   readonly size: BatchSize;
   readonly calls: CallTargets;
   readonly costLimits: CostLimits;
+  readonly tableRefusals: readonly TableRefusal[];
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
   readonly #bufferLimits: BufferLimits;
@@ -203,6 +212,7 @@ export class BatchState implements LockedState {
     this.size = size;
     this.#largeValues = largeValues;
     this.#loadModel = loadModel;
+    this.tableRefusals = options.tableRefusals ?? [];
     this.costLimits = costLimits;
     this.calls = new CallTargets(this.models, liveDeployments(), options.maxRetries);
   }
@@ -342,11 +352,14 @@ export class BatchState implements LockedState {
     return true;
   }
 
-  #counted(record: ReadRecord): ReadRecord {
-    if (record.value === null || this.size.takesUnmeasured(record.value)) return record;
-    const decoded = parseWithValues(record.value) as Value;
+  #counted(record: RecordState): ReadRecord {
+    const { access, value, table, revision } = record;
+    if (value === null || (table === undefined && this.size.takesUnmeasured(value))) return record;
+    const plain = table && parseExactJsonText(value);
+    if (plain?.ok === false) return { access, value: null, revision, isUnreadable: true };
+    const decoded = (plain === undefined ? parseWithValues(value) : plain.value) as Value;
     this.size.add(memorySize(decoded), null);
-    return { access: record.access, value: null, decoded };
+    return { access, value: null, revision, decoded };
   }
 
   /** Gets what turned out to be missing; false when nothing was. */

@@ -18,6 +18,7 @@ export const subProcess: Behaviour<SubProcess> = {
     const start = position === undefined ? startOf(step, token, node) : [];
     const { declared } = token.scope.graph.scopeFacts(node.id);
     const scope = step.newScope(token, Object.fromEntries(declared.map((name) => [name, null])));
+    if (scope.graph.process.atomicIds?.has(node.id) === true) step.openRecords().begin(scope);
     if (node.variant.kind === 'adHoc') waitForPerson(step, token, 'ad-hoc');
     if (position === undefined) armNewScope(step, scope, start);
     else beginScopeAt(step, scope, position);

@@ -5,7 +5,7 @@
  * They are asked only when no token can move by itself: a token in motion may still come.
  */
 import type { NodeFacts } from '../state/graph.ts';
-import { takeJoining, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { isWithin, takeJoining, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { endScope, isAdHoc } from './token-flow.ts';
 
@@ -14,8 +14,9 @@ import { endScope, isAdHoc } from './token-flow.ts';
  * and the oldest of them continues; a complex one is reset.
  * @returns false when none was ready
  */
-export function fireJoin(step: Step): boolean {
+export function fireJoin(step: Step, within?: LiveScope): boolean {
   for (const scope of step.changedScopes) {
+    if (within !== undefined && !isWithin(scope, within)) continue;
     if (fireReadyJoin(step, scope) || resetComplexGateway(step, scope)) return true;
     step.changedScopes.delete(scope);
   }

@@ -83,6 +83,7 @@ export function endScope(step: Step, scope: LiveScope, outcome: 'completed' | 't
     step.withdrawWaits(scope);
     step.complete(owner);
   } else {
+    step.records?.end(scope, true);
     if (outcome === 'completed' || scope.graph.hasNestedCompensation) keepInside(step, scope);
     step.removeScope(scope);
     step.complete(owner);

@@ -311,10 +311,16 @@ export const coreCodes = {
     meaning: 'A q:store names a field of a record that is not a context.',
     remedy: 'The instance is kept at the element. Correct the record or the model, then retry it.',
   },
+  'SUTRA.CORE.RECORD_REFUSED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The table of a store in datastores.yaml has refused a write, or cannot be read.',
+    remedy: 'The instance is kept at the element. Correct the table, the row or the variables, then retry.',
+  },
   'SUTRA.CORE.RECORD_UNEXPECTED': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'A record of a data store does not have the value that q:store expects, so it was not written.',
+    meaning: 'A record of a data store is not as q:store expects, so it was not written.',
     remedy:
       'The instance is kept at the element. Read the record again in the model, or correct it, then retry.',
   },

@@ -1,3 +1,4 @@
+import type { StoreTable } from '../../../definitions/model/data-store.ts';
 /** What `advance` returns beside the next snapshot: everything the commit must also do. */
 import type { RetrySettings } from '../../../definitions/model/retry.ts';
 import type { Value } from '../../../definitions/values/value.ts';
@@ -26,7 +27,7 @@ export type Effect =
   /** A wait of this process has received the publication. */
   | { readonly kind: 'publicationReceived'; readonly processId: string }
   /** The next value of a record of a data store. */
-  | { readonly kind: 'recordWritten'; readonly store: string; readonly key: string; readonly value: Value }
+  | (Omit<RecordKey, 'isForUpdate'> & { readonly kind: 'recordWritten'; readonly value: Value })
   /** The instance runs a process of another deployment, which must stay until the instance has ended. */
   | { readonly kind: 'deploymentCalled'; readonly deploymentId: string }
   /**
@@ -192,6 +193,8 @@ export interface RefusalReason {
 export interface RecordKey {
   readonly store: string;
   readonly key: string;
+  /** Absent: it is in the engine's own table. */
+  readonly table?: StoreTable;
   /** It must be locked until the turn's commit. */
   readonly isForUpdate: boolean;
 }

@@ -167,6 +167,13 @@ export function isRun(token: LiveToken): boolean {
   return token.scope.kind === 'frame' && token.scope.elementId === token.elementId;
 }
 
+/** Whether the scope is the outer one, or inside it. */
+export function isWithin(scope: LiveScope, outer: LiveScope): boolean {
+  for (let inner: LiveScope | null = scope; inner !== null; inner = inner.parent)
+    if (inner === outer) return true;
+  return false;
+}
+
 /** Asked anew after anything that may have removed the token. */
 export function isGone(token: LiveToken): boolean {
   return token.state === 'gone';

@@ -37,6 +37,8 @@ export interface Snapshot {
   readonly partsBytes?: number;
   /** What has completed and can be compensated, in order of completion. */
   readonly compensations?: readonly CompensationRecord[];
+  /** Of records, as they were last read (semantics/store-records.ts). Absent: none. */
+  readonly revisions?: Readonly<Record<string, string>>;
   /** Aliases registered by this instance: they stay until it ends. */
   readonly aliases: readonly AliasValue[];
   /** Where a `q:reply` goes: the key of the message that started the instance, or null. */

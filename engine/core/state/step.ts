@@ -35,6 +35,7 @@ import {
   type Phase,
 } from './live-state.ts';
 import type { Placement } from './placement.ts';
+import { RecordBook } from './record-book.ts';
 import type { AliasValue, Failure, InstanceStatus, Part, Scope, Snapshot, Token, Wait } from './snapshot.ts';
 import type { AdvanceContext } from './stimulus.ts';
 
@@ -103,11 +104,8 @@ export class Step {
   readonly #clearedTimerIds: number[] = [];
   /** Null, here and below, until there is one: most steps have none. */
   #unsentKeys: Set<string> | null = null;
-  /** What the step has written to records of data stores, by `recordName`, the last value last. */
-  #records: Map<string, Value[]> | null = null;
-  /** Where in `effects` the phase began that a token is in, and the records that it has written since. */
-  #phaseStart = 0;
-  readonly #phaseRecords: string[] = [];
+  #records: RecordBook | null = null;
+  #revisions: Map<string, string> | null = null;
 
   constructor(process: ProcessDefinition, context: AdvanceContext, snapshot: Snapshot) {
     this.context = context;
@@ -266,6 +264,7 @@ export class Step {
     this.changedScopes.delete(scope);
     scope.owner?.childScopes?.delete(scope);
     this.compensations.dropScope(scope.id);
+    this.#records?.end(scope, false);
     if (isCalledInstance(scope)) this.effects.push(calledInstanceEffect(scope, outcome));
   }
 
@@ -280,7 +279,7 @@ export class Step {
     token.phase = phase;
     this.changedScopes.add(token.scope);
     this.budget.spend(TOKEN_UNITS);
-    this.#queue.push(token);
+    (this.#records?.queueOf(token) ?? this.#queue).push(token);
   }
 
   /** The node's work is done: what else the token waited for is no longer wanted. */
@@ -291,6 +290,8 @@ export class Step {
 
   /** The next token to run, or undefined when the step has come to rest. */
   dequeue(): LiveToken | undefined {
+    const inner = this.#records?.transaction?.queue;
+    if (inner !== undefined) return takeReady(inner);
     while (this.#queueHead < this.#queue.length) {
       const token = this.#queue[this.#queueHead++];
       // What has run is not held any longer: a loop makes new tokens all the time.
@@ -403,33 +404,18 @@ export class Step {
 
   // --- records of data stores --------------------------------------------------------------------
 
-  /** The value that this step has written to a record; undefined when it has not. */
-  writtenRecord(store: string, key: string): Value | undefined {
-    return this.#records?.get(recordName(store, key))?.at(-1);
+  /** Null: the step has neither written a record nor begun a transaction. */
+  get records(): RecordBook | null {
+    return this.#records;
   }
 
-  writeRecord(store: string, key: string, value: Value): void {
-    const name = recordName(store, key);
-    this.#records ??= new Map();
-    const values = this.#records.get(name);
-    if (values === undefined) this.#records.set(name, [value]);
-    else values.push(value);
-    this.#phaseRecords.push(name);
-    this.effects.push({ kind: 'recordWritten', store, key, value });
+  openRecords(): RecordBook {
+    return (this.#records ??= new RecordBook());
   }
 
-  /** A token begins a phase: if it fails, what it has written to data stores since is not written. */
-  beginPhase(): void {
-    this.#phaseStart = this.effects.length;
-    if (this.#phaseRecords.length > 0) this.#phaseRecords.length = 0;
-  }
-
-  /** The phase has failed, and a retry will do it again from its beginning. */
-  rollBackRecords(): void {
-    if (this.#phaseRecords.length === 0) return;
-    for (const name of this.#phaseRecords.splice(0)) this.#records?.get(name)?.pop();
-    const since = this.effects.splice(this.#phaseStart);
-    this.effects.push(...since.filter(({ kind }) => kind !== 'recordWritten'));
+  /** `Snapshot.revisions`, to be changed in place. */
+  get revisions(): Map<string, string> {
+    return (this.#revisions ??= new Map(Object.entries(this.before.revisions ?? {})));
   }
 
   /** The snapshot and the effects, once the step has come to rest. */
@@ -456,6 +442,8 @@ export class Step {
     if (partsBytes !== null) snapshot = { partsBytes, ...snapshot };
     if (!this.compensations.isEmpty && this.endedAs === null)
       snapshot = { compensations: this.compensations.stored(), ...snapshot };
+    const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
+    if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
     return { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) };
   }
 
@@ -500,8 +488,13 @@ export class Step {
 
   #netEffects(status: InstanceStatus, failure: Failure | null): readonly Effect[] {
     const unsent = this.#unsentKeys;
+    const undone = this.#records?.undone;
     const effects =
-      unsent === null ? this.effects : this.effects.filter((effect) => !isOfSend(effect, unsent));
+      unsent === null && undone === undefined
+        ? this.effects
+        : this.effects.filter(
+            (effect) => undone?.has(effect) !== true && (unsent === null || !isOfSend(effect, unsent)),
+          );
     for (const waitId of this.#clearedTimerIds) effects.push({ kind: 'timerCleared', waitId });
     for (const wait of this.waits.values()) {
       if (wait.kind !== 'timer' || wait.id < this.before.nextSequence) continue;
@@ -519,8 +512,11 @@ export class Step {
   }
 }
 
-function recordName(store: string, key: string): string {
-  return JSON.stringify([store, key]);
+function takeReady(queue: LiveToken[]): LiveToken | undefined {
+  let token = queue.shift();
+  while (token !== undefined && token.state !== 'ready') token = queue.shift();
+  if (token !== undefined) token.state = 'running';
+  return token;
 }
 
 interface Contents {

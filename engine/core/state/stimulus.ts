@@ -226,4 +226,8 @@ export interface ChannelDirectory {
 export interface RecordReader {
   /** The record's value, null when there is none; undefined when it was not read (for update, if asked). */
   get(key: RecordKey): Value | undefined;
+  /** How often it was written, and when last; `atMs` is null in this very commit. Undefined: as for `get`. */
+  revisionOf(key: RecordKey): { readonly rev: number; readonly atMs: number | null } | undefined;
+  /** What is wrong with a record in a package's table, such as `cannot be read`. Null: nothing that is known. */
+  faultOf(key: RecordKey, isWrite: boolean): string | null;
 }

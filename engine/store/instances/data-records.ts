@@ -7,10 +7,18 @@
  *    inserts it meanwhile makes the write answer false: whoever comes second reads what the first one wrote.
  * R3 A record never holds null: writing null deletes it, and a record that is not there reads as null.
  *
- * What a record holds is text here: a value with its types, by `definitions/values/value-codec.ts`.
+ * What a record holds is text here: a value with its types, by `definitions/values/value-codec.ts`. In a
+ * package's own table it is plain JSON.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import type { Statement } from '../driver/database.ts';
+import {
+  asTableRefusal,
+  millisecondsOf,
+  tableStatements,
+  type RecordStatements,
+  type StoreTable,
+} from '../tables/table-records.ts';
 import { firstChunkOf } from './values.ts';
 
 /** Names a record: of which store of which tenant. */
@@ -18,6 +26,14 @@ export interface RecordName {
   readonly tenant: string;
   readonly store: string;
   readonly key: string;
+  /** Absent: it is in `data_record`. */
+  readonly table?: StoreTable;
+}
+
+/** How often a record was written, and when last. */
+export interface Revision {
+  readonly rev: number;
+  readonly atMs: number;
 }
 
 export interface RecordRequest extends RecordName {
@@ -33,6 +49,8 @@ export interface RecordState extends RecordName {
    * finds out whether somebody has made one. `locked-elsewhere`: it was asked for update and somebody has it.
    */
   readonly access: 'read' | 'locked' | 'locked-elsewhere';
+  /** Absent: there is no such record. */
+  readonly revision?: Revision;
 }
 
 export interface RecordWrite extends RecordName {
@@ -40,18 +58,19 @@ export interface RecordWrite extends RecordName {
   readonly value: string | null;
   /** There was a record when it was read for update. */
   readonly exists: boolean;
+  readonly rev: number;
 }
 
-interface RecordColumns extends RecordName {
+interface RecordColumns extends RecordName, Revision {
   /** Null: the rows before it were long. */
   readonly value: string | null;
 }
 
-type Found = ReadonlyMap<string, RecordColumns['value']>;
+type Found = ReadonlyMap<string, RecordColumns>;
 
-/** A record's name as one text. */
-export function recordText({ tenant, store, key }: RecordName): string {
-  return JSON.stringify([tenant, store, key]);
+/** A record's name as one text. Tenants that share a package's table share its rows. */
+export function recordText({ tenant, store, key, table }: RecordName): string {
+  return JSON.stringify(table === undefined ? [tenant, store, key] : [null, store, key, table.schema]);
 }
 
 function keyColumns(names: readonly RecordName[]): [string[], string[], string[]] {
@@ -60,10 +79,10 @@ function keyColumns(names: readonly RecordName[]): [string[], string[], string[]
 
 /** Uses `data_record_pkey`. */
 const selectRecords = (ending: string): string => `
-SELECT k.tenant, k.store, k.key, ${firstChunkOf('r.value')} AS value
+SELECT k.tenant, k.store, k.key, ${firstChunkOf('r.value')} AS value, r.rev, r."atMs"
 FROM unnest($1::text[], $2::text[], $3::text[]) AS k (tenant, store, key)
 CROSS JOIN LATERAL (
-  SELECT data_record.value
+  SELECT data_record.value, data_record.rev, ${millisecondsOf('data_record.updated_at')} AS "atMs"
   FROM data_record
   WHERE data_record.tenant = k.tenant AND data_record.store = k.store AND data_record.key = k.key
   ${ending}
@@ -79,33 +98,54 @@ export async function readRecords(
 ): Promise<readonly RecordState[]> {
   const forUpdate = requests.filter((request) => request.isForUpdate);
   // One behind the other: what was locked elsewhere is seen by the second alone.
-  const [locked, read] = await Promise.all([
-    find(runner, LOCK_RECORDS, forUpdate),
-    find(runner, READ_RECORDS, requests),
-  ]);
+  const [locked, read] = await Promise.all([find(runner, 'lock', forUpdate), find(runner, 'read', requests)]);
   return requests.flatMap((request): RecordState | [] => {
-    const { tenant, store, key, isForUpdate } = request;
+    const { isForUpdate, ...name } = request;
     const text = recordText(request);
     const mine = isForUpdate ? locked.get(text) : undefined;
-    if (mine === null) return [];
-    if (mine !== undefined) return { tenant, store, key, value: mine, access: 'locked' };
-    const seen = read.get(text);
-    if (seen === null) return [];
-    if (!isForUpdate) return { tenant, store, key, value: seen ?? null, access: 'read' };
-    return seen === undefined
-      ? { tenant, store, key, value: null, access: 'locked' }
-      : { tenant, store, key, value: seen, access: 'locked-elsewhere' };
+    const row = mine ?? read.get(text);
+    if (row === undefined) return { ...name, value: null, access: isForUpdate ? 'locked' : 'read' };
+    if (row.value === null) return [];
+    const access = mine !== undefined ? 'locked' : isForUpdate ? 'locked-elsewhere' : 'read';
+    return { ...name, value: row.value, access, revision: { rev: row.rev, atMs: row.atMs } };
   });
 }
 
 async function find(
   runner: StatementRunner,
-  statement: Statement,
+  kind: 'read' | 'lock',
   names: readonly RecordName[],
 ): Promise<Found> {
-  if (names.length === 0) return new Map();
-  const rows = await runner.run<RecordColumns>(statement, keyColumns(names));
-  return new Map(rows.map((row) => [recordText(row), runner.cipher.open(row.value, row.tenant)]));
+  const groups = byTable(names).map(async ({ table, members }) => {
+    const rows = await run<RecordColumns>(runner, table, kind, keyColumns(members));
+    return rows.map((row): [string, RecordColumns] =>
+      table === undefined
+        ? [recordText(row), { ...row, value: runner.cipher.open(row.value, row.tenant) }]
+        : [recordText({ table, ...row }), row],
+    );
+  });
+  return new Map((await Promise.all(groups)).flat());
+}
+
+function byTable<Name extends RecordName>(
+  names: readonly Name[],
+): { table: StoreTable | undefined; members: Name[] }[] {
+  const groups = new Map<StoreTable | undefined, Name[]>();
+  for (const name of names) getOrAdd(groups, name.table, () => []).push(name);
+  return [...groups].map(([table, members]) => ({ table, members }));
+}
+
+/** @throws TableRefusal */
+function run<Row>(
+  runner: StatementRunner,
+  table: StoreTable | undefined,
+  kind: keyof RecordStatements,
+  columns: readonly unknown[],
+): Promise<Row[]> {
+  if (table === undefined) return runner.run<Row>(OWN_STATEMENTS[kind], columns);
+  return runner.run<Row>(tableStatements(table)[kind], columns).catch((error: unknown) => {
+    throw asTableRefusal(table, kind !== 'read' && kind !== 'lock', error);
+  });
 }
 
 /**
@@ -115,9 +155,9 @@ async function find(
 export const INSERT_RECORDS = {
   name: 'insert_records',
   text: `
-INSERT INTO data_record (tenant, store, key, value)
-SELECT w.tenant, w.store, w.key, w.value
-FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS w (tenant, store, key, value)
+INSERT INTO data_record (tenant, store, key, value, rev)
+SELECT w.tenant, w.store, w.key, w.value, w.rev
+FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[]) AS w (tenant, store, key, value, rev)
 ORDER BY w.tenant, w.store, w.key
 ON CONFLICT DO NOTHING
 RETURNING key`,
@@ -128,8 +168,8 @@ export const UPDATE_RECORDS = {
   name: 'update_records',
   text: `
 UPDATE data_record
-SET value = w.value, updated_at = now()
-FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS w (tenant, store, key, value)
+SET value = w.value, rev = w.rev, updated_at = now()
+FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[]) AS w (tenant, store, key, value, rev)
 CROSS JOIN LATERAL (
   SELECT kept.ctid
   FROM data_record AS kept
@@ -156,6 +196,14 @@ WHERE data_record.ctid = found.ctid
 RETURNING data_record.key`,
 };
 
+const OWN_STATEMENTS: RecordStatements = {
+  read: READ_RECORDS,
+  lock: LOCK_RECORDS,
+  insert: INSERT_RECORDS,
+  update: UPDATE_RECORDS,
+  delete: DELETE_RECORDS,
+};
+
 /**
  * Writes records that this transaction has read for update. False: another commit has made one of those that
  * were not there, so what was decided about it does not hold.
@@ -168,9 +216,9 @@ export async function writeRecords(
   const updates = writes.filter((write) => write.exists && write.value !== null);
   const deletes = writes.filter((write) => write.exists && write.value === null);
   const counts = await Promise.all([
-    change(runner, INSERT_RECORDS, inserts),
-    change(runner, UPDATE_RECORDS, updates),
-    change(runner, DELETE_RECORDS, deletes),
+    change(runner, 'insert', inserts),
+    change(runner, 'update', updates),
+    change(runner, 'delete', deletes),
   ]);
   return counts.every((isWhole) => isWhole);
 }
@@ -178,14 +226,16 @@ export async function writeRecords(
 /** Whether every one of the writes changed a row. */
 async function change(
   runner: StatementRunner,
-  statement: Statement,
+  kind: 'insert' | 'update' | 'delete',
   writes: readonly RecordWrite[],
 ): Promise<boolean> {
-  if (writes.length === 0) return true;
-  const columns =
-    statement === DELETE_RECORDS
-      ? keyColumns(writes)
-      : [...keyColumns(writes), writes.map((write) => runner.cipher.seal(write.value, write.tenant))];
-  const rows = await runner.run(statement, columns);
-  return rows.length === writes.length;
+  const groups = byTable(writes).map(async ({ table, members }) => {
+    const values = members.map(({ value, tenant }) =>
+      table === undefined ? runner.cipher.seal(value, tenant) : value,
+    );
+    const more = kind === 'delete' ? [] : [values, members.map(({ rev }) => rev)];
+    const rows = await run(runner, table, kind, [...keyColumns(members), ...more]);
+    return rows.length === members.length;
+  });
+  return (await Promise.all(groups)).every((isWhole) => isWhole);
 }

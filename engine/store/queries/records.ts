@@ -69,7 +69,7 @@ export const PUT_DATA_RECORD = {
   text: `
 INSERT INTO data_record (tenant, store, key, value)
 VALUES ($1::text, $2::text, $3::text, $4::text)
-ON CONFLICT (tenant, store, key) DO UPDATE SET value = EXCLUDED.value, updated_at = now()
+ON CONFLICT (tenant, store, key) DO UPDATE SET value = EXCLUDED.value, rev = data_record.rev + 1, updated_at = now()
 RETURNING created_at AS "createdAt", updated_at AS "updatedAt"`,
 };
 

@@ -207,6 +207,12 @@ export const serverCodes = {
     remedy:
       'Nothing was changed. It leaves without help once its receiver takes it; to give it up before, cancel the instance.',
   },
+  'SUTRA.RECORD.IN_OWN_TABLE': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'A live package keeps this data store in a table of its own, by datastores.yaml.',
+    remedy: 'Nothing was changed. Use SQL on its table data_store, and raise rev with each change.',
+  },
   'SUTRA.RECORD.NOT_FOUND': {
     httpStatus: 404,
     retry: 'never',

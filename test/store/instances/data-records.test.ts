@@ -21,7 +21,8 @@ const record = (store: string, key: string, tenant = 'acme'): RecordName => ({ t
 async function readOne(connection: Connection, name: RecordName, isForUpdate: boolean): Promise<RecordState> {
   const [state] = await readRecords(connection, [{ ...name, isForUpdate }]);
   assert.ok(state !== undefined);
-  return state;
+  const { revision: _, ...rest } = state;
+  return rest;
 }
 
 const seen = async (database: Database, name: RecordName): Promise<string | null> =>
@@ -37,7 +38,7 @@ for (const target of testDatabases()) {
 
     it('are written and read under their whole name', async () => {
       const names = [record('stock', 'tea'), record('stock', 'tea', 'other'), record('prices', 'tea')];
-      const writes = names.map((name, index) => ({ ...name, value: String(index), exists: false }));
+      const writes = names.map((name, index) => ({ ...name, value: String(index), exists: false, rev: 1 }));
       assert.equal(await writeRecords(database, writes), true);
       const states = await readRecords(
         database,
@@ -72,10 +73,10 @@ for (const target of testDatabases()) {
           ],
         );
         const isWhole = await writeRecords(connection, [
-          { ...changed, value: '2', exists: true },
-          { ...gone, value: null, exists: true },
-          { ...made, value: '3', exists: false },
-          { ...record('r2', 'never'), value: null, exists: false },
+          { ...changed, value: '2', exists: true, rev: 1 },
+          { ...gone, value: null, exists: true, rev: 1 },
+          { ...made, value: '3', exists: false, rev: 1 },
+          { ...record('r2', 'never'), value: null, exists: false, rev: 1 },
         ]);
         assert.equal(isWhole, true);
       });
@@ -87,7 +88,7 @@ for (const target of testDatabases()) {
     it('R2: a write of one that somebody has made meanwhile is not whole, and changes nothing of it', async () => {
       const name = record('r2', 'raced');
       await putDataRecord(database, name, '1');
-      assert.equal(await writeRecords(database, [{ ...name, value: '2', exists: false }]), false);
+      assert.equal(await writeRecords(database, [{ ...name, value: '2', exists: false, rev: 1 }]), false);
       assert.equal(await seen(database, name), '1');
     });
 
@@ -100,7 +101,7 @@ for (const target of testDatabases()) {
       for (const name of [held, free]) await putDataRecord(database, name, '1');
       await database.transaction(async (connection) => {
         await readOne(connection, held, true);
-        await writeRecords(connection, [{ ...held, value: '2', exists: true }]);
+        await writeRecords(connection, [{ ...held, value: '2', exists: true, rev: 1 }]);
         const states = await readRecords(
           database,
           [held, free].map((name) => ({ ...name, isForUpdate: true })),
@@ -128,7 +129,7 @@ for (const target of testDatabases()) {
           );
           return writeRecords(
             connection,
-            order.map((name) => ({ ...name, value: '1', exists: false })),
+            order.map((name) => ({ ...name, value: '1', exists: false, rev: 1 })),
           );
         });
       for (let round = 0; round < 20; round += 1) {

@@ -48,7 +48,7 @@ const statements: readonly (readonly [Statement, string, string, readonly string
   [DELETE_TIMERS, `(${ids}, '{1,2}')`, 'timer_pkey', ['instance_id', 'wait_id']],
   [READ_RECORDS, `(${names})`, 'data_record_pkey', ['tenant', 'store', 'key']],
   [LOCK_RECORDS, `(${names})`, 'data_record_pkey', ['tenant', 'store', 'key']],
-  [UPDATE_RECORDS, `(${names}, '{1,2}')`, 'data_record_pkey', ['tenant', 'store', 'key']],
+  [UPDATE_RECORDS, `(${names}, '{1,2}', '{1,2}')`, 'data_record_pkey', ['tenant', 'store', 'key']],
   [DELETE_RECORDS, `(${names})`, 'data_record_pkey', ['tenant', 'store', 'key']],
   [DELETE_CALLS, `(${ids})`, 'instance_call_instance', ['instance_id']],
 ];

@@ -5,6 +5,7 @@ import { encodeValue, parseWithValues } from '../../../../definitions/values/val
 import type { Value } from '../../../../definitions/values/value.ts';
 import { MAX_ALIAS_LENGTH } from '../../../../engine/core/data/aliases.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { RecordName } from '../../../../engine/store/instances/data-records.ts';
 import {
   listDataRecords,
@@ -14,6 +15,7 @@ import {
   type DataRecord,
 } from '../../../../engine/store/queries/records.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
 import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -48,10 +50,15 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     params: storeParams,
     query: { ...tenantParameter, ...q.paging() },
     answers: { 200: jsonDoc('A page of records.', 'RecordPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
-    handle: async ({ params: { store }, query: { tenant, limit, cursor }, scope }, { database }) => {
-      requireWholeTenant(scope, tenant);
-      const page = await listDataRecords(database, { tenant, store }, { limit, cursor });
+    codes: [
+      'SUTRA.OPERATE.CURSOR_INVALID',
+      'SUTRA.OPERATE.ID_INVALID',
+      'SUTRA.TENANT.NOT_FOUND',
+      'SUTRA.RECORD.IN_OWN_TABLE',
+    ],
+    handle: async ({ params: { store }, query: { tenant, limit, cursor }, scope }, services) => {
+      requireOwnStore(services, scope, tenant, store);
+      const page = await listDataRecords(services.database, { tenant, store }, { limit, cursor });
       return jsonAnswer(200, { records: page.rows, nextCursor: page.nextCursor });
     },
   }),
@@ -66,9 +73,14 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     params: recordParams,
     query: tenantParameter,
     answers: { 200: jsonDoc('The record.', 'DataRecord') },
-    codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
+    codes: [
+      'SUTRA.RECORD.NOT_FOUND',
+      'SUTRA.OPERATE.ID_INVALID',
+      'SUTRA.TENANT.NOT_FOUND',
+      'SUTRA.RECORD.IN_OWN_TABLE',
+    ],
     handle: async ({ params, query, scope, caller }, services) => {
-      requireWholeTenant(scope, query.tenant);
+      requireOwnStore(services, scope, query.tenant, params.store);
       const name = { ...query, ...params };
       const record = await readDataRecord(services.database, name);
       if (record === null) throw recordNotFound(name);
@@ -89,10 +101,12 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     query: tenantParameter,
     body: jsonBody('PutRecordRequest', object({ value: recordValue })),
     answers: { 200: jsonDoc('As it is now.', 'DataRecord') },
-    codes: ['SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
-    handle: async ({ params, query, body, scope }, { database }) => {
-      requireWholeTenant(scope, query.tenant);
-      return recordAnswer(await putDataRecord(database, { ...query, ...params }, encodeValue(body.value)));
+    codes: ['SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND', 'SUTRA.RECORD.IN_OWN_TABLE'],
+    handle: async ({ params, query, body, scope }, services) => {
+      requireOwnStore(services, scope, query.tenant, params.store);
+      return recordAnswer(
+        await putDataRecord(services.database, { ...query, ...params }, encodeValue(body.value)),
+      );
     },
   }),
   defineRoute({
@@ -106,15 +120,31 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     params: recordParams,
     query: tenantParameter,
     answers: { 200: jsonDoc('Removed.', 'RemovedRecord') },
-    codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
-    handle: async ({ params, query, scope }, { database }) => {
-      requireWholeTenant(scope, query.tenant);
+    codes: [
+      'SUTRA.RECORD.NOT_FOUND',
+      'SUTRA.OPERATE.ID_INVALID',
+      'SUTRA.TENANT.NOT_FOUND',
+      'SUTRA.RECORD.IN_OWN_TABLE',
+    ],
+    handle: async ({ params, query, scope }, services) => {
+      requireOwnStore(services, scope, query.tenant, params.store);
       const name = { ...query, ...params };
-      if (!(await removeDataRecord(database, name))) throw recordNotFound(name);
+      if (!(await removeDataRecord(services.database, name))) throw recordNotFound(name);
       return jsonAnswer(200, name);
     },
   }),
 ];
+
+/** A store of `datastores.yaml` has no records in the engine's table, and a write there would reach no process. */
+function requireOwnStore({ deployments }: Services, scope: Scope, tenant: string, store: string): void {
+  requireWholeTenant(scope, tenant);
+  const models = deployments.live().flatMap(({ model }) => (model.identity.tenant === tenant ? model : []));
+  if (!models.some(({ stores }) => stores?.some(({ name, isUsed }) => name === store && isUsed))) return;
+  throw new EngineError(
+    'SUTRA.RECORD.IN_OWN_TABLE',
+    `a package keeps the data store ${store} in its table data_store: use SQL`,
+  );
+}
 
 function recordAnswer({ value, ...record }: DataRecord): Answer {
   return jsonAnswer(200, { ...record, value: parseWithValues(value) });

@@ -1,0 +1,136 @@
+/**
+ * Reads and writes the records of data stores. BPMN 2.0.2 §10.4.1.
+ *
+ * R1 A record is read and written inside the turn; what the step wrote is what it reads again.
+ * R2 For `expect="unchanged"` the snapshot keeps the revision of each record as it was last read. A revision has the number
+ *    of writes and the time of the last, so a record that was deleted and made again has another.
+ */
+import type { StoreReference } from '../../../definitions/model/data-store.ts';
+import { isActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
+import { aliasText } from '../data/aliases.ts';
+import { evaluate } from '../data/evaluate.ts';
+import { countCopy } from '../data/scope-variables.ts';
+import { equalValues } from '../data/value-equality.ts';
+import type { RecordKey } from '../state/effect.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import { NeedsRecord } from '../state/incomplete.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import { recordName } from '../state/record-book.ts';
+import type { Step } from '../state/step.ts';
+
+/** Every turn writes them all. A guess, far above what one instance checks. */
+const MAX_REVISIONS = 10_000;
+
+const checkedStores = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
+
+/** @throws ElementFailure, NeedsRecord */
+export function readStore(step: Step, token: LiveToken, reference: StoreReference): Value {
+  const key = keyOf(step, token, reference, false);
+  const record = recordAt(step, key);
+  if (checkedStoresOf(token.scope.graph.process).has(key.store)) noteRevision(step, key);
+  return reference.field === null ? record : fieldOf(record, reference, reference.field);
+}
+
+/** @throws ElementFailure, NeedsRecord */
+export function writeStore(step: Step, token: LiveToken, reference: StoreReference, value: Value): void {
+  const { store, field, expect } = reference;
+  const wanted = keyOf(step, token, reference, true);
+  const record = field === null && expect === null ? null : recordAt(step, wanted);
+  if (expect === 'unchanged') {
+    if (revisionOf(step, wanted) !== step.revisions.get(recordName(wanted)))
+      unexpected(`the record in the data store ${store} is not as this instance last read it`);
+  } else if (expect !== null) {
+    const present = field === null ? record : fieldOf(record, reference, field);
+    const what = field === null ? 'the record' : `the field ${field} of the record`;
+    if (!equalValues(present, evaluate(step, token, expect)))
+      unexpected(`${what} in the data store ${store} is not what ${token.elementId} expects`);
+  }
+  let next = value;
+  if (field !== null) {
+    const context = contextOf(record, reference, field);
+    countCopy(token.scope, context);
+    next = { ...context, [field]: value };
+  }
+  const { key, table } = wanted;
+  const write = { kind: 'recordWritten', store, key, value: next, ...(table && { table }) } as const;
+  step.openRecords().add(write);
+  step.effects.push(write);
+}
+
+function unexpected(message: string): never {
+  throw new ElementFailure('SUTRA.CORE.RECORD_UNEXPECTED', message);
+}
+
+function recordAt(step: Step, key: RecordKey): Value {
+  const record = step.records?.writesOf(key).at(-1) ?? { value: step.context.records?.get(key) };
+  if (record.value === undefined) throw new NeedsRecord(key);
+  return record.value;
+}
+
+/** As it will be stored. Undefined: there is no such record. */
+function revisionOf(step: Step, key: RecordKey): string | undefined {
+  if (recordAt(step, key) === null) return undefined;
+  const stored = step.context.records?.revisionOf(key);
+  if (stored === undefined) throw new NeedsRecord(key);
+  const { length } = step.records?.writesOf(key) ?? [];
+  return `${stored.rev + length}@${(length === 0 ? stored.atMs : null) ?? step.context.nowMs}`;
+}
+
+function noteRevision(step: Step, key: RecordKey): void {
+  const revision = revisionOf(step, key);
+  const { revisions } = step;
+  revisions.delete(recordName(key));
+  if (revision === undefined) return;
+  if (revisions.size >= MAX_REVISIONS) {
+    const message = `an instance can read at most ${MAX_REVISIONS} records of stores that it writes with expect="unchanged"`;
+    throw new ElementFailure('SUTRA.CORE.COST_LIMIT', message);
+  }
+  revisions.set(recordName(key), revision);
+}
+
+/** The stores that the process writes with `expect="unchanged"`. */
+function checkedStoresOf(process: ProcessDefinition): ReadonlySet<string> {
+  const known = checkedStores.get(process);
+  if (known !== undefined) return known;
+  const mappings = [...process.nodes.values()]
+    .filter(isActivity)
+    .flatMap(({ data }) => [...data.inputs, ...data.outputs]);
+  const stores = new Set(
+    mappings.flatMap(({ to }) =>
+      to.kind === 'store' && to.store.expect === 'unchanged' ? to.store.store : [],
+    ),
+  );
+  checkedStores.set(process, stores);
+  return stores;
+}
+
+function fieldOf(record: Value, reference: StoreReference, field: string): Value {
+  return ownProperty(contextOf(record, reference, field), field) ?? null;
+}
+
+/** A record that is not there yet begins as an empty context. */
+function contextOf(record: Value, { store }: StoreReference, field: string): Context {
+  if (record === null) return {};
+  if (isContext(record)) return record;
+  throw new ElementFailure(
+    'SUTRA.CORE.RECORD_FIELD_INVALID',
+    `the record in the data store ${store} is not a context and has no field ${field}`,
+  );
+}
+
+/** Keys are texts by the rules of aliases, so that 1 and "1" name the same record. */
+function keyOf(step: Step, token: LiveToken, reference: StoreReference, isWrite: boolean): RecordKey {
+  const { store } = reference;
+  const result = aliasText(evaluate(step, token, reference.key));
+  if (result.kind !== 'text') {
+    const fault = result.kind === 'none' ? 'is null' : result.reason;
+    throw new ElementFailure('SUTRA.CORE.RECORD_KEY_INVALID', `the key for the data store ${store} ${fault}`);
+  }
+  const key = { store, key: result.text, isForUpdate: isWrite || reference.isForUpdate };
+  const table = token.scope.graph.process.storeTables?.get(store);
+  if (table === undefined) return key;
+  const fault = step.context.records?.faultOf({ table, ...key }, isWrite) ?? null;
+  if (fault === null) return { table, ...key };
+  throw new ElementFailure('SUTRA.CORE.RECORD_REFUSED', `the table of the data store ${store} ${fault}`);
+}

@@ -1,0 +1,80 @@
+/**
+ * What one step writes to data stores, and the transactions that it has open.
+ *
+ * B1 While a transaction is open, only its own tokens run. So all writes since it began are its own, and nobody else sees them.
+ * B2 No transaction is open when the step ends.
+ */
+import type { Effect, RecordKey } from './effect.ts';
+import { isWithin, type LiveScope, type LiveToken } from './live-state.ts';
+
+export type WriteEffect = Extract<Effect, { readonly kind: 'recordWritten' }>;
+
+interface Transaction {
+  readonly scope: LiveScope;
+  /** How many writes came before it. */
+  readonly mark: number;
+  /** Its tokens that are ready, oldest first. */
+  readonly queue: LiveToken[];
+}
+
+export class RecordBook {
+  /** Writes that were rolled back. */
+  readonly undone = new Set<Effect>();
+  readonly #log: WriteEffect[] = [];
+  /** By `recordName`, the last one last. */
+  readonly #writes = new Map<string, WriteEffect[]>();
+  /** The innermost last. */
+  readonly #open: Transaction[] = [];
+  #phaseMark = 0;
+
+  get transaction(): Pick<Transaction, 'scope' | 'queue'> | undefined {
+    return this.#open.at(-1);
+  }
+
+  writesOf(key: Omit<RecordKey, 'isForUpdate'>): readonly WriteEffect[] {
+    return this.#writes.get(recordName(key)) ?? [];
+  }
+
+  add(write: WriteEffect): void {
+    const name = recordName(write);
+    const writes = this.#writes.get(name) ?? [];
+    writes.push(write);
+    this.#writes.set(name, writes);
+    this.#log.push(write);
+  }
+
+  beginPhase(): void {
+    this.#phaseMark = this.#log.length;
+  }
+
+  /** A token's phase has failed, and a retry will do it again from its beginning. */
+  rollBackPhase(): void {
+    this.#rollBack(this.#phaseMark);
+  }
+
+  begin(scope: LiveScope): void {
+    this.#open.push({ scope, mark: this.#log.length, queue: [] });
+  }
+
+  /** Does nothing for a scope that is not the open transaction. */
+  end(scope: LiveScope, isCommitted: boolean): void {
+    const ended = this.transaction?.scope === scope ? this.#open.pop() : undefined;
+    if (ended !== undefined && !isCommitted) this.#rollBack(ended.mark);
+  }
+
+  /** Undefined: the token is in no transaction. */
+  queueOf(token: LiveToken): LiveToken[] | undefined {
+    return this.#open.findLast(({ scope }) => isWithin(token.scope, scope))?.queue;
+  }
+
+  #rollBack(mark: number): void {
+    for (const write of this.#log.splice(mark)) {
+      this.#writes.get(recordName(write))?.pop();
+      this.undone.add(write);
+    }
+  }
+}
+
+export function recordName({ store, key, table }: Omit<RecordKey, 'isForUpdate'>): string {
+  return JSON.stringify(table === undefined ? [store, key] : [store, key, table.schema]);
+}
