@@ -193,7 +193,9 @@ function assessed(
     findings.filter(isWanted).map(({ code, severity, message, place }) => ({
       code,
       message,
-      remedy: severity === 'error' ? remedyOf(code, findingCodes) : null,
+      // The message of a dialect has its remedy.
+      remedy:
+        severity === 'error' && !code.startsWith('SUTRA.DIALECT.') ? remedyOf(code, findingCodes) : null,
       line: place.line ?? null,
       element: place.elementId ?? null,
     }));

@@ -11,8 +11,12 @@ export const MAX_TOKENS = 3_000;
 /** Different words, those in strings left out. */
 export const MAX_WORDS = 400;
 
-/** Camunda has no limits, and real models have long texts and chains of `if`. Length, tokens and words are this many times the above. */
+/** Camunda has no limits, and real models have long texts and chains of `if`. A long text may have this many times the characters, */
 export const LONG_FACTOR = 20;
+/** and this many times the tokens and words. */
+const LONG_TOKEN_FACTOR = 4;
+/** Entries of contexts and `in`s. Each can declare a name, and the time for them grows with their square. */
+const MAX_DECLARATIONS = 1_000;
 
 /** A fault at an offset of the analysed text; the caller turns it into line and column. */
 export class SyntaxFault extends Error {
@@ -34,12 +38,13 @@ const token = /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:\\[^]|[^"\\])*"?|[()[\]{}]|[\p{L}\
 
 const halfPair = /\p{Surrogate}/u;
 
-/** @throws SyntaxFault */
-export function checkText(text: string, isLong = false): void {
-  const times = isLong ? LONG_FACTOR : 1;
+/** @param hasManyTokens false: a long text has only longer strings @throws SyntaxFault */
+export function checkText(text: string, isLong = false, hasManyTokens = isLong): void {
+  const maxLength = MAX_EXPRESSION_LENGTH * (isLong ? LONG_FACTOR : 1);
+  const times = hasManyTokens ? LONG_TOKEN_FACTOR : 1;
   if (text === '') throw new SyntaxFault('the expression is empty', 0);
-  if (text.length > MAX_EXPRESSION_LENGTH * times) {
-    throw new SyntaxFault(`the expression is longer than ${MAX_EXPRESSION_LENGTH * times} characters`, 0);
+  if (text.length > maxLength) {
+    throw new SyntaxFault(`the expression is longer than ${maxLength} characters`, 0);
   }
   if (!text.isWellFormed()) {
     throw new SyntaxFault('half of a surrogate pair is no character', text.search(halfPair));
@@ -47,6 +52,7 @@ export function checkText(text: string, isLong = false): void {
   let depth = 0;
   let wordCount = 0;
   let tokenCount = 0;
+  let declarationCount = 0;
   const words = new Set<string>();
   for (const { 0: found, index } of text.matchAll(token)) {
     if (/^\/[/*]/.test(found)) continue;
@@ -64,6 +70,10 @@ export function checkText(text: string, isLong = false): void {
     }
     if (tokenCount > MAX_TOKENS * times) {
       throw new SyntaxFault(`the expression has more than ${MAX_TOKENS * times} words and signs`, index);
+    }
+    if (found === ':' || found === 'in') declarationCount += 1;
+    if (tokenCount > MAX_TOKENS && declarationCount > MAX_DECLARATIONS) {
+      throw new SyntaxFault(`the expression has more than ${MAX_DECLARATIONS} entries and iterations`, index);
     }
     if (words.size > MAX_WORDS * times) {
       throw new SyntaxFault(`the expression has more than ${MAX_WORDS * times} different names`, index);

@@ -98,6 +98,8 @@ function parse(text: string, top: Top, { knownNames = [], dialect }: ParseOption
   const words = new Words(prepared.text);
   const names = new NameReader(prepared, words, known, dialect === 'camunda');
   const parseWithNames = (): SyntaxTree => {
+    // Tracking names takes time that grows with the square of the tokens.
+    if (dialect === 'camunda') checkText(masked, true, false);
     const contextTracker = createNameTracker(words, known);
     return parseToFirstFault(parser.configure({ top, contextTracker }), prepared.text);
   };

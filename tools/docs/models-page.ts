@@ -146,7 +146,7 @@ A name may be an expression, except where a message is sent or starts a process.
 JUEL (\`\${…}\`, \`#{…}\`) is translated into FEEL, with [its conversions and methods](camunda7.md#expressions). A name always means the variable,
 even if FEEL has a function of that name. A variable that does not exist is an incident, but only makes the condition of a conditional event false.
 \`execution.getVariable(name)\` gives null instead, and its name may be computed. \`loopCounter\` counts from 0. As in Camunda 7,
-\`language="http://www.w3.org/1999/XPath"\` is ignored. An expression of a Camunda file may be twenty times as long as [others](limits.md).
+\`language="http://www.w3.org/1999/XPath"\` is ignored. An expression of a Camunda file may have [200,000 characters](feel.md), and one \`\${…}\` 1,000 words and signs.
 
 ## Data
 

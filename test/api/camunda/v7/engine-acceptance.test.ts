@@ -148,7 +148,7 @@ for (const target of testDatabases()) {
       const { status, json } = await rest.upload({ 'loans.bpmn': loans(SCRIPT) });
       const { type, message, details } = json as RestError;
       assert.deepEqual([status, type], [400, 'ParseException']);
-      assert.match(message, /script.* is not run: write the value as an expression/);
+      assert.match(message, /script.* is not run: .*write the value as an expression/);
       assert.deepEqual(Object.keys(details ?? {}), ['loans.bpmn']);
     });
 

@@ -354,7 +354,7 @@ for (const target of testDatabases()) {
           work: externalTask(
             'work',
             'scripted',
-            '<bpmn:extensionElements><camunda:inputOutput><camunda:inputParameter name="x"><camunda:script scriptFormat="javascript">1 + 1</camunda:script></camunda:inputParameter></camunda:inputOutput></bpmn:extensionElements>',
+            '<bpmn:extensionElements><camunda:inputOutput><camunda:inputParameter name="x"><camunda:script scriptFormat="javascript">new Date()</camunda:script></camunda:inputParameter></camunda:inputOutput></bpmn:extensionElements>',
           ),
         }),
       });
