@@ -3,20 +3,36 @@ export const KAFKA_TOPIC = /^(?!\.\.?$)[\w.-]{1,249}$/;
 /** How long the partitions of a replica that has died wait for another one. */
 export const DEFAULT_SESSION_TIMEOUT_MS = 30_000;
 
+/** The header in which a delivery names the routing key, subject or topic that its channel has computed. */
+export const TARGET_HEADER = ':target';
+
+/** Of a queue or consumer that the engine has named, for one module. */
+export const OWN_NAME = /^sutra-[\w-]+-[0-9a-f]{12}$/;
+
 /** Where a channel's messages are on a broker or in a folder. It holds references to secrets, and never a secret. */
 export interface BrokerAddress {
   /** The queue, subject, topic or subfolder that the engine consumes. Null: the channel only sends. */
   readonly source: string | null;
   /** The queue, routing key, subject, topic or subfolder that the engine sends to. Null: the channel only receives. */
   readonly target: string | null;
+  /** `target` is an expression, and each message names its own. */
+  readonly isComputed?: true;
   /** RabbitMQ. An inbound channel binds its queue to it with `routingKey`; any other publishes to it. */
   readonly exchange: string | null;
   readonly routingKey: string | null;
   /** NATS. */
   readonly stream: string | null;
+  /** NATS: where a new consumer begins, if not at the first message: with new ones, at a sequence number, or at a time. */
+  readonly startFrom?: 'new' | number | { readonly time: string };
   /** The name under which the broker remembers what the module has consumed of `source`. */
   readonly consumer: string;
   readonly mayCreate: boolean;
+  /** Release 0.2.0 may have served it, which did not mark what it made. */
+  readonly mayBeUnmarked?: true;
+  /** One replica at a time consumes. */
+  readonly isSingleton: boolean;
+  /** Messages with the same key are taken one after another. */
+  readonly isOrdered: boolean;
   /** How many messages one replica holds unacknowledged. */
   readonly prefetch: number;
   /** MQTT: a message that matches no subscription is not delivered. */

@@ -8,13 +8,13 @@
  */
 import { apiRows } from './rows/apis.ts';
 import { authRows } from './rows/auth.ts';
+import { brokerRows } from './rows/brokers.ts';
 import { consoleRows } from './rows/console.ts';
 import { credentialRows } from './rows/credentials.ts';
 import { encryptionRows } from './rows/encryption.ts';
 import { limitRows } from './rows/limits.ts';
 import { logRows } from './rows/log.ts';
 import { matchingRows } from './rows/matching.ts';
-import { mqttRows } from './rows/mqtt.ts';
 import { outboxRows } from './rows/outbox.ts';
 import { perimeterRows } from './rows/perimeter.ts';
 import { retentionRows } from './rows/retention.ts';
@@ -29,7 +29,7 @@ export const settingRows = {
   ...matchingRows,
   ...credentialRows,
   ...outboxRows,
-  ...mqttRows,
+  ...brokerRows,
   ...retentionRows,
   ...limitRows,
   ...apiRows,

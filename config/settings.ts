@@ -113,6 +113,8 @@ export interface Settings {
   readonly auth?: { readonly mode: 'off' | 'required'; readonly oidc: OidcSettings | null };
   /** Absent: entries are kept for ever. */
   readonly audit?: { readonly retentionMs: number; readonly hasReads?: boolean };
+  /** Absent: the default. */
+  readonly broker?: { readonly maxWaiting: number };
   /** Absent: this replica has no MQTT sessions of its own. */
   readonly mqtt?: { readonly replicaName: string | null };
   /** Absent: the web console is served. */

@@ -63,7 +63,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
     compat: compatSettings(values),
     auth: { mode: values['sutra.auth.mode'] === 'off' ? 'off' : 'required', oidc: oidcSettings(values) },
     audit: { retentionMs: values['sutra.audit.retention'], hasReads: values['sutra.audit.reads'] },
-    mqtt: { replicaName: values['sutra.mqtt.replica-name'] },
+    ...brokerSettings(values),
     console: { isEnabled: values['sutra.console.enabled'] },
     log: { level: LOG_LEVELS.find((level) => level === values['sutra.log.level']) ?? 'info' },
   });
@@ -171,6 +171,13 @@ export function moreIssuers(values: SettingValues): readonly Issuer[] {
 export function withBuffer(settings: GivenSettings): Settings {
   if (settings.buffer !== undefined) return settings as Settings;
   return { ...settings, buffer: { maxDurationMs: 30 * DAY_MS, maxCount: 100_000, maxPerKey: 1000 } };
+}
+
+function brokerSettings(values: SettingValues): Pick<Settings, 'broker' | 'mqtt'> {
+  return {
+    broker: { maxWaiting: values['sutra.broker.max-waiting'] },
+    mqtt: { replicaName: values['sutra.mqtt.replica-name'] },
+  };
 }
 
 function bufferCeilings(values: SettingValues): Settings['buffer'] {

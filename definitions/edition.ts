@@ -168,6 +168,11 @@ export const behaviours = {
     before: 'Those keys are refused, such text is written in UTF-8, and such an event is plain JSON.',
   },
   kafka: { since: 3, now: 'A channel may have `transport: kafka`.', before: 'It is refused.' },
+  'broker-keys': {
+    since: 3,
+    now: 'A channel may have `ordered`, `singleton`, `prefetch-count`, `start-from`, and on RabbitMQ `host`, `port`, `username` and `password`. A routing key, subject or topic that begins with `=` is an expression.',
+    before: 'Those keys are refused, and such a name is used as it stands.',
+  },
   searchable: {
     since: 3,
     now: '`searchable` in `package.yaml` names the paths into variables whose values are indexed.',

@@ -135,7 +135,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const replicaId = randomUUID();
   const pullParts = { calls: intake.tasks, serviceList: registry.services, replicaId };
   const pull = createPullTransport({ ...intakeParts, ...pullParts });
-  const { http, transports } = createTransports(deps, access, intake, pull, meter);
+  const { http, transports } = createTransports(deps, access, intake, registry, pull, meter);
   const sinks = directSinks(transports);
   const loops = createLoops(deps, { intake, registry, transports, tasks: pull.tasks }, meter);
   const { relay, startTimerLoop, signals } = loops;
@@ -189,7 +189,8 @@ function createIdentity(
 function createTransports(
   deps: EngineDeps,
   access: PackageAccess,
-  inbound: Intake,
+  { queued: inbound }: Intake,
+  registry: DeploymentRegistry,
   pull: PullTransport,
   meter: Meter,
 ): {
@@ -198,8 +199,10 @@ function createTransports(
 } {
   const { settings, database, log, simulation } = deps;
   const http = httpTransport(deps, access, meter);
+  const isActive = (id: string): boolean =>
+    registry.live().some((each) => each.id === id && each.state === 'active');
   const brokers =
-    simulation?.brokers ?? brokerTransports(settings, { inbound, access, database, meter, log });
+    simulation?.brokers ?? brokerTransports(settings, { inbound, isActive, access, database, meter, log });
   return { http, transports: [http.transport, pull.transport, createLocalTransport(), ...brokers] };
 }
 

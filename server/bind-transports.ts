@@ -3,7 +3,7 @@ import { transportKindOf } from '../definitions/channels/transports.ts';
 import { statusRuleOf } from '../definitions/model/connector.ts';
 import type { ChannelDefinition, PackageModel, TaskPolicy } from '../definitions/model/package-model.ts';
 import { isGated, withoutVersion } from '../definitions/model/service-policy.ts';
-import type { LiveDeployment } from '../engine/deployments/routing.ts';
+import { buildRoutingTable, routeOf, type LiveDeployment } from '../engine/deployments/routing.ts';
 import type { ServiceCatalog } from '../engine/deployments/service-catalog.ts';
 import type { ChannelEndpoint, Transport } from '../engine/ports/transport.ts';
 
@@ -15,9 +15,30 @@ export function bindTransports(
 ): void {
   for (const transport of transports) {
     transport.bind(
-      deployments.flatMap((deployment) => endpointsOf(deployment, transport.name, registeredNames, services)),
+      deployments.flatMap((deployment) =>
+        endpointsOf(deployment, transport.name, registeredNames, services).map((endpoint) =>
+          withoutIdleBinding(endpoint, deployment, deployments),
+        ),
+      ),
     );
   }
+}
+
+/** A replaced version needs no new messages from its exchange, unless its instances wait for them. Its queue is still emptied. */
+function withoutIdleBinding(
+  endpoint: ChannelEndpoint,
+  own: LiveDeployment,
+  deployments: readonly LiveDeployment[],
+): ChannelEndpoint {
+  const { tenant, module, name, broker } = endpoint;
+  if (own.state === 'active' || broker?.target !== null || broker.exchange === null) return endpoint;
+  const isReplaced = deployments.some(
+    ({ state, model: { identity } }) =>
+      state === 'active' && identity.tenant === tenant && identity.module === module,
+  );
+  return isReplaced && routeOf(buildRoutingTable([own]), tenant, module, name)?.hasWaits === false
+    ? { ...endpoint, broker: { ...broker, exchange: null, routingKey: null } }
+    : endpoint;
 }
 
 /** A transport with workers also gets the channels on which registered functions wait. */

@@ -5,6 +5,7 @@ import { BrokerTransport } from '../channels/broker/broker-transport.ts';
 import type { ConsumerOptions } from '../channels/broker/consumer.ts';
 import { file } from '../channels/broker/file.ts';
 import { kafka } from '../channels/broker/kafka.ts';
+import type { LeftoverOptions } from '../channels/broker/leftovers.ts';
 import { mqtt } from '../channels/broker/mqtt.ts';
 import { nats } from '../channels/broker/nats.ts';
 import { rabbitmq } from '../channels/broker/rabbitmq.ts';
@@ -14,7 +15,7 @@ import type { GaugeValue } from '../engine/telemetry/observe.ts';
 
 export function brokerTransports(
   settings: Settings,
-  parts: Pick<ConsumerOptions, 'inbound' | 'access' | 'database' | 'meter' | 'log'>,
+  parts: Pick<ConsumerOptions, 'inbound' | 'meter'> & LeftoverOptions,
 ): readonly Transport[] {
   const { maxPayloadBytes } = settings.codec;
   const memory = new MemoryGate(heapLimits.requestBytes);

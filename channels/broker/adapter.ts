@@ -68,13 +68,6 @@ export interface IncomingMessage {
  */
 export type Receive = (message: IncomingMessage) => Promise<void>;
 
-/** Of a broker that drops a message after some deliveries. The engine pauses it, and leaves no message unsettled for long. */
-export interface Subscription {
-  /** No further message is asked for. Those on their way are still received, and can be settled. */
-  pause(): Promise<void>;
-  resume(): Promise<void>;
-}
-
 /** Resolves when the broker has stored the message. @throws UnsendableError; after any other error it is sent again. */
 export type Publish = (message: OutgoingMessage) => Promise<void>;
 
@@ -84,23 +77,21 @@ export interface BrokerAdapter {
   readonly client: { readonly install: string; load(): Promise<unknown> } | null;
   /** A channel deploys even without the client, and its deployment warns if it is down. */
   readonly warnsWhenDown?: true;
+  /** The broker gives all messages of a key to one consumer, so replicas can share a channel and keep their order. */
+  readonly keepsOrder?: true;
   /** The id of the session in which it consumes, if the broker allows one client for each session. */
   sessionOf?(address: BrokerAddress): string;
   /**
    * Resolves when messages flow. At most `address.prefetch` of them are unsettled at a time.
-   * @param isOrdered messages have keys, so those that a dead replica held must come before newer ones
+   * @param isOrdered messages have keys and, unless `keepsOrder`, no other replica consumes. Those that the last one
+   *   left unsettled must come before newer ones.
    */
-  consume(
-    connection: Connection,
-    source: string,
-    receive: Receive,
-    isOrdered: boolean,
-  ): Promise<Subscription | void>;
+  consume(connection: Connection, source: string, receive: Receive, isOrdered: boolean): Promise<void>;
   produce(connection: Connection, target: string): Promise<Publish>;
   /**
    * Removes what `consume` made for an address that is no longer declared, and reports what stays with `differs`. It removes
    * no message, and nothing that somebody else made. Every replica calls it.
-   * @param kept the addresses on this broker that are still in use
+   * @param kept the addresses of this transport that are still consumed, on any broker
    */
   remove?(connection: Connection, source: string, kept: readonly BrokerAddress[]): Promise<void>;
 }

@@ -5,9 +5,11 @@
  * B1 Versions of a module that declare a channel alike share its connections, so a deployment does not interrupt them.
  * B2 A request is not sent before its replies have a place to go.
  */
+import { TARGET_HEADER } from '../../base/broker-address.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type {
   ChannelEndpoint,
+  ChannelName,
   ConnectionStatus,
   Delivery,
   DeliveryResult,
@@ -17,6 +19,7 @@ import { peerKey } from '../http/bindings.ts';
 import { asCloudEvent } from '../http/cloud-events.ts';
 import { UnsendableError, type BrokerAdapter, type Publish } from './adapter.ts';
 import { Consumer, type ConsumerOptions } from './consumer.ts';
+import { Leftovers, type LeftoverOptions } from './leftovers.ts';
 import { Link, missingClient, pause, reasonOf, unlessAborted, type BrokerEndpoint } from './link.ts';
 import { outgoing } from './messages.ts';
 
@@ -38,6 +41,9 @@ export class BrokerTransport implements Transport {
   #producers = new Map<string, Link<Publish>>();
   /** By deployment and channel. */
   #outlets = new Map<string, Outlet>();
+  /** By channel: what a draining version still has on the broker. */
+  #notes = new Map<string, string>();
+  readonly #leftovers: Leftovers;
   readonly #closing = new Set<Promise<void>>();
   #isSending = false;
   #isConsuming = false;
@@ -58,22 +64,24 @@ export class BrokerTransport implements Transport {
     },
   };
 
-  constructor(adapter: BrokerAdapter, options: ConsumerOptions) {
+  constructor(adapter: BrokerAdapter, options: ConsumerOptions & LeftoverOptions) {
     this.name = adapter.name;
     this.#adapter = adapter;
     this.#options = options;
+    this.#leftovers = new Leftovers(adapter, options);
   }
 
-  start(): Promise<void> {
+  async start(): Promise<void> {
     this.#isSending = true;
     this.#startLinks();
-    return Promise.resolve();
+    await this.#leftovers.loop.start();
+    this.#leftovers.loop.wake();
   }
 
   async stop(): Promise<void> {
     this.#isSending = false;
     await this.source.drain();
-    await this.#close(this.#producers.values());
+    await Promise.all([this.#close(this.#producers.values()), this.#leftovers.stop()]);
   }
 
   /** A broker that is down is down for every replica, and their other channels still work. */
@@ -82,7 +90,14 @@ export class BrokerTransport implements Transport {
   }
 
   connections(): readonly ConnectionStatus[] {
-    return [...this.#consumers.values(), ...this.#producers.values()].map((each) => each.status());
+    const notesOf = ({ tenant, module, channel }: ChannelName): (string | undefined)[] => [
+      this.#notes.get(`${tenant}/${module}/${channel}`),
+      this.#leftovers.noteOf(tenant, module, channel),
+    ];
+    return [
+      ...[...this.#consumers.values()].map((each) => each.status(notesOf)),
+      ...[...this.#producers.values()].map((each) => each.status()),
+    ];
   }
 
   missingClient(): Promise<string | null> {
@@ -108,21 +123,23 @@ export class BrokerTransport implements Transport {
     this.#consumers = new Map();
     this.#producers = new Map();
     this.#outlets = new Map();
+    this.#notes = new Map();
     const bySource = new Map<string, Consumer>();
+    const consumed: BrokerEndpoint[] = [];
     for (const { broker, ...rest } of endpoints) {
       if (broker === undefined) continue;
       const endpoint = { ...rest, broker };
       const { source, target } = broker;
       const key = declarationOf(endpoint);
-      const replies =
-        source === null
-          ? undefined
-          : getOrAdd(bySource, JSON.stringify([rest.tenant, rest.module, rest.bind, source]), () => {
-              const consumer =
-                oldConsumers.get(key) ?? new Consumer(this.#adapter, endpoint, source, this.#options);
-              this.#consumers.set(key, consumer);
-              return consumer;
-            });
+      let replies: Consumer | undefined;
+      if (source !== null) {
+        const places = placesOf(endpoint);
+        const first = places.map((place) => bySource.get(place)).find((each) => each !== undefined);
+        replies = first ?? this.#consumer(endpoint, oldConsumers);
+        if (first === undefined) for (const place of places) bySource.set(place, replies);
+        this.#noteEarlier(endpoint, consumed);
+        consumed.push(endpoint);
+      }
       if (target === null) continue;
       const link = getOrAdd(
         this.#producers,
@@ -133,8 +150,36 @@ export class BrokerTransport implements Transport {
     }
     for (const key of this.#consumers.keys()) oldConsumers.delete(key);
     for (const key of this.#producers.keys()) oldProducers.delete(key);
-    void this.#close([...oldConsumers.values(), ...oldProducers.values()]);
+    this.#leftovers.declare(consumed, this.#close([...oldConsumers.values(), ...oldProducers.values()]));
     this.#startLinks();
+  }
+
+  #consumer(endpoint: BrokerEndpoint, old: ReadonlyMap<string, Consumer>): Consumer {
+    const { tenant, module, name: channel, ackMode, broker } = endpoint;
+    const isOrdered = broker.isOrdered && this.#options.inbound.hasKeys({ tenant, module, channel });
+    const key = `${declarationOf(endpoint)} ${ackMode} ${isOrdered}`;
+    const consumer = old.get(key) ?? new Consumer(this.#adapter, endpoint, isOrdered, this.#options);
+    this.#consumers.set(key, consumer);
+    return consumer;
+  }
+
+  /** Messages that only a draining version asks for reach the channel too, and may start the active one. */
+  #noteEarlier({ tenant, module, name, version, broker }: BrokerEndpoint, preferred: BrokerEndpoint[]): void {
+    const active = preferred.find(
+      (each) => each.tenant === tenant && each.module === module && each.name === name,
+    )?.broker;
+    if (active === undefined) return;
+    const { source, target, exchange, routingKey } = broker;
+    const isBound = target === null && exchange !== null;
+    const isAlike = isBound
+      ? exchange === active.exchange && routingKey === active.routingKey
+      : source === active.source;
+    const what = isBound ? `the routing key ${routingKey ?? ''} of ${exchange}` : (source ?? '');
+    if (!isAlike)
+      this.#notes.set(
+        `${tenant}/${module}/${name}`,
+        `it also receives ${what} until version ${version} retires`,
+      );
   }
 
   #producer(endpoint: BrokerEndpoint, target: string): Link<Publish> {
@@ -179,7 +224,9 @@ export class BrokerTransport implements Transport {
     const { endpoint, link, replies } = outlet;
     const { cloudEvent, broker } = endpoint;
     const { idempotencyKey: id, expectsAnswer } = delivery;
-    const sent = cloudEvent === undefined ? delivery : asCloudEvent(delivery, cloudEvent.mode, this.name);
+    const { [TARGET_HEADER]: target, ...headers } = delivery.headers;
+    const plain = { ...delivery, headers };
+    const sent = cloudEvent === undefined ? plain : asCloudEvent(plain, cloudEvent.mode, this.name);
     const message = outgoing(id, sent, {
       ...(broker.source !== null && { 'reply-to': broker.source, 'correlation-id': id }),
       ...sent.headers,
@@ -187,9 +234,16 @@ export class BrokerTransport implements Transport {
     });
     await link.use(async (publish) => {
       if ((await replies?.hasSubscribed()) === false) throw new Error('replies cannot be received yet');
-      await publish(message);
+      await publish(target === undefined ? message : { target, ...message });
     });
   }
+}
+
+/** Versions that have one of these in common share a consumer. A NATS consumer with a name of its own reads one subject. */
+function placesOf({ tenant, module, name, bind, broker }: BrokerEndpoint): string[] {
+  const { source, stream, consumer } = broker;
+  const places = [[source], ...(stream === null ? [] : [[name, stream, consumer]])];
+  return places.map((place) => JSON.stringify([tenant, module, bind, ...place]));
 }
 
 function declarationOf({ tenant, module, name, bind, auth, broker, unresolved }: BrokerEndpoint): string {

@@ -1,30 +1,35 @@
 /**
  * Takes the messages of one channel from a broker into the engine.
  *
- * C1 A message is acknowledged only after its commit, or after it was stored as a dead letter.
- * C2 While the engine has no room, a message is held unacknowledged. The broker sends no more than `prefetch` of those, and
- *    so consuming pauses.
+ * C1 A message is acknowledged only after its commit, or after it was stored as a dead letter or to wait for room.
+ * C2 A message that cannot even be stored is held unacknowledged, and so consuming pauses. If the connection ends meanwhile,
+ *    the next one waits until messages can be stored: brokers count each delivery against a message.
  * C3 A message that fails for a reason of its own is tried a few times and then becomes a dead letter, so it cannot block
  *    the others.
  * C4 `stop` lets commits under way finish and acknowledges them. Every other message is left to the broker.
+ * C5 A message is tried only when the earlier ones that have one of its keys are committed or stored. So that this holds across
+ *    replicas, one of them at a time consumes a channel that has keys.
  */
 import { setMaxListeners } from 'node:events';
 import { backoffDelayMs } from '../../base/backoff.ts';
-import { EngineError } from '../../base/engine-error.ts';
 import type { MemoryGate } from '../../base/memory-gate.ts';
 import { newId } from '../../base/new-id.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { StatementRunner } from '../../engine/ports/statement-runner.ts';
 import type {
+  ChannelName,
   ConnectionStatus,
   InboundDelivery,
   InboundOutcome,
-  InboundPort,
+  Obstacle,
+  QueuedMessage,
+  QueuePort,
 } from '../../engine/ports/transport.ts';
-import { errorLabel, refusalKind, ROOM_CODES } from '../../engine/scheduler/refusal.ts';
+import { asRefusal, errorLabel, refusalKind } from '../../engine/scheduler/refusal.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { BrokerAdapter, IncomingMessage, Settlement } from './adapter.ts';
 import { ExclusiveSession } from './exclusive-session.ts';
+import { KeyOrder, type PlaceInOrder } from './key-order.ts';
 import { Link, pause, reasonOf, unlessAborted, type BrokerEndpoint } from './link.ts';
 import { contentOf, outgoing } from './messages.ts';
 
@@ -32,12 +37,10 @@ const RETRY_BACKOFF = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as c
 export const MAX_MESSAGE_ATTEMPTS = 5;
 /** The largest body that is kept as a dead letter although it is over the engine's limit. A guess. */
 export const MAX_KEPT_BYTES = 32 * 2 ** 20;
+const NO_ROOM = 'the channel has as many waiting messages as sutra.broker.max-waiting allows';
 
 export interface ConsumerOptions {
-  readonly inbound: InboundPort & {
-    /** Stores a refused message as a dead letter. False: that is not possible now. */
-    keepRefused(delivery: InboundDelivery, refusal: EngineError): Promise<boolean>;
-  };
+  readonly inbound: QueuePort;
   readonly access: PackageAccess;
   readonly database: StatementRunner;
   /** Bounds the bodies that are decoded at once, over all channels. */
@@ -49,27 +52,52 @@ export interface ConsumerOptions {
   readonly log: Log;
 }
 
+/** A message on its way through the consumer. */
+interface Arrival {
+  readonly message: IncomingMessage;
+  readonly delivery: InboundDelivery;
+  readonly halt: AbortSignal;
+  readonly arrivedAt: number;
+  /** Null until it is decoded. */
+  place: PlaceInOrder | null;
+  keys: readonly string[];
+  failures: number;
+}
+
+/** `again`: it is held, and tried again. `left`: it is left to the broker. */
+type Attempt = Settlement | 'again' | 'left';
+
 export class Consumer {
   readonly #adapter: BrokerAdapter;
   readonly #endpoint: BrokerEndpoint;
+  readonly #channel: ChannelName;
   readonly #options: ConsumerOptions;
   readonly #link: Link<void>;
   readonly #session: ExclusiveSession | null;
+  readonly #order = new KeyOrder();
   readonly #draining = new AbortController();
   readonly #underWay = new Set<Promise<void>>();
-  /** Why each waiting message waits. */
-  readonly #waiting = new Map<InboundDelivery, string>();
+  /** Why each held message is held. */
+  readonly #held = new Map<Arrival, string>();
   #hasSubscribed = false;
 
-  constructor(adapter: BrokerAdapter, endpoint: BrokerEndpoint, source: string, options: ConsumerOptions) {
+  /** @param isOrdered the channel's messages have keys, and are to keep their order */
+  constructor(
+    adapter: BrokerAdapter,
+    endpoint: BrokerEndpoint,
+    isOrdered: boolean,
+    options: ConsumerOptions,
+  ) {
+    const { tenant, module, name: channel, bind, broker } = endpoint;
+    const source = broker.source ?? '';
     this.#adapter = adapter;
     this.#endpoint = endpoint;
+    this.#channel = { tenant, module, channel };
     this.#options = options;
-    const sessionId = adapter.sessionOf?.(endpoint.broker);
+    const isAlone = broker.isSingleton || (isOrdered && adapter.keepsOrder !== true);
+    const sessionId = adapter.sessionOf?.(broker) ?? (isAlone ? `${broker.consumer} ${source}` : null);
     this.#session =
-      sessionId === undefined
-        ? null
-        : new ExclusiveSession(options.database, `${endpoint.bind} ${sessionId}`);
+      sessionId === null ? null : new ExclusiveSession(options.database, `${bind} ${sessionId}`);
     this.#link = new Link({
       ...options,
       adapter,
@@ -79,7 +107,9 @@ export class Consumer {
         const halt = AbortSignal.any([connection.ended, this.#draining.signal]);
         setMaxListeners(0, halt);
         const subscribe = async (): Promise<void> => {
-          await adapter.consume(connection, source, (message) => this.#receive(message, halt), false);
+          if (!(await options.inbound.hasRoom(this.#channel))) throw new Error(NO_ROOM);
+          connection.ended.throwIfAborted();
+          await adapter.consume(connection, source, (message) => this.#receive(message, halt), isOrdered);
         };
         await (this.#session?.open(connection, subscribe) ?? subscribe());
         this.#hasSubscribed = true;
@@ -87,10 +117,19 @@ export class Consumer {
     });
   }
 
-  status(): ConnectionStatus {
+  /** @param notesOf how the broker differs from the channel */
+  status(notesOf: (channel: ChannelName) => readonly (string | undefined)[]): ConnectionStatus {
     const status = this.#link.status();
-    const [detail] = this.#waiting.values();
-    return status.state === 'up' && detail !== undefined ? { ...status, state: 'paused', detail } : status;
+    if (status.state !== 'up') return status;
+    const [held] = this.#held.values();
+    if (held !== undefined) return { ...status, state: 'paused', detail: held };
+    const count = this.#options.inbound.waitingCount(this.#channel);
+    const all = [
+      status.detail,
+      ...notesOf(this.#channel),
+      count > 0 && `messages that wait for room: ${count}`,
+    ];
+    return { ...status, detail: all.filter(Boolean).join('; ') || null };
   }
 
   /** Whether the broker keeps messages for this channel. It waits for the first attempt to connect. */
@@ -118,52 +157,99 @@ export class Consumer {
   }
 
   async #handle(message: IncomingMessage, halt: AbortSignal): Promise<void> {
-    const { tenant, module, name: channel } = this.#endpoint;
-    const delivery = {
-      tenant,
-      module,
-      channel,
-      ...contentOf(message, this.#adapter.name, this.#endpoint.broker),
-    };
+    const { tenant, module, channel } = this.#channel;
+    const content = contentOf(message, this.#adapter.name, this.#endpoint.broker);
+    const delivery = { tenant, module, channel, ...content };
+    const arrivedAt = performance.now();
+    const arrival: Arrival = { message, delivery, halt, arrivedAt, place: null, keys: [], failures: 0 };
     try {
-      for (let tries = 1, failures = 0; !halt.aborted; tries += 1) {
-        let settlement: Settlement | null;
-        try {
-          settlement = await this.#deliver(message, delivery, halt);
-          if (settlement === null) return;
-        } catch (error) {
-          const isPressed = isOverload(error);
-          if (!isPressed) failures += 1;
-          const isFinal =
-            !isPressed && (refusalKind(error) === 'refused' || failures >= MAX_MESSAGE_ATTEMPTS);
-          settlement = isFinal ? await this.#giveUp(delivery, error) : null;
-          if (settlement === null)
-            this.#waiting.set(delivery, isFinal ? 'a dead letter cannot be stored' : errorLabel(error));
-        }
-        if (settlement !== null) return await message.settle(settlement);
+      for (let tries = 1; !halt.aborted; tries += 1) {
+        const attempt = await this.#deliver(arrival).catch((error: unknown) => this.#fail(arrival, error));
+        if (attempt === 'left') return;
+        if (attempt !== 'again') return await message.settle(attempt);
         await pause(backoffDelayMs(RETRY_BACKOFF, tries, Math.random), halt);
       }
     } finally {
-      this.#waiting.delete(delivery);
+      arrival.place?.leave();
+      this.#held.delete(arrival);
     }
   }
 
-  /** Null: it is left to the broker. @throws the engine's refusal */
-  async #deliver(
-    message: IncomingMessage,
-    delivery: InboundDelivery,
-    halt: AbortSignal,
-  ): Promise<Settlement | null> {
-    const { inbound, memory } = this.#options;
-    const leave = await memory.enter(delivery.body.length);
-    const outcome = await inbound.deliver(delivery).finally(leave);
-    this.#waiting.delete(delivery);
+  /** @throws the engine's refusal */
+  async #deliver(arrival: Arrival): Promise<Attempt> {
+    const { message, delivery, halt } = arrival;
+    const outcome = await this.#submit(arrival);
+    if (outcome === null) {
+      await arrival.place?.ahead;
+      return halt.aborted ? 'left' : this.#deliver(arrival);
+    }
+    if ('obstacle' in outcome) {
+      // A stored message gets no reply, so a request is held for as long as its sender may expect one.
+      const isRequest = this.#endpoint.ackMode === 'on-complete' && 'reply-to' in delivery.headers;
+      const isAwaited = isRequest && performance.now() - arrival.arrivedAt < this.#options.maxHoldMs;
+      return isAwaited ? this.#hold(arrival, outcome.obstacle) : this.#store(arrival, outcome);
+    }
+    // Before the wait for a reply, which may need the next message.
+    arrival.place?.leave();
+    this.#held.delete(arrival);
     this.#count(outcome.isDuplicate ? 'duplicate' : 'accepted');
     const isLeft =
       outcome.instanceId !== null &&
       outcome.ackMode === 'on-complete' &&
       !(await this.#reply(message, delivery, outcome, halt));
-    return isLeft ? null : { kind: 'accepted' };
+    return isLeft ? 'left' : { kind: 'accepted' };
+  }
+
+  /** Null: an earlier message has one of its keys. It is decoded again later, so that it holds no memory while it waits. */
+  async #submit(arrival: Arrival): Promise<Awaited<ReturnType<QueuedMessage['deliver']>> | null> {
+    const { inbound, memory } = this.#options;
+    const { message, delivery } = arrival;
+    // The gate lets messages through in their order.
+    const leave = await memory.enter(delivery.body.length);
+    try {
+      const opened = inbound.open(delivery, this.#endpoint.broker.isOrdered, message.orderKey);
+      if (arrival.place === null) {
+        arrival.keys = opened.keys;
+        arrival.place = this.#order.join(opened.keys);
+        if (arrival.place.ahead !== null) return null;
+      }
+      return await opened.deliver();
+    } finally {
+      leave();
+    }
+  }
+
+  async #fail(arrival: Arrival, error: unknown): Promise<Attempt> {
+    const { inbound, maxPayloadBytes } = this.#options;
+    const { delivery } = arrival;
+    const kind = refusalKind(error);
+    if (kind === 'retryable') arrival.failures += 1;
+    if (kind !== 'refused' && (kind !== 'retryable' || arrival.failures < MAX_MESSAGE_ATTEMPTS))
+      return this.#hold(arrival, errorLabel(error));
+    const refusal = asRefusal(error);
+    const isTooLarge = delivery.body.length > Math.max(MAX_KEPT_BYTES, maxPayloadBytes);
+    if (isTooLarge) this.#warn('broker.message-rejected', refusal.code);
+    else if (!(await inbound.keepRefused(delivery, refusal)))
+      return this.#store(arrival, { obstacle: 'a dead letter cannot be stored', needsPlace: false });
+    const result = isTooLarge ? 'rejected' : 'dead-lettered';
+    this.#count(result);
+    return { kind: result, reason: `${refusal.code}: ${refusal.message}` };
+  }
+
+  async #store(arrival: Arrival, obstacle: Obstacle): Promise<Attempt> {
+    try {
+      if (!(await this.#options.inbound.store(arrival.delivery, arrival.keys, obstacle)))
+        return this.#hold(arrival, `${obstacle.obstacle}, and ${NO_ROOM}`);
+    } catch (error) {
+      return this.#hold(arrival, errorLabel(error));
+    }
+    this.#count('waiting');
+    return { kind: 'accepted' };
+  }
+
+  #hold(arrival: Arrival, reason: string): 'again' {
+    this.#held.set(arrival, reason);
+    return 'again';
   }
 
   /** False: the wait was cut short. The message will come again as a duplicate, and get its reply then. */
@@ -189,35 +275,11 @@ export class Consumer {
     return !halt.aborted || id === undefined;
   }
 
-  /** Null: no dead letter can be stored now. */
-  async #giveUp(delivery: InboundDelivery, error: unknown): Promise<Settlement | null> {
-    const { inbound, maxPayloadBytes } = this.#options;
-    const refusal =
-      error instanceof EngineError
-        ? error
-        : new EngineError('SUTRA.INTAKE.TURN_FAILED', `The message failed with ${errorLabel(error)}.`);
-    const isTooLarge = delivery.body.length > Math.max(MAX_KEPT_BYTES, maxPayloadBytes);
-    const isKept =
-      'deadLetterId' in refusal.attributes || (!isTooLarge && (await inbound.keepRefused(delivery, refusal)));
-    if (!isKept && !isTooLarge) return null;
-    if (!isKept) this.#warn('broker.message-rejected', refusal.code);
-    const kind = isKept ? 'dead-lettered' : 'rejected';
-    this.#count(kind);
-    return { kind, reason: `${refusal.code}: ${refusal.message}` };
-  }
-
   #count(result: string): void {
     this.#options.meter.add('sutra_broker_messages_total', 1, { transport: this.#adapter.name, result });
   }
 
   #warn(event: string, reason: string): void {
-    const { tenant, module, name: channel } = this.#endpoint;
-    this.#options.log.warn(event, { transport: this.#adapter.name, tenant, module, channel, reason });
+    this.#options.log.warn(event, { transport: this.#adapter.name, ...this.#channel, reason });
   }
-}
-
-/** The refusal says nothing about the message itself. */
-function isOverload(error: unknown): boolean {
-  const kind = refusalKind(error);
-  return kind === 'outage' || kind === 'pressed' || ROOM_CODES.has(errorLabel(error));
 }

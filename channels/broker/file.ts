@@ -23,9 +23,11 @@ export function file(maxBytes: number): BrokerAdapter {
     name: 'file',
     client: null,
 
-    async consume(connection, source, receive) {
+    async consume(connection, source, receive, isOrdered) {
       const folder = await folderOf(connection, source);
-      const running = new Spool(folder, connection, receive, maxBytes).run().catch(connection.lost);
+      const running = new Spool(folder, connection, receive, maxBytes, isOrdered)
+        .run()
+        .catch(connection.lost);
       connection.onClose(() => running);
     },
 

@@ -24,6 +24,7 @@ export const kafka: BrokerAdapter = {
   name: 'kafka',
   client: { install: 'kafkajs@2.2', load },
   warnsWhenDown: true,
+  keepsOrder: true,
 
   async consume(connection, topic, receive) {
     const client = await KafkaClient.of(connection);

@@ -108,7 +108,7 @@ export class Link<Session> {
     try {
       let difference: string | null = null;
       const differs = (how: string): void => {
-        difference = how;
+        difference = difference === null ? how : `${difference}; ${how}`;
         this.#options.log.warn('broker.differs', { ...this.#fields(), reason: how });
       };
       const life = { ended: ended.signal, closed: closed.signal, lost, differs, onClose };

@@ -29,24 +29,25 @@ const PLAIN_TOPIC = /^(?!\$)[^+#\p{Cc}\p{Noncharacter_Code_Point}]{1,1024}$/u;
  *   which one replica at a time resumes.
  */
 export function mqtt(replicaName: string | null): BrokerAdapter {
-  const sessionOf = ({ consumer }: Connection['address']): string =>
-    replicaName === null ? consumer : `${consumer}-${replicaName}`;
+  const isShared = ({ isSingleton }: Connection['address']): boolean => replicaName !== null && !isSingleton;
+  const sessionOf = (address: Connection['address']): string =>
+    isShared(address) ? `${address.consumer}-${replicaName ?? ''}` : address.consumer;
+  const filterOf = ({ address }: Connection, topic: string): string =>
+    isShared(address) ? `$share/${address.consumer}/${topic}` : topic;
+  const resume = (connection: Connection, receive: Receive): Promise<MqttClient> => {
+    const { address } = connection;
+    const properties = { sessionExpiryInterval: NEVER_EXPIRES, receiveMaximum: address.prefetch };
+    return connect(connection, { clientId: sessionOf(address), clean: false, properties }, receive);
+  };
   return {
     name: 'mqtt',
     client: { install: 'mqtt@5', load: () => import('mqtt') },
     sessionOf,
 
     async consume(connection, topic, receive) {
-      const { consumer, prefetch } = connection.address;
-      const session = {
-        clientId: sessionOf(connection.address),
-        clean: false,
-        properties: { sessionExpiryInterval: NEVER_EXPIRES, receiveMaximum: prefetch },
-      };
-      const client = await connect(connection, session, receive);
-      const filter = replicaName === null ? topic : `$share/${consumer}/${topic}`;
+      const client = await resume(connection, receive);
       // A retained message would come again with every connection.
-      const [granted] = await client.subscribeAsync(filter, { qos: 1, rh: 2 });
+      const [granted] = await client.subscribeAsync(filterOf(connection, topic), { qos: 1, rh: 2 });
       if (granted?.qos !== 1) throw new Error(`the broker does not grant QoS 1 for topic ${topic}`);
     },
 
@@ -60,10 +61,21 @@ export function mqtt(replicaName: string | null): BrokerAdapter {
           unheard.add(packet.messageId);
       });
       return async (message) => {
-        const packetId = await publish(client, topic, message);
+        const packetId = await publish(client, message.target ?? topic, message);
         if (unheard.delete(packetId) && connection.address.needsSubscriber)
           throw new Error(`nobody subscribes to topic ${topic}`);
       };
+    },
+
+    async remove(connection, topic, kept) {
+      const sessionId = sessionOf(connection.address);
+      if (kept.some((each) => sessionOf(each) === sessionId)) return;
+      let messageCount = 0;
+      const client = await resume(connection, () => Promise.resolve(void (messageCount += 1)));
+      // What the session holds arrives before the answer.
+      await client.unsubscribeAsync(filterOf(connection, topic));
+      if (messageCount > 0) connection.differs(`session ${sessionId} is no longer read, and has messages`);
+      else connection.onClose(() => client.endAsync(false, { properties: { sessionExpiryInterval: 0 } }));
     },
   };
 }

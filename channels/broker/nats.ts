@@ -1,7 +1,9 @@
 /** NATS JetStream: a durable pull consumer with explicit acknowledgements, and publishing with `Nats-Msg-Id`. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type { Consumer, JetStreamManager, JsMsg } from '@nats-io/jetstream';
 import type { MsgHdrs, NatsConnection } from '@nats-io/transport-node';
+import { hostOf } from '../../base/http/proxy.ts';
 import {
   codeOf,
   CONNECT_TIMEOUT_MS,
@@ -13,13 +15,15 @@ import {
   type OutgoingMessage,
   type Receive,
 } from './adapter.ts';
+import {
+  ACK_WAIT_MS,
+  consumedStream,
+  ensureConsumer,
+  ensureStream,
+  NANOS_PER_MS,
+  removeConsumer,
+} from './nats-streams.ts';
 
-/** How long the messages of a replica that has died wait before another one gets them. */
-const ACK_WAIT_MS = 10_000;
-const NANOS_PER_MS = 1_000_000;
-const STREAM_MARK = 'Created by Sutra';
-const STREAM_NOT_FOUND = 10_059;
-const CONSUMER_NOT_FOUND = 10_014;
 const MESSAGE_TOO_LARGE = 10_054;
 /** A subject with `$` in front is a command to the server. */
 const PLAIN_SUBJECT = /^[^\s$*>][^\s*>]{0,254}$/;
@@ -37,41 +41,34 @@ export const nats: BrokerAdapter = {
   name: 'nats',
   client: { install: '@nats-io/transport-node@3.4 @nats-io/jetstream@3.4', load },
 
-  async consume(connection, subject, receive) {
-    const { consumer: name, mayCreate, target } = connection.address;
+  async consume(connection, subject, receive, isOrdered) {
     const client = await connect(connection);
     const { manager } = client;
-    let stream = connection.address.stream ?? '';
-    // Replies get a stream of their own, because a stream drops a reply that has the id of its request.
-    if (target !== null) stream = (await streamOf(manager, subject)) ?? `${stream}-replies`;
-    if (mayCreate) await ensureStream(manager, stream, subject);
-    const { config } = await manager.consumers.info(stream, name).catch((error: unknown) => {
-      if (codeOf(error) !== CONSUMER_NOT_FOUND) throw error;
-      if (!mayCreate) throw new Error(`stream ${stream} has no consumer ${name}`);
-      return manager.consumers.add(stream, {
-        durable_name: name,
-        filter_subject: subject,
-        ack_policy: 'explicit',
-        ack_wait: ACK_WAIT_MS * NANOS_PER_MS,
-        // Each replica bounds its own messages.
-        max_ack_pending: -1,
-      });
-    });
-    if (config.ack_policy !== 'explicit')
-      throw new Error(`consumer ${name} must have the ack policy explicit`);
+    const stream = await consumedStream(manager, connection.address, subject);
+    if (connection.address.mayCreate) await ensureStream(manager, stream, subject, connection.differs);
+    const { name, config, num_ack_pending } = await ensureConsumer(manager, connection, stream, subject);
     const consumer = await manager.jetstream().consumers.get(stream, name);
     const ackWaitMs = config.ack_wait === undefined ? ACK_WAIT_MS : config.ack_wait / NANOS_PER_MS;
-    pull(connection, client, consumer, ackWaitMs, receive).catch(connection.lost);
+    const reading = { client, consumer, ackWaitMs, owedCount: isOrdered ? num_ack_pending : 0 };
+    pull(connection, reading, receive).catch(connection.lost);
+  },
+
+  async remove(connection, subject, kept) {
+    const { address } = connection;
+    if (address.mayCreate && !kept.some(({ consumer }) => consumer === address.consumer))
+      await removeConsumer((await connect(connection)).manager, connection, subject, kept);
   },
 
   async produce(connection, subject) {
-    const { stream, mayCreate } = connection.address;
+    const { mayCreate, isComputed, stream: named } = connection.address;
+    const stream = isComputed ? null : named;
     const client = await connect(connection);
-    if (stream !== null && mayCreate) await ensureStream(client.manager, stream, subject);
+    if (stream !== null && mayCreate) await ensureStream(client.manager, stream, subject, connection.differs);
     const jetstream = client.manager.jetstream();
     return async (message) => {
       try {
-        await jetstream.publish(subject, message.body, { headers: client.headersOf(message) });
+        const headers = client.headersOf(message);
+        await jetstream.publish(message.target ?? subject, message.body, { headers });
       } catch (error) {
         if (codeOf(error) === MESSAGE_TOO_LARGE)
           throw new UnsendableError('the stream takes no message so large');
@@ -87,10 +84,15 @@ export const nats: BrokerAdapter = {
 
 async function connect({ url, login, tls, lost, onClose }: Connection): Promise<Client> {
   const [core, { jetstreamManager }] = await load();
+  // Given an address, the library would check the certificate against the name localhost.
+  const secure = {
+    ...tls,
+    checkServerIdentity: (_: string, cert: PeerCertificate) => checkServerIdentity(hostOf(url), cert),
+  };
   const socket = await core.connect({
     servers: url.host,
     ...(login && (login.user === null ? { token: login.secret } : { user: login.user, pass: login.secret })),
-    tls: url.protocol === 'tls:' ? tls : null,
+    tls: url.protocol === 'tls:' ? secure : null,
     name: 'sutra',
     reconnect: false,
     // The operator has allowed this address, and not those that the server may announce.
@@ -120,49 +122,40 @@ async function connect({ url, login, tls, lost, onClose }: Connection): Promise<
   return { socket, manager: await jetstreamManager(socket, { timeout: CONNECT_TIMEOUT_MS }), headersOf };
 }
 
-async function streamOf(manager: JetStreamManager, subject: string): Promise<string | undefined> {
-  const [name] = await manager.streams.names(subject).next();
-  return name;
+interface Reading {
+  readonly client: Client;
+  readonly consumer: Consumer;
+  readonly ackWaitMs: number;
+  /** How many messages an earlier reader has left unacknowledged, and must come first. */
+  readonly owedCount: number;
 }
 
-/** Channels that share a stream take turns, or one would overwrite the subject that another has just added. */
-let lastChange: Promise<unknown> = Promise.resolve();
-
-/** A stream that the operator made is never changed. */
-function ensureStream(manager: JetStreamManager, name: string, subject: string): Promise<void> {
-  const change = async (): Promise<void> => {
-    const holder = await streamOf(manager, subject);
-    if (holder === name) return;
-    if (holder !== undefined) throw new Error(`subject ${subject} is in stream ${holder}, not in ${name}`);
-    const info = await manager.streams.info(name).catch((error: unknown) => {
-      if (codeOf(error) === STREAM_NOT_FOUND) return null;
-      throw error;
-    });
-    // A work queue keeps a message until it is acknowledged, and no longer.
-    if (info === null)
-      await manager.streams.add({
-        name,
-        subjects: [subject],
-        retention: 'workqueue',
-        description: STREAM_MARK,
-      });
-    else if (info.config.description === STREAM_MARK)
-      await manager.streams.update(name, { subjects: [...info.config.subjects, subject] });
-    else throw new Error(`stream ${name} does not store subject ${subject}`);
+/** The server sends those that a dead reader held only after `ack_wait`, and newer ones meanwhile. Gives all in their order. */
+async function catchUp(
+  { consumer, ackWaitMs, owedCount }: Reading,
+  held: Set<JsMsg>,
+  ended: AbortSignal,
+): Promise<JsMsg[]> {
+  const fetchOwed = async (): Promise<boolean> => {
+    const owed = (): number => owedCount - [...held].filter(({ redelivered }) => redelivered).length;
+    for await (const message of await consumer.fetch({ max_messages: owed(), expires: 1_000 }))
+      held.add(message);
+    return owed() <= 0;
   };
-  const changed = lastChange.then(change);
-  lastChange = changed.catch(() => {});
-  return changed;
+  if (!(await fetchOwed())) {
+    await sleep(ackWaitMs + 500, undefined, { signal: ended });
+    await fetchOwed();
+  }
+  return [...held].sort((one, other) => one.seq - other.seq);
 }
 
 /** Asks only for as many messages as there is room for. The library's `consume` would keep asking during a pause. */
 async function pull(
   { address, ended, onClose }: Connection,
-  client: Client,
-  consumer: Consumer,
-  ackWaitMs: number,
+  reading: Reading,
   receive: Receive,
 ): Promise<void> {
+  const { client, consumer, ackWaitMs, owedCount } = reading;
   const held = new Set<JsMsg>();
   let wake = (): void => {};
   const keepAlive = setInterval(() => {
@@ -174,6 +167,15 @@ async function pull(
     for (const message of held) message.nak();
     await client.socket.flush();
   });
+  const take = (message: JsMsg): void => {
+    held.add(message);
+    const release = (): void => {
+      held.delete(message);
+      wake();
+    };
+    void receive(incoming(client, message, release));
+  };
+  if (owedCount > 0) for (const message of await catchUp(reading, held, ended)) take(message);
   while (!ended.aborted) {
     if (held.size >= address.prefetch) {
       await new Promise<void>((resolve) => (wake = resolve));
@@ -184,14 +186,7 @@ async function pull(
     const messages = await consumer.fetch({ max_messages: address.prefetch - held.size });
     const stop = (): void => messages.stop();
     ended.addEventListener('abort', stop);
-    for await (const message of messages) {
-      held.add(message);
-      const release = (): void => {
-        held.delete(message);
-        wake();
-      };
-      void receive(incoming(client, message, release));
-    }
+    for await (const message of messages) take(message);
     ended.removeEventListener('abort', stop);
   }
 }

@@ -1,5 +1,7 @@
 /** RabbitMQ over AMQP 0-9-1: durable queues, persistent messages, publisher confirms and manual acknowledgements. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Channel, ChannelModel, ConfirmChannel, Message } from 'amqplib';
+import { OWN_NAME, type BrokerAddress } from '../../base/broker-address.ts';
 import {
   codeOf,
   CONNECT_TIMEOUT_MS,
@@ -12,21 +14,23 @@ import {
 } from './adapter.ts';
 
 const NOT_FOUND = 404;
+/** Bindings with different arguments are different bindings, so ours can be removed while the operator's stays. */
+const BINDING_MARK = { 'x-created-by': 'sutra' };
 
 export const rabbitmq: BrokerAdapter = {
   name: 'rabbitmq',
   client: { install: 'amqplib@2', load: () => import('amqplib') },
 
-  async consume(connection, queue, receive) {
-    const { routingKey, prefetch, mayCreate, target } = connection.address;
-    // On a channel that also sends, the exchange is for the requests.
-    const exchange = target === null ? connection.address.exchange : null;
+  async consume(connection, queue, receive, isOrdered) {
+    const { routingKey, prefetch, mayCreate } = connection.address;
+    const exchange = boundExchange(connection.address);
     const { model, channel } = await connect(connection);
     await ensure(model, mayCreate, 'queue', queue);
     if (exchange !== null && mayCreate) {
       await ensure(model, mayCreate, 'exchange', exchange);
-      await channel.bindQueue(queue, exchange, routingKey ?? '');
+      await channel.bindQueue(queue, exchange, routingKey ?? '', BINDING_MARK);
     }
+    if (isOrdered) await untilUnused(connection, channel, queue);
     await channel.prefetch(prefetch);
     await channel.consume(queue, (message) => {
       if (message === null) connection.lost(new Error(`the broker cancelled the consumer of queue ${queue}`));
@@ -34,10 +38,10 @@ export const rabbitmq: BrokerAdapter = {
     });
   },
 
-  async produce(connection, target) {
+  async produce(connection, place) {
     const { exchange, mayCreate } = connection.address;
     const { model, channel } = await connect(connection);
-    await ensure(model, mayCreate, exchange === null ? 'queue' : 'exchange', exchange ?? target);
+    await ensure(model, mayCreate, exchange === null ? 'queue' : 'exchange', exchange ?? place);
     // The broker returns an unroutable message, and then confirms it all the same.
     const returned = new Set<unknown>();
     channel.on('return', ({ properties }) => returned.add(properties.messageId));
@@ -51,19 +55,74 @@ export const rabbitmq: BrokerAdapter = {
     model.on('blocked', (reason) => (alarm = reason)).on('unblocked', () => (alarm = null));
     return async (message) => {
       if (alarm !== null) throw new Error(`the broker blocks publishers: ${alarm}`);
-      await publish(channel, exchange ?? '', target, message, true).catch((error: unknown) => {
-        throw message.body.length > limit
-          ? new UnsendableError(`the broker takes at most ${limit} bytes`)
-          : error;
-      });
+      await publish(channel, exchange ?? '', message.target ?? place, message, true).catch(
+        (error: unknown) => {
+          throw message.body.length > limit
+            ? new UnsendableError(`the broker takes at most ${limit} bytes`)
+            : error;
+        },
+      );
       if (!returned.delete(message.id)) return;
-      if (exchange !== null) throw new Error(`exchange ${exchange} routes the key ${target} to no queue`);
-      const error = new Error(`there is no queue ${target}`);
+      if (exchange !== null) throw new Error(`exchange ${exchange} routes the key ${place} to no queue`);
+      const error = new Error(`there is no queue ${place}`);
       connection.lost(error);
       throw error;
     };
   },
+
+  async remove(connection, queue, kept) {
+    const { address, differs } = connection;
+    const exchange = boundExchange(address);
+    const routingKey = address.routingKey ?? '';
+    const users = kept.filter(({ source }) => source === queue);
+    const isUnbound =
+      exchange !== null &&
+      !users.some((each) => boundExchange(each) === exchange && each.routingKey === routingKey);
+    const isDeleted = OWN_NAME.test(queue) && users.length === 0;
+    if (!address.mayCreate || !(isUnbound || isDeleted)) return;
+    const { model } = await connect(connection);
+    await ask(model, async (channel) => {
+      if (isUnbound) await channel.unbindQueue(queue, exchange, routingKey, BINDING_MARK);
+      // Nobody else binds a queue that the engine has named.
+      if (isUnbound && OWN_NAME.test(queue)) await channel.unbindQueue(queue, exchange, routingKey);
+      else if (isUnbound && address.mayBeUnmarked)
+        differs(`an earlier release may have bound queue ${queue} by the key ${routingKey}; unbind it`);
+      if (!isDeleted) return;
+      const { messageCount, consumerCount } = await channel.checkQueue(queue);
+      if (consumerCount > 0) throw new Error(`queue ${queue} still has a consumer`);
+      if (messageCount > 0) differs(`queue ${queue} is no longer read, and has messages: ${messageCount}`);
+      else await channel.deleteQueue(queue, { ifUnused: true, ifEmpty: true });
+    }).catch((error: unknown) => {
+      if (codeOf(error) !== NOT_FOUND) throw error;
+    });
+  },
 };
+
+/** On a channel that also sends, the exchange is for the requests. */
+function boundExchange({ exchange, target }: BrokerAddress): string | null {
+  return target === null ? exchange : null;
+}
+
+/**
+ * A replica that has vanished keeps its messages until the broker misses its heartbeats. A consumer that stays for longer
+ * is somebody else's.
+ */
+async function untilUnused({ ended, differs }: Connection, channel: Channel, queue: string): Promise<void> {
+  const deadline = performance.now() + 3_000 * HEARTBEAT_SECONDS;
+  while ((await channel.checkQueue(queue)).consumerCount > 0) {
+    if (performance.now() > deadline)
+      return differs(`queue ${queue} has another consumer, so messages may lose their order`);
+    await sleep(250, undefined, { signal: ended });
+  }
+}
+
+/** A refusal closes the AMQP channel and also rejects the question, so each question has its own. */
+async function ask(model: ChannelModel, question: (channel: Channel) => Promise<unknown>): Promise<void> {
+  const channel = await model.createChannel();
+  channel.on('error', () => {});
+  await question(channel);
+  await channel.close();
+}
 
 async function connect(connection: Connection): Promise<{ model: ChannelModel; channel: ConfirmChannel }> {
   const amqp = await import('amqplib');
@@ -93,18 +152,13 @@ async function ensure(
   kind: 'queue' | 'exchange',
   name: string,
 ): Promise<void> {
-  const ask = async (question: (channel: Channel) => Promise<unknown>): Promise<void> => {
-    const channel = await model.createChannel();
-    // A refusal closes the channel, and also rejects the question.
-    channel.on('error', () => {});
-    await question(channel);
-    await channel.close();
-  };
   try {
-    await ask((channel) => (kind === 'queue' ? channel.checkQueue(name) : channel.checkExchange(name)));
+    await ask(model, (channel) =>
+      kind === 'queue' ? channel.checkQueue(name) : channel.checkExchange(name),
+    );
   } catch (error) {
     if (codeOf(error) !== NOT_FOUND || !mayCreate) throw error;
-    await ask((channel) =>
+    await ask(model, (channel) =>
       kind === 'queue'
         ? channel.assertQueue(name, { durable: true })
         : channel.assertExchange(name, 'topic', { durable: true }),

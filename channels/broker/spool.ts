@@ -6,6 +6,7 @@
  * S1 A file is claimed by a rename, so one replica gets it, and a new file of the same name cannot be mistaken for it.
  * S2 A claim that stays for a while is taken over, as its replica may have died. If it lives, the dedup key protects.
  * S3 Only regular files are read, never a link.
+ * S4 Files are read side by side, and handed over in the order of their claims.
  */
 import { isUtf8 } from 'node:buffer';
 import { constants, type Stats } from 'node:fs';
@@ -17,6 +18,7 @@ import { sha256 } from '../../base/sha256.ts';
 import { FormatError } from '../../definitions/formats/format-error.ts';
 import { codeOf, type Connection, type IncomingMessage, type Receive, type Settlement } from './adapter.ts';
 import { PROGRESS_FILE, receiveRows } from './file-rows.ts';
+import { KeyOrder, type PlaceInOrder } from './key-order.ts';
 import { pause, reasonOf } from './link.ts';
 import { MAX_HEADER_BYTES } from './messages.ts';
 
@@ -47,12 +49,16 @@ export class Spool {
   readonly #connection: Connection;
   readonly #receive: Receive;
   readonly #maxBytes: number;
+  readonly #takeOverMs: number;
+  readonly #order = new KeyOrder();
   /** By claim. */
   readonly #held = new Map<string, Promise<void>>();
   /** What the last scan saw, and since when each entry has looked like that. */
   #seen = new Map<string, number>();
 
-  constructor(folder: string, connection: Connection, receive: Receive, maxBytes: number) {
+  /** @param isAlone no other replica takes files, so the claims that it finds are left over */
+  constructor(folder: string, connection: Connection, receive: Receive, maxBytes: number, isAlone: boolean) {
+    this.#takeOverMs = isAlone ? 0 : TAKE_OVER_MS;
     this.#folder = folder;
     this.#connection = connection;
     this.#receive = receive;
@@ -77,9 +83,13 @@ export class Spool {
       return performance.now() - since;
     };
     const entries = await readdir(this.#folder, { withFileTypes: true, encoding: 'buffer' });
-    for (const id of (await readdir(taken).catch(ifGone)) ?? []) {
+    for (const id of ((await readdir(taken).catch(ifGone)) ?? []).sort()) {
       const claim = join(taken, id);
-      if (id.startsWith('.') || this.#held.has(claim) || ageOf(await this.#lookOfClaim(claim)) < TAKE_OVER_MS)
+      if (
+        id.startsWith('.') ||
+        this.#held.has(claim) ||
+        ageOf(await this.#lookOfClaim(claim)) < this.#takeOverMs
+      )
         continue;
       if (await this.#hasRoom()) this.#hold(claim);
     }
@@ -128,17 +138,20 @@ export class Spool {
   }
 
   #hold(claim: string, claimed = Promise.resolve()): void {
+    const place = this.#order.join(['']);
     const work = claimed
-      .then(() => this.#take(claim))
+      .then(() => this.#take(claim, place))
       .catch(ifGone)
-      .catch(this.#connection.lost);
+      .catch(this.#connection.lost)
+      .then(() => place.ahead)
+      .then(place.leave);
     this.#held.set(
       claim,
       work.finally(() => this.#held.delete(claim)),
     );
   }
 
-  async #take(claim: string): Promise<void> {
+  async #take(claim: string, place: PlaceInOrder): Promise<void> {
     const name = (await readdir(claim)).find((each) => !each.startsWith('.'));
     if (name === undefined) {
       for (const own of await readdir(claim))
@@ -170,7 +183,8 @@ export class Spool {
       return settle({ kind: 'rejected', reason: reasonOf(error) });
     }
     const isTyped = headers.some(([header]) => /^content-type$/i.test(header));
-    await this.#receive({
+    await place.ahead;
+    const received = this.#receive({
       id: undefined,
       storedId: `${name} ${sha256(body).toString('hex')}`,
       contentType: isTyped ? undefined : CONTENT_TYPES.get(extname(name).toLowerCase()),
@@ -178,6 +192,8 @@ export class Spool {
       body,
       settle,
     });
+    place.leave();
+    await received;
   }
 
   async #headersOf(claim: string, name: string): Promise<IncomingMessage['headers']> {

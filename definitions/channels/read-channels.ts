@@ -25,7 +25,7 @@ import type {
 import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { HEADER_NAME, readAuth } from './auth.ts';
 import { listensAt, resolveBind } from './bind.ts';
-import { readBroker } from './read-broker.ts';
+import { hostBind, readLogin, readBroker } from './read-broker.ts';
 import { readConnector } from './read-connector.ts';
 import { readDuration } from './read-duration.ts';
 import { brokerFormats, readFormats } from './read-formats.ts';
@@ -236,7 +236,7 @@ class ChannelReader {
       isBroadcast: entry.boolean('broadcast') ?? false,
       maxConcurrentInstances: entry.integer('max-concurrent-instances', 1, MAX_INSTANCES) ?? null,
       payloadCapBytes: entry.integer('payload-cap-bytes', 1, MAX_PAYLOAD_CAP_BYTES) ?? null,
-      auth: readAuth(entry, this.#edition),
+      auth: readLogin(entry) ?? readAuth(entry, this.#edition),
       keepsDeadLetters:
         entry.boolean('dead-letters') ?? (transport?.broker !== undefined && bound.direction !== 'outbound'),
       task: readTaskPolicy(entry, this.#ceilings, this.#edition),
@@ -247,7 +247,7 @@ class ChannelReader {
     } satisfies Omit<ChannelDefinition, 'name' | 'transport'>;
     if (transport !== null) this.#warnOfIdleKeys(transport, channel);
     if (transport !== null) this.#refuseMisplacedKeys(transport, bound.direction);
-    const broker = transport?.broker && readBroker(entry, transport.broker, channel, this.#identity);
+    const { broker, computedTarget } = readBroker(entry, transport, channel, this.#identity, this.#edition);
     const kafka = transport?.broker?.isPartitioned && readKafka(entry, channel, this.#edition);
     const client = transport?.bindForm === 'address' && readHttpClient(entry, channel, this.#edition);
     if (name === null || transport === null) return null;
@@ -257,6 +257,7 @@ class ChannelReader {
       ...channel,
       ...client,
       ...(broker && { broker: { ...broker, ...kafka, ...brokerFormats(formats, this.#edition) } }),
+      ...(computedTarget && { computedTarget }),
     };
   }
 
@@ -292,7 +293,8 @@ class ChannelReader {
   #bind(name: string | null, transport: TransportKind | null): Pick<ChannelDefinition, 'bind' | 'direction'> {
     const entry = this.#entry;
     const direction = entry.choice('direction', ['inbound', 'outbound', 'both'] as const);
-    const bind = entry.text('bind') ?? (transport?.broker?.isPartitioned && bootstrapBind(entry));
+    const spelled = transport?.broker?.isPartitioned ? bootstrapBind(entry) : hostBind(entry);
+    const bind = entry.text('bind') ?? spelled;
     const unknown = { bind: '', direction: direction ?? 'both' } as const;
     if (name === null || transport === null || (entry.has('bind') && bind === undefined)) return unknown;
     const { isOriginalFormat } = this.#rules;

@@ -30,6 +30,14 @@ export const transportKeys = [
   'reply-to',
   'create',
   'prefetch',
+  'prefetch-count',
+  'singleton',
+  'ordered',
+  'start-from',
+  'host',
+  'port',
+  'username',
+  'password',
   'tls',
   'timeout',
   ...kafkaKeys,
@@ -68,6 +76,9 @@ export interface BrokerKind {
   readonly hasBinaryEvents: boolean;
 }
 
+/** The original package format has them on HTTP channels too, where they have no effect. */
+const consumerKeys = ['singleton', 'consumer', 'prefetch-count'] as const;
+
 export const http: TransportKind = {
   name: 'http',
   isRemote: true,
@@ -84,6 +95,7 @@ export const http: TransportKind = {
     'max-concurrent-instances',
     'tls',
     'timeout',
+    ...consumerKeys,
   ],
   bindForm: 'address',
 };
@@ -105,6 +117,8 @@ function brokerKind(name: string, keys: TransportKind['keys'], broker: BrokerKin
     'reply-to',
     'create',
     'prefetch',
+    'ordered',
+    ...consumerKeys,
   ] as const;
   const fixed = { isRemote: true, hasWorkers: false, defaultAck: 'on-persist', bindForm: 'broker' } as const;
   return { name, keys: [...shared, ...keys], broker, canReply: broker.place !== 'folder', ...fixed };
@@ -114,16 +128,20 @@ export const transportKinds: readonly TransportKind[] = [
   http,
   pull,
   local,
-  brokerKind('rabbitmq', ['auth', 'tls', 'queue', 'exchange', 'routing-key'], {
-    schemes: ['amqp', 'amqps'],
-    example: 'amqp://host:5672/vhost',
-    place: 'queue',
-    replySuffix: '.replies',
-    isFanOut: false,
-    authKinds: ['basic'],
-    hasBinaryEvents: true,
-  }),
-  brokerKind('nats', ['auth', 'tls', 'subject', 'stream', 'consumer'], {
+  brokerKind(
+    'rabbitmq',
+    ['auth', 'tls', 'queue', 'exchange', 'routing-key', 'host', 'port', 'username', 'password'],
+    {
+      schemes: ['amqp', 'amqps'],
+      example: 'amqp://host:5672/vhost',
+      place: 'queue',
+      replySuffix: '.replies',
+      isFanOut: false,
+      authKinds: ['basic'],
+      hasBinaryEvents: true,
+    },
+  ),
+  brokerKind('nats', ['auth', 'tls', 'subject', 'stream', 'start-from'], {
     schemes: ['nats', 'tls'],
     example: 'nats://host:4222',
     place: 'subject',

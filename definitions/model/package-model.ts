@@ -65,6 +65,13 @@ export interface CodecFolder {
   readonly xsd: XsdCodec | null;
 }
 
+/** A routing key, subject or topic that is computed for each message. */
+export interface ComputedTarget {
+  readonly expression: CompiledExpression;
+  /** What is wrong with a value, without quoting it. Null: nothing. */
+  readonly faultOf: (text: string) => string | null;
+}
+
 export interface ChannelDefinition {
   readonly name: string;
   readonly transport: string;
@@ -119,6 +126,7 @@ export interface ChannelDefinition {
   readonly variables?: readonly string[];
   /** Why this replica cannot use the channel: such a variable has no value here, or a wrong one. */
   readonly unresolved?: string;
+  readonly computedTarget?: ComputedTarget;
   readonly place: Place;
 }
 

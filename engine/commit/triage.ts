@@ -128,6 +128,8 @@ export class Triage {
     if (isTrigger(settles)) return { key: triggerText(settles), holds: holdsTrigger(settles, this.#locked) };
     if (settles.kind === 'outbox') return { key: settles.id, holds: this.#locked.outboxIds.has(settles.id) };
     if (settles.kind === 'sent') return { key: settles.id, holds: this.#locked.sentIds.has(settles.id) };
+    if (settles.kind === 'waiting')
+      return { key: settles.id, holds: this.#locked.waitingIds.has(settles.id) };
     if (settles.kind === 'item')
       return { key: itemText(settles), holds: this.#locked.items.has(itemText(settles)) };
     if (settles.kind === 'deadLetter') {
@@ -185,7 +187,7 @@ export class Triage {
     const timers: { instanceId: string; waitId: number }[] = [];
     const outboxIds: string[] = [];
     const deadLetterIds: string[] = [];
-    const sentIds: string[] = [];
+    const stored: Record<'sent' | 'waiting', string[]> = { sent: [], waiting: [] };
     const items: SettledItem[] = [];
     const triggers = new TriggerOutcomes(this.#locked, this.#rules.nowMs, this.#rules.models);
     const inbox: InboxRow[] = applied.buffer === null ? [] : [...applied.buffer.inbox];
@@ -212,7 +214,7 @@ export class Triage {
       if (settles?.kind === 'timer') timers.push(settles);
       if (settles?.kind === 'outbox') outboxIds.push(settles.id);
       if (settles?.kind === 'deadLetter') deadLetterIds.push(settles.id);
-      if (settles?.kind === 'sent') sentIds.push(settles.id);
+      if (settles?.kind === 'sent' || settles?.kind === 'waiting') stored[settles.kind].push(settles.id);
       if (settles?.kind === 'task' && task !== undefined) {
         taskIds.push(task.id);
         receipts.push(receiptOf(settles, task, result.kind === 'applied' ? 'completed' : 'ignored'));
@@ -230,7 +232,7 @@ export class Triage {
     });
     return {
       answers,
-      settled: { taskIds, receipts, ends, timers, outboxIds, deadLetterIds, sentIds, items, triggers, inbox },
+      settled: { taskIds, receipts, ends, timers, outboxIds, deadLetterIds, stored, items, triggers, inbox },
       rejectedTaskIds: this.#rejected,
     };
   }
@@ -246,7 +248,7 @@ function isOvertaken(task: TaskRecord | undefined, { works }: Applied): boolean 
 }
 
 function isStoredMessage({ kind }: Settlement): boolean {
-  return kind === 'deadLetter' || kind === 'buffered' || kind === 'sent';
+  return kind === 'deadLetter' || kind === 'buffered' || kind === 'sent' || kind === 'waiting';
 }
 
 function inboxRowOf({ tenant, module, channel, dedupKey }: InboxKey, instanceId: string): InboxRow {

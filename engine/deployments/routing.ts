@@ -36,6 +36,7 @@ export interface StartRoute {
   readonly startEventId: string;
   readonly trigger: number;
   readonly source: SourceDefinition;
+  readonly aliases: readonly AliasDefinition[];
   /**
    * Behind a parallel event-based gateway: an instance that another of its messages has started may wait for
    * this one, and is looked for first. BPMN 2.0.2 §10.6.6.
@@ -157,6 +158,7 @@ function addProcess(
       startEventId: nodeId,
       trigger,
       source: event.source,
+      aliases: event.aliases,
       resumesFirst: resumable.has(nodeId),
     });
   }

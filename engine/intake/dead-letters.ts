@@ -15,11 +15,13 @@ import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import { sameStart } from '../deployments/start-points.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import { refusalKind } from '../scheduler/refusal.ts';
+import { deleteWaiting, lockWaiting } from '../store/buffer/waiting.ts';
 import {
   deleteDeadLetters,
   insertDeadLetters,
   refuseDeadLetter,
   resolveDeadLetterIncidents,
+  type DeadLetterWrite,
 } from '../store/dead-letters.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readDeadLetter, type DeadLetterRow } from '../store/queries/dead-letters.ts';
@@ -62,6 +64,8 @@ export type SentJob = Pick<SentRow, 'id' | 'tenant' | 'module' | 'channel' | 'bo
 
 /** Safe to repeat. Its `instanceId` is that of the job's run. @throws EngineError of the refusal. */
 export type AddJob = (job: SentJob) => Promise<ReplayedLetter>;
+
+type Replaced = 'kept' | 'busy' | 'full';
 
 /** How often a letter is read again that has changed under its replay. */
 const MAX_READS = 3;
@@ -116,17 +120,33 @@ export class DeadLetters {
    * Replaces a row of the send queue with a letter of the same id. It has no key, so that it takes the place of no other: its
    * sender cannot send it again. `busy`: the row is locked elsewhere, or gone.
    */
-  async keepSent(row: SentRow, refusal: EngineError): Promise<'kept' | 'busy' | 'full'> {
-    const { database, maxCount } = this.#options;
+  keepSent(row: SentRow, refusal: EngineError): Promise<Replaced> {
     const { id, kind } = row;
-    const letter = { ...messageLetter(deliveryOf(row), null, refusal), id, kind };
+    return this.#replace(
+      { ...messageLetter(deliveryOf(row), null, refusal), id, kind },
+      lockSent,
+      deleteSent,
+    );
+  }
+
+  /** As `keepSent`, for a message that has waited for room. */
+  keepWaiting(id: string, delivery: InboundDelivery, refusal: EngineError): Promise<Replaced> {
+    return this.#replace({ ...messageLetter(delivery, null, refusal), id }, lockWaiting, deleteWaiting);
+  }
+
+  async #replace(
+    letter: DeadLetterWrite,
+    lock: typeof lockSent,
+    remove: (...values: Parameters<typeof lockSent>) => Promise<unknown>,
+  ): Promise<Replaced> {
+    const { database, maxCount } = this.#options;
     const outcome = await database.transaction(async (transaction) => {
-      if ((await lockSent(transaction, [id])).length === 0) return 'busy';
+      if ((await lock(transaction, [letter.id])).length === 0) return 'busy';
       if ((await insertDeadLetters(transaction, [letter], maxCount)).length === 0) return 'full';
-      await deleteSent(transaction, [id]);
+      await remove(transaction, [letter.id]);
       return 'kept';
     });
-    if (outcome === 'kept') this.counted({ kept: [kind], dropped: [] });
+    if (outcome === 'kept') this.counted({ kept: [letter.kind], dropped: [] });
     return outcome;
   }
 

@@ -10,6 +10,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
+import { DEFAULT_MAX_WAITING } from '../../config/rows/brokers.ts';
 import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { checkedMessage } from '../codec/checked-message.ts';
@@ -43,6 +44,7 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
+import { orderValuesOf } from '../turns/order-keys.ts';
 import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
 import { TurnQueue } from '../turns/turn-queue.ts';
@@ -65,6 +67,7 @@ import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watc
 import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
+import { QueuedMessages, type PreparedMessage } from './queued-messages.ts';
 import { SentMessages } from './sent-messages.ts';
 import { TaskCalls } from './task-calls.ts';
 import { LiveInstances } from './tenants/live-instances.ts';
@@ -123,6 +126,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly buffer: MessageBuffer;
   readonly sent: SentMessages;
   readonly erasure: Erasure;
+  readonly queued: QueuedMessages;
   readonly outboxRowOf: OutboxRowOf;
   /** Null: no tenant has such a limit. */
   readonly rate: MessageRate | null;
@@ -177,6 +181,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.buffer = this.#createBuffer(submit);
     this.erasure = new Erasure({ budget: () => this.#budget(), ...options });
     this.sent = this.#createSent(submit);
+    this.queued = this.#createQueued(submit);
     this.#observe(options.meter);
   }
 
@@ -250,6 +255,19 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     });
   }
 
+  #createQueued(submit: SubmitTurn): QueuedMessages {
+    const { database, deployments, settings, meter, log } = this.#options;
+    return new QueuedMessages({
+      prepare: (delivery) => this.#prepare(this.#routeOf(delivery), delivery, true),
+      take: (message) => this.#take(message),
+      buffered: (answer) => this.buffer.kept(answer),
+      deadLetters: this.deadLetters,
+      rate: this.rate,
+      maxCount: settings.broker?.maxWaiting ?? DEFAULT_MAX_WAITING,
+      ...{ database, deployments, submit, meter, log },
+    });
+  }
+
   async start(): Promise<void> {
     await this.rate?.start();
     await this.#queue.start();
@@ -291,18 +309,15 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     // Decoding is the dearer part of a refusal.
     this.#queue.admitNew();
     try {
-      const { request, ackMode } = this.#prepare(route, delivery, mayBuffer);
-      const answer = await this.#submit(request);
-      return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, ackMode);
+      return await this.#take(this.#prepare(route, delivery, mayBuffer));
     } catch (refusal) {
       throw await this.deadLetters.keep(route, delivery, refusal);
     }
   }
 
-  /** Stores a refused message as a dead letter, for a transport that cannot tell the sender. False: that is not possible now. */
-  async keepRefused(delivery: InboundDelivery, refusal: EngineError): Promise<boolean> {
-    const route = this.#options.deployments.route(delivery.tenant, delivery.module, delivery.channel);
-    return route !== undefined && (await this.deadLetters.store(route, delivery, refusal)) !== refusal;
+  async #take({ request, ackMode }: PreparedMessage): Promise<InboundOutcome | BufferedOutcome> {
+    const answer = await this.#submit(request);
+    return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, ackMode);
   }
 
   async publish(
@@ -410,11 +425,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return checkedMessage(this.#options.deployments.loadedModel(route.deploymentId), route.channel, delivery);
   }
 
-  #prepare(
-    route: ChannelRoute,
-    delivery: InboundDelivery,
-    mayBuffer: boolean,
-  ): { readonly request: TurnRequest; readonly ackMode: InboundOutcome['ackMode'] } {
+  #prepare(route: ChannelRoute, delivery: InboundDelivery, mayBuffer: boolean): PreparedMessage {
     const message = this.#decode(route, delivery);
     const budget = this.#budget();
     const starts = startsOf(route, message);
@@ -432,6 +443,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return {
       request: buffer === null ? request : { buffer, ...request },
       ackMode: starts[0]?.source.ack ?? route.channel.ackMode,
+      orderValues: () => orderValuesOf(route, starts, targets, keyed, this.#budget()),
     };
   }
 

@@ -180,11 +180,14 @@ export interface ChannelEndpoint {
   };
 }
 
-/** A message as it came in, before decoding. */
-export interface InboundDelivery {
+export interface ChannelName {
   readonly tenant: string;
   readonly module: string;
   readonly channel: string;
+}
+
+/** A message as it came in, before decoding. */
+export interface InboundDelivery extends ChannelName {
   /** Names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string | null;
@@ -228,6 +231,36 @@ export type InstanceOutcome =
 export interface InboundPort {
   /** @throws EngineError with the code of the refusal; nothing was kept then. */
   deliver(delivery: InboundDelivery): Promise<InboundOutcome | BufferedOutcome>;
+}
+
+/** Why a message has to wait. */
+export interface Obstacle {
+  readonly obstacle: string;
+  /** It would start an instance. */
+  readonly needsPlace: boolean;
+}
+
+export interface QueuedMessage {
+  /** It is to be delivered after the earlier messages that have one of these. */
+  readonly keys: readonly string[];
+  /** @throws EngineError with the code of the refusal; nothing was kept then. */
+  deliver(): Promise<InboundOutcome | BufferedOutcome | Obstacle>;
+}
+
+/** For the messages of brokers and folders, which come in an order and have no sender to refuse them to. */
+export interface QueuePort {
+  /** Whether the channel's models give its messages keys. */
+  hasKeys(channel: ChannelName): boolean;
+  /** Decodes the message. Never throws. @param orderKey a key that the broker gives it */
+  open(delivery: InboundDelivery, isOrdered: boolean, orderKey?: string): QueuedMessage;
+  /** Stores the message, and delivers it when it can. False: the channel has as many such messages as it may. */
+  store(delivery: InboundDelivery, keys: readonly string[], obstacle: Obstacle): Promise<boolean>;
+  /** Stores a refused message as a dead letter. False: that is not possible now. */
+  keepRefused(delivery: InboundDelivery, error: unknown): Promise<boolean>;
+  /** How many messages are stored, as last counted. */
+  waitingCount(channel: ChannelName): number;
+  /** Whether one more could be stored. To be asked before each subscription. @throws when the database is down */
+  hasRoom(channel: ChannelName): Promise<boolean>;
 }
 
 export interface AddressedInboundPort extends InboundPort {
@@ -299,7 +332,7 @@ export interface ConnectionStatus {
   readonly bind: string;
   /** `paused`: connected, and holding messages that the engine cannot take now. `standby`: another replica is connected. */
   readonly state: 'connecting' | 'up' | 'paused' | 'standby' | 'down';
-  /** Why it is not up, without secrets. */
+  /** Why it is not up, or else how the broker differs from the channel and how many messages wait. Without secrets. */
   readonly detail: string | null;
   /** When it last connected or lost its connection. */
   readonly since: Date;

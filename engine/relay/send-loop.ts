@@ -8,11 +8,11 @@
  * S3 A row that fails for a reason of its own is tried a few times and then becomes a dead letter.
  * S4 Until a role has a grant, the loop costs one statement in five seconds.
  */
-import { EngineError } from '../../base/engine-error.ts';
+import type { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Service } from '../ports/service.ts';
 import { Cooldown } from '../scheduler/cooldown.ts';
-import { errorLabel, refusalKind, ROOM_CODES } from '../scheduler/refusal.ts';
+import { asRefusal, errorLabel, refusalKind, ROOM_CODES } from '../scheduler/refusal.ts';
 import { WakeLoop } from '../scheduler/wake-loop.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
@@ -139,11 +139,7 @@ export class SendLoop implements Service {
     if (kind === 'pressed') return this.#wait(row);
     if (HOLDING_CODES.has(errorLabel(error))) return this.#hold(row, errorLabel(error));
     if (kind === 'retryable' && this.#countFailure(row) < MAX_ATTEMPTS) return this.#wait(row);
-    const refusal =
-      error instanceof EngineError
-        ? error
-        : new EngineError('SUTRA.INTAKE.TURN_FAILED', `The ${row.kind} failed with ${errorLabel(error)}.`);
-    const letter = await this.#options.giveUp(row, refusal);
+    const letter = await this.#options.giveUp(row, asRefusal(error, row.kind));
     if (letter === 'busy') return this.#wait(row);
     if (letter === 'full') return this.#hold(row, 'sutra.dead-letter.max-count');
     this.#count(row, 'dead-lettered');

@@ -55,6 +55,13 @@ export function isLackOfRoom(error: unknown): boolean {
   return kind === 'outage' || kind === 'pressed' || ROOM_CODES.has(errorLabel(error));
 }
 
+/** What a dead letter says of any error. */
+export function asRefusal(error: unknown, what = 'message'): EngineError {
+  return error instanceof EngineError
+    ? error
+    : new EngineError('SUTRA.INTAKE.TURN_FAILED', `The ${what} failed with ${errorLabel(error)}.`);
+}
+
 /** What may be said of an unexpected error: its code or its class, since its message may quote data. */
 export function errorLabel(error: unknown): string {
   if (error instanceof EngineError) return error.code;

@@ -62,6 +62,7 @@ import * as tenantRate from './migrations/0036-tenant-rate.ts';
 import * as erasure from './migrations/0037-erasure.ts';
 import * as instanceOutcomes from './migrations/0038-instance-outcomes.ts';
 import * as dataStores from './migrations/0039-data-stores.ts';
+import * as brokerWaiting from './migrations/0040-broker-waiting.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -111,6 +112,7 @@ export const migrations: readonly Migration[] = [
   erasure,
   instanceOutcomes,
   dataStores,
+  brokerWaiting,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

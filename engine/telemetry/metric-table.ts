@@ -60,8 +60,13 @@ export const metricTable = {
   },
   sutra_broker_messages_total: {
     kind: 'counter',
-    help: 'Messages received from brokers and folders, by result: accepted, duplicate, dead-lettered or rejected.',
+    help: 'Messages received from brokers and folders, by result: accepted, duplicate, waiting, dead-lettered or rejected.',
     labels: ['transport', 'result'],
+  },
+  sutra_broker_waiting_messages: {
+    kind: 'gauge',
+    help: 'Messages from brokers and folders that wait for room, in the whole database.',
+    labels: ['tenant', 'module', 'channel'],
   },
   sutra_messages_total: {
     kind: 'counter',

@@ -23,7 +23,7 @@ import { equalJitter, growingDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Service } from '../ports/service.ts';
 import { eventLoopShare, Pacing } from './pacing.ts';
-import type { TurnAnswer, TurnRequest } from './turn.ts';
+import { isQueued, type TurnAnswer, type TurnRequest } from './turn.ts';
 import { WaitingTurns, type Batch } from './waiting-turns.ts';
 
 export interface TurnQueueOptions {
@@ -317,8 +317,7 @@ export class TurnQueue implements Service {
       turn.fail(new Error('a batch answered fewer turns than it was given'));
       return;
     }
-    // Sent messages keep their order, so their loop tries them again together.
-    if (answer.kind !== 'busy' || turn.busyCount >= maxBusy || turn.request.settles?.kind === 'sent') {
+    if (answer.kind !== 'busy' || turn.busyCount >= maxBusy || isQueued(turn.request.settles)) {
       turn.answer(answer);
       return;
     }
@@ -333,7 +332,7 @@ export class TurnQueue implements Service {
 
 /** A turn that settles something, or an operator's command to an instance: whatever a message from outside is not. */
 function isOfBegunWork({ settles, targets }: TurnRequest): boolean {
-  if (settles !== null) return settles.kind !== 'sent';
+  if (settles !== null) return !isQueued(settles);
   const [first] = targets;
   return first?.kind === 'instance' && first.scope === null;
 }

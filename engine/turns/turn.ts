@@ -118,6 +118,12 @@ export interface SentSettlement {
   readonly aheadIds: readonly string[];
 }
 
+/** A message from a broker that has waited for room. */
+export interface WaitingSettlement {
+  readonly kind: 'waiting';
+  readonly id: string;
+}
+
 /** An instance's item of an operation on a set. */
 export interface ItemSettlement extends ItemKey {
   readonly kind: 'item';
@@ -148,7 +154,13 @@ export type Settlement =
   | StartTimerSettlement
   | DeadLetterSettlement
   | BufferedSettlement
-  | SentSettlement;
+  | SentSettlement
+  | WaitingSettlement;
+
+/** A new message that the database keeps in order. If it is not taken, its own loop tries it again. */
+export function isQueued(settles: Settlement | null): boolean {
+  return settles?.kind === 'sent' || settles?.kind === 'waiting';
+}
 
 export interface BufferPlan {
   readonly message: BufferedMessage;

@@ -68,6 +68,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'engine/core': {
     ours: [
       'base/backoff.ts',
+      'base/broker-address.ts',
       'base/http/charset.ts',
       'base/invariant-error.ts',
       'base/redact-secrets.ts',
@@ -112,6 +113,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'engine/turns',
       'engine/tasks',
       'engine/commit',
+      'engine/relay/batcher.ts',
       'engine/scheduler/refusal.ts',
       'engine/scheduler/wake-loop.ts',
     ],
@@ -138,7 +140,9 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'channels/http',
       'definitions/formats',
       'engine/scheduler/refusal.ts',
+      'engine/scheduler/wake-loop.ts',
       'engine/store/broker-sessions.ts',
+      'engine/store/broker-sources.ts',
     ],
     packages: [
       'amqplib',

@@ -107,6 +107,7 @@ describe('settings from their sources', () => {
       auth: { mode: 'off', oidc: null },
       console: { isEnabled: true },
       log: { level: 'info' },
+      broker: { maxWaiting: 100_000 },
       mqtt: { replicaName: null },
       encryption: { keys: null },
       audit: { retentionMs: 400 * 86_400_000, hasReads: false },

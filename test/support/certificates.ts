@@ -27,12 +27,11 @@ const timeIn = (days: number) =>
   );
 const ECDSA_WITH_SHA256 = sequence(hex('06082a8648ce3d040302'));
 const IS_AUTHORITY = sequence(hex('0603551d13'), der(0x04, sequence(hex('0101ff'))));
-const FOR_LOCALHOST = sequence(
-  hex('0603551d11'),
-  der(0x04, sequence(der(0x82, Buffer.from('localhost')), der(0x87, hex('7f000001')))),
-);
+const forHosts = (...names: Buffer[]) => sequence(hex('0603551d11'), der(0x04, sequence(...names)));
+const LOOPBACK = der(0x87, hex('7f000001'));
+const FOR_LOCALHOST = forHosts(der(0x82, Buffer.from('localhost')), LOOPBACK);
 
-/** Without an issuer it is an authority that has signed itself. Negative `days` make one that has expired. */
+/** Without an issuer it is an authority that has signed itself. Negative `days` make one that has expired. One named `127.0.0.1` is for that address alone. */
 export function certificate(
   name: string,
   issuer?: Certificate,
@@ -48,7 +47,10 @@ export function certificate(
     sequence(timeIn(-10), timeIn(days)),
     nameOf(name),
     publicKey.export({ type: 'spki', format: 'der' }),
-    der(0xa3, sequence(isAuthority ? IS_AUTHORITY : FOR_LOCALHOST)),
+    der(
+      0xa3,
+      sequence(isAuthority ? IS_AUTHORITY : name === '127.0.0.1' ? forHosts(LOOPBACK) : FOR_LOCALHOST),
+    ),
   );
   const signature = der(0x03, hex('00'), sign('sha256', content, issuer?.privateKey ?? privateKey));
   const lines = sequence(content, ECDSA_WITH_SHA256, signature)

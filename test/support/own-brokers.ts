@@ -14,7 +14,7 @@ import { recordEvidence } from './evidence.ts';
 
 export const LOGIN = { user: 'sutra', password: 'pässword of the broker' };
 const authority = certificate('brokers');
-const own = certificate('localhost', authority);
+const own = certificate('127.0.0.1', authority);
 export const TLS = { ca: authority.cert, cert: own.cert, key: own.key };
 
 const PROGRAMS = { rabbitmq: 'rabbitmq-server', nats: 'nats-server', mqtt: 'mosquitto' };

@@ -13,6 +13,7 @@ import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { lockBufferedMessages } from '../../store/buffer/messages.ts';
+import { lockWaiting, waitingExist } from '../../store/buffer/waiting.ts';
 import { deadLettersExist, lockDeadLetters, type LetterKey } from '../../store/dead-letters.ts';
 import { findInstancesByAlias, findUniqueConflicts, type AliasKey } from '../../store/instances/aliases.ts';
 import { lockAndCountPlaces } from '../../store/instances/channel-places.ts';
@@ -67,6 +68,7 @@ export interface LockedSettlements extends LockedTriggers, KnownTasks {
   readonly outboxIds: ReadonlyMap<string, unknown>;
   readonly deadLetterIds: ReadonlyMap<string, unknown>;
   readonly sentIds: ReadonlyMap<string, unknown>;
+  readonly waitingIds: ReadonlyMap<string, unknown>;
   /** By `itemText`. */
   readonly items: ReadonlyMap<string, unknown>;
   /** By id: how many processes have received each buffered message. */
@@ -82,6 +84,7 @@ export function timerText(key: TimerKey): string {
 const TIMERS = { lock: lockTimers, find: timersExist, textOf: timerText };
 const OUTBOX = { lock: lockOutboxRows, find: outboxRowsExist, textOf: (id: string) => id };
 const SENT = { lock: lockSent, find: sentExist, textOf: (id: string) => id };
+const WAITING = { lock: lockWaiting, find: waitingExist, textOf: (id: string) => id };
 const SIGNALS = { lock: lockSignalDeliveries, find: signalDeliveriesExist, textOf: signalText };
 const START_TIMERS = { lock: lockStartTimers, find: startTimersDue, textOf: startTimerText };
 /** One that is locked elsewhere counts as gone: if it stays pending, a later step takes it. */
@@ -111,18 +114,30 @@ export async function lockSettlements(
   const sent = unique(
     others.flatMap((settles) => (settles.kind === 'sent' ? [...settles.aheadIds, settles.id] : [])),
   );
-  const [tasks, timers, outboxIds, signals, startTimers, deadLetterIds, sentIds, buffered, items] =
-    await Promise.all([
-      lockTasks(runner, settlements, lockedElsewhere),
-      lockRows(runner, TIMERS, timerKeys, lockedElsewhere),
-      lockRows(runner, OUTBOX, rowIds, lockedElsewhere),
-      lockRows(runner, SIGNALS, signalIds, lockedElsewhere),
-      lockRows(runner, START_TIMERS, startKeys, lockedElsewhere),
-      lockRows(runner, LETTERS, letters, lockedElsewhere),
-      lockRows(runner, SENT, sent, lockedElsewhere),
-      lockBuffered(runner, others),
-      lockRows(runner, ITEMS, itemKeys, lockedElsewhere),
-    ]);
+  const waiting = unique(others.flatMap((settles) => (settles.kind === 'waiting' ? [settles.id] : [])));
+  const [
+    tasks,
+    timers,
+    outboxIds,
+    signals,
+    startTimers,
+    deadLetterIds,
+    sentIds,
+    waitingIds,
+    buffered,
+    items,
+  ] = await Promise.all([
+    lockTasks(runner, settlements, lockedElsewhere),
+    lockRows(runner, TIMERS, timerKeys, lockedElsewhere),
+    lockRows(runner, OUTBOX, rowIds, lockedElsewhere),
+    lockRows(runner, SIGNALS, signalIds, lockedElsewhere),
+    lockRows(runner, START_TIMERS, startKeys, lockedElsewhere),
+    lockRows(runner, LETTERS, letters, lockedElsewhere),
+    lockRows(runner, SENT, sent, lockedElsewhere),
+    lockRows(runner, WAITING, waiting, lockedElsewhere),
+    lockBuffered(runner, others),
+    lockRows(runner, ITEMS, itemKeys, lockedElsewhere),
+  ]);
   return {
     timers,
     outboxIds,
@@ -130,6 +145,7 @@ export async function lockSettlements(
     startTimers,
     deadLetterIds,
     sentIds,
+    waitingIds,
     buffered,
     items,
     lockedElsewhere,
@@ -150,6 +166,7 @@ const NOTHING_LOCKED: LockedSettlements = {
   outboxIds: new Map(),
   deadLetterIds: new Map(),
   sentIds: new Map(),
+  waitingIds: new Map(),
   items: new Map(),
   buffered: new Map(),
   lockedElsewhere: new Set(),

@@ -7,6 +7,7 @@ import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Buffering } from '../../deployments/buffering.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Parking } from '../../ports/transport.ts';
+import { deleteWaiting } from '../../store/buffer/waiting.ts';
 import type { Transaction } from '../../store/driver/database.ts';
 import { deleteAliases, insertAliases } from '../../store/instances/aliases.ts';
 import {
@@ -63,7 +64,8 @@ export interface SettledRows {
   readonly timers: readonly TimerKey[];
   readonly outboxIds: readonly string[];
   readonly deadLetterIds: readonly string[];
-  readonly sentIds: readonly string[];
+  /** Ids of messages in the send queue, and of those that have waited for room. */
+  readonly stored: Readonly<Record<'sent' | 'waiting', readonly string[]>>;
   readonly items: readonly SettledItem[];
   readonly triggers: SettledTriggers;
   readonly inbox: readonly InboxRow[];
@@ -423,12 +425,13 @@ function writeAliases(
 function writeDeliveries(
   runner: StatementRunner,
   rows: readonly OutboxRow[],
-  { outboxIds, sentIds }: SettledRows,
+  { outboxIds, stored }: SettledRows,
 ): Promise<unknown>[] {
   const writes: Promise<unknown>[] = [];
   if (rows.length > 0) writes.push(insertOutboxRows(runner, rows));
   if (outboxIds.length > 0) writes.push(deleteOutboxRows(runner, outboxIds));
-  if (sentIds.length > 0) writes.push(deleteSent(runner, sentIds));
+  if (stored.sent.length > 0) writes.push(deleteSent(runner, stored.sent));
+  if (stored.waiting.length > 0) writes.push(deleteWaiting(runner, stored.waiting));
   return writes;
 }
 

@@ -2,6 +2,7 @@
  * Gives a message the form that its channel and content type ask for. This happens in the turn, so that a value which has
  * no such form fails its element and not the commit.
  */
+import { TARGET_HEADER } from '../../../base/broker-address.ts';
 import { encodeIn, namedCharset, withCharset } from '../../../base/http/charset.ts';
 import { transportKindOf } from '../../../definitions/channels/transports.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
@@ -9,13 +10,17 @@ import { FormatError } from '../../../definitions/formats/format-error.ts';
 import { formatOf, xmlEncodingOf } from '../../../definitions/formats/media-format.ts';
 import type { CsvOptions } from '../../../definitions/formats/read-csv.ts';
 import { writeBody } from '../../../definitions/formats/write-body.ts';
-import type { ChannelDefinition, CloudEventDefinition } from '../../../definitions/model/package-model.ts';
+import type {
+  ChannelDefinition,
+  CloudEventDefinition,
+  ComputedTarget,
+} from '../../../definitions/model/package-model.ts';
 import { isContext, type Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { computeOver, connectorRequest, type OutgoingMessage } from './connector-request.ts';
-import { headerValue } from './evaluate.ts';
+import { headerText, headerValue, kindOf } from './evaluate.ts';
 
 type Content = Pick<OutgoingMessage, 'contentType' | 'body'>;
 
@@ -31,6 +36,10 @@ export function outgoingMessage(
   if (channel?.cloudEvent !== undefined)
     message = { ...message, headers: eventHeaders(step, channel.cloudEvent, given) };
   if (channel?.connector !== undefined) message = connectorRequest(step, channel.connector, message, channel);
+  if (channel?.computedTarget !== undefined) {
+    const target = targetOf(step, channel.computedTarget, given.body);
+    message = { ...message, headers: { ...message.headers, [TARGET_HEADER]: target } };
+  }
   const content = written(scope, message, channel, channel?.csv);
   return content === message ? message : { ...message, ...content };
 }
@@ -100,6 +109,18 @@ function written(
       `the body cannot be written as ${name}: ${error.message}`,
     );
   }
+}
+
+/** @throws ElementFailure */
+function targetOf(step: Step, { expression, faultOf }: ComputedTarget, body: Value): string {
+  const value = computeOver(step, body)(expression);
+  const text = headerText(value);
+  const fault = text === null ? `it is ${value === null ? 'null' : `a ${kindOf(value)}`}` : faultOf(text);
+  if (text !== null && fault === null) return text;
+  throw new ElementFailure(
+    'SUTRA.CORE.TARGET_INVALID',
+    `\`${expression.text}\` does not say where the message goes: ${fault ?? ''}`,
+  );
 }
 
 /** The step's own `ce-*` headers win. */

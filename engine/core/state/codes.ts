@@ -234,6 +234,13 @@ export const coreCodes = {
       'The value of a q:header is a list or context, or holds a line break or another control character.',
     remedy: 'The instance is kept at the element, nothing was sent. Correct the variables and retry it.',
   },
+  'SUTRA.CORE.TARGET_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'The routing key, subject or topic that a channel computes is null, or is not a name that its broker takes.',
+    remedy: 'The instance is kept at the element, nothing was sent. Correct the variables and retry it.',
+  },
   'SUTRA.CORE.ASSIGNMENT_TARGET_INVALID': {
     httpStatus: 422,
     retry: 'after-change',

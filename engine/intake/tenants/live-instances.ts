@@ -10,7 +10,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { limitOf, type TenantLimit } from '../../../config/tenant-limits.ts';
 import { countTenantInstances } from '../../store/tenant-use.ts';
-import type { SubmitTurn, TurnAnswer, TurnRequest } from '../../turns/turn.ts';
+import { isQueued, type SubmitTurn, type TurnAnswer, type TurnRequest } from '../../turns/turn.ts';
 import type { LimitDeps } from './message-rate.ts';
 
 /** A count is used for ten times as long as it took, so that counting takes a tenth of one connection. */
@@ -44,7 +44,7 @@ export class LiveInstances {
 
   /** Passes the turn on to `submit`. What settles a row, such as a timer, was accepted earlier and is not refused. */
   submit(request: TurnRequest, submit: SubmitTurn): Promise<TurnAnswer> {
-    const isNew = request.settles === null || request.settles.kind === 'sent';
+    const isNew = request.settles === null || isQueued(request.settles);
     const starts = isNew ? request.targets.filter((target) => target.kind === 'start') : [];
     const tenant = starts[0]?.tenant;
     const limit = tenant === undefined ? null : limitOf(this.#limit, tenant);

@@ -124,6 +124,12 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     owner: 'tenant',
     columns: { headers: 'text', body: 'bytea' },
   },
+  {
+    name: 'waiting_message',
+    key: { id: 'uuid' },
+    owner: 'tenant',
+    columns: { headers: 'jsonb', body: 'bytea' },
+  },
   { name: 'signal_delivery', key: { id: 'bigint' }, owner: 'tenant', columns: { payload: 'text' } },
   {
     name: 'data_record',

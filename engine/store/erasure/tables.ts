@@ -85,6 +85,7 @@ const noMessage = { ...ofChannel, channel: 'NULL', contentType: 'NULL', headers:
 
 export const MESSAGE_TABLES: readonly MessageTable[] = [
   { ...ofChannel, name: 'dead_letter', kind: 'dead-letter', note: 'm.message', keys: 'ARRAY[m.message_key]' },
+  { ...ofChannel, name: 'waiting_message', kind: 'waiting-message' },
   {
     ...ofChannel,
     name: 'buffered_message',
@@ -120,12 +121,12 @@ export const MESSAGE_TABLES: readonly MessageTable[] = [
 
 /** By reason. */
 export const KEPT_TABLES: Readonly<Record<string, string>> = {
-  'definitions, settings and the state of the engine': `backfill broker_session contract database_format deployment
+  'definitions, settings and the state of the engine': `backfill broker_session broker_source contract database_format deployment
     deployment_file encryption encryption_guard old_release replica run_channel schema_migration send_grant service
     signal_start start_timer tenant_rate user_task_catch_up`,
   'about workers and operators': `ceiling_use poller principal principal_key principal_revision sticky_task worker
     worker_release worker_stream`,
-  'only hashes, which expire': 'buffer_check erased_key task_key',
+  'only hashes, which expire': 'buffer_check erased_key task_key waiting_key',
   'only ids and codes, once erasure has cleared the refusal': 'operation_item',
   'the audit log has no payloads, and must not change': 'audit_entry audit_link',
   'no instance owns them, and each has its own way to be deleted': 'data_record run run_step schedule',

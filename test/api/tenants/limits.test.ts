@@ -195,7 +195,7 @@ for (const target of postgresqlOnly()) {
       // More tries than the rate allows, and than any other failure gets.
       await eventually(async () => (await refusals()) > before + 5, 'six tries', 30_000);
       await eventually(async () => (await one.post('/folder/paid', { ref: 1 })).status === 202);
-      await eventually(async () => (await done()) === 2);
+      await eventually(async () => (await done()) === 2 && (await count('waiting_message')) === 0);
       assert.deepEqual([await liveIn('folder'), await count('dead_letter')], [1, 0]);
     });
 

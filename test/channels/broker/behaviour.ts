@@ -8,6 +8,7 @@ import { eventually } from '../../support/eventually.ts';
 import { sql } from '../../support/own-servers.ts';
 import type { FarEnd } from './far-ends.ts';
 import { filesOf, Stage } from './stage.ts';
+import { waitingAndOrder } from './waiting-and-order.ts';
 
 const numbers = (count: number) => Array.from({ length: count }, (_, index) => index);
 const numbersIn = (messages) =>
@@ -24,6 +25,7 @@ export function describeTransport(end: FarEnd, ownRules?: (stage: Stage) => void
     // First, while the engine has few channels to connect at each start.
     underLoad(stage, target);
     messages(stage);
+    if (end.name !== 'http') waitingAndOrder(stage, target);
     if (end.secureBind) brokerRules(stage);
     ownRules?.(stage);
   });
@@ -127,16 +129,14 @@ function messages(stage: Stage): void {
   });
 
   it('holds messages back while the engine has no room, and loses none', async () => {
-    const limited = { 'max-concurrent-instances': 3, ...(end.name !== 'http' && { prefetch: 2 }) };
     const channels = {
-      in: { ...end.channel('full-in', 'inbound'), ...limited },
+      in: { ...end.channel('full-in', 'inbound'), 'max-concurrent-instances': 3 },
       slow: { transport: 'pull' },
     };
     await stage.engine.deploy(filesOf('full', channels, [{ start: 'in' }, { call: 'slow' }]));
     await stage.until('full', 'up');
     for (const n of numbers(8)) await stage.send('full', { n });
-    for (const { detail } of await stage.until('full', 'paused'))
-      assert.equal(detail, 'SUTRA.INBOUND.CHANNEL_FULL');
+    if (end.name !== 'http') await stage.untilDetail('full', /^messages that wait for room: 5$/);
     await eventually(async () => (await stage.instanceCount('full')) === 3);
     const done = [];
     while (done.length < 8) {
@@ -352,6 +352,16 @@ function brokerRules(stage: Stage): void {
     const out = await stage.relay('tls', secure, secure);
     await stage.send('tls', { n: 1 });
     assert.deepEqual((await eventually(() => out[0])).body.payload, { n: 1 });
+  });
+
+  // The broker's certificate names only its address, and the test above connects by that.
+  it('refuses a certificate for another host than the one in bind', async (test) => {
+    const { replicas } = await stage.replicas(test, { SUTRA_OUTBOUND_ALLOW: 'localhost' });
+    const bind = end.secureBind().replace('127.0.0.1', 'localhost');
+    const secure = { bind, tls: { ca: 'env:CA', cert: 'env:CERT', key: 'env:KEY' } };
+    await replicas[0].deploy(stage.relayFiles('misnamed', secure, secure));
+    for (const { detail } of await stage.until('misnamed', 'down', undefined, replicas[0]))
+      assert.match(detail, /does not match certificate/);
   });
 
   it('is down with a wrong password or an unknown authority, and says why without the secret', async () => {

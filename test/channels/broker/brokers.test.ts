@@ -1,5 +1,7 @@
 /** RabbitMQ, NATS and MQTT: the rules of every transport, and their own. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect, createServer, type Socket } from 'node:net';
 import { it } from 'node:test';
 import { exampleFiles } from '../../console/shop.ts';
 import { anyDatabase } from '../../support/database.ts';
@@ -8,7 +10,52 @@ import { eventually } from '../../support/eventually.ts';
 import { sql } from '../../support/own-servers.ts';
 import { describeTransport } from './behaviour.ts';
 import { farEnds } from './far-ends.ts';
-import { filesOf } from './stage.ts';
+import { filesOf, versionOf, type Stage } from './stage.ts';
+import { ORDER_STEPS, sendOrder, untilCompleted } from './waiting-and-order.ts';
+
+const STARTS = [{ start: 'in' }, { set: { seen: '=true' } }];
+const QUICK = { SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.1S' };
+
+/** Deploys versions of a module on an engine that retires the earlier ones soon. */
+async function versions(stage: Stage, test, module: string) {
+  const [engine] = (await stage.replicas(test, QUICK)).replicas;
+  const query = async (text) => (await engine.engine.database.knex.raw(text)).rows;
+  let version = 0;
+  const deploy = async (keys, steps = STARTS) => {
+    const channels = { in: { ...stage.end.channel(`${module}-in`, 'inbound'), ...keys } };
+    await engine.deploy(versionOf((version += 1), module, channels, steps));
+  };
+  /** Waits until only the places of the last version are left. */
+  const settled = async () => {
+    const active = "deployment_id = (SELECT id FROM deployment WHERE state = 'active')";
+    await eventually(async () => {
+      const sources = await query(`SELECT ${active} AS active FROM broker_source`);
+      return sources.length === 1 && sources[0].active;
+    });
+    await stage.until(module, 'up', 'inbound', engine);
+  };
+  return { engine, query, deploy, settled };
+}
+
+/** The module sends each body to the place that the channel computes from it. */
+async function computesTarget(stage: Stage, keys, good: string, bad: unknown[]) {
+  const channels = {
+    in: stage.end.channel('computed-in', 'inbound'),
+    out: { ...stage.end.channel('unused', 'outbound'), ...keys },
+  };
+  const steps = [{ start: 'in' }, { wait: { timer: 'PT0.01S' } }, { send: 'out', body: '=payload' }];
+  await stage.engine.deploy(filesOf('computed', channels, steps));
+  await stage.until('computed', 'up');
+  const out = await stage.listen('computed-eu');
+  for (const region of [...bad, good]) await stage.send('computed', { region });
+  const { body, headers } = await eventually(() => out[0]);
+  assert.deepEqual([body, headers[':target']], [{ region: good }, undefined]);
+  const incidents = await eventually(async () => {
+    const { incidents: all } = (await stage.engine.get('/sutra/incidents?module=computed')).body;
+    return all.length === bad.length && all;
+  });
+  for (const { code } of incidents) assert.equal(code, 'SUTRA.CORE.TARGET_INVALID');
+}
 
 it('names the command that installs a missing client library, and deploys without it only for Kafka', async (test) => {
   const script = (code) => `data:text/javascript,${encodeURIComponent(code)}`;
@@ -58,6 +105,95 @@ for (const end of farEnds.rabbitmq())
       const { got } = (await eventually(() => out[0])).body;
       assert.deepEqual([got['routing-key'], got.count, got.odd], ['order.new', '3', 'a\uFFFDb']);
     });
+
+    it('computes the routing key', async () => {
+      const { channel } = stage.peer;
+      await channel.assertExchange('regions', 'topic', { durable: true });
+      await channel.assertQueue('computed-eu', { durable: true });
+      await channel.bindQueue('computed-eu', 'regions', 'order.eu');
+      const keys = { queue: undefined, exchange: 'regions', 'routing-key': '="order." + region' };
+      await computesTarget(stage, keys, 'eu', [null, 'x'.repeat(300)]);
+    });
+
+    it("removes its own binding and queue when a version has others, and not the operator's", async (test) => {
+      const { engine, query, deploy, settled } = await versions(stage, test, 'rebound');
+      const { channel } = stage.peer;
+      const isRouted = async (key) => {
+        let isReturned = false;
+        channel.once('return', () => (isReturned = true));
+        channel.publish('rebound', key, Buffer.from('{}'), { mandatory: true });
+        await channel.waitForConfirms();
+        channel.removeAllListeners('return');
+        return !isReturned;
+      };
+      const change = async (key, more = {}, steps = STARTS) => {
+        await deploy({ exchange: 'rebound', 'routing-key': key, ...more }, steps);
+        await settled();
+      };
+      await change('own', { queue: undefined });
+      const [{ endpoint }] = await query('SELECT endpoint FROM broker_source');
+      await change('shared');
+      await channel.bindQueue('rebound-in', 'rebound', 'shared');
+      await change('old', {}, ORDER_STEPS);
+      const placed = { headers: { 'message-type': 'placed' }, body: '{"id":1}' };
+      await stage.peer.publish('old', placed, 'rebound');
+      await eventually(async () => (await query("SELECT id FROM instance WHERE status = 'running'"))[0]);
+      await deploy({ exchange: 'rebound', 'routing-key': 'new' }, ORDER_STEPS);
+      await stage.untilDetail(
+        'rebound',
+        /receives the routing key old of rebound until version 3.0.0/,
+        engine,
+      );
+      for (const type of ['paid', 'shipped'])
+        await stage.peer.publish('old', { ...placed, headers: { 'message-type': type } }, 'rebound');
+      await settled();
+      const routed = [];
+      for (const key of ['own', 'shared', 'old', 'new']) routed.push(await isRouted(key));
+      assert.deepEqual(routed, [false, true, false, true]);
+      // Declaring it with other arguments would fail if it were still there.
+      await channel.assertQueue(JSON.parse(endpoint).broker.source, { durable: true, maxLength: 1 });
+    });
+
+    if (anyDatabase()[0].name === 'postgresql')
+      it("uses one of a quorum queue's deliveries while the database is down, however often it loses its connection", async (test) => {
+        const { replicas, url } = await stage.replicas(test, {});
+        const [engine] = replicas;
+        const limited = { 'x-queue-type': 'quorum', 'x-delivery-limit': 1 };
+        await stage.peer.channel.assertQueue('quorum-in', { durable: true, arguments: limited });
+        const sockets = new Set<Socket>();
+        const relay = createServer((near) => {
+          const far = connect(end.server.port, '127.0.0.1');
+          sockets.add(near);
+          for (const [from, to] of [
+            [near, far],
+            [far, near],
+          ])
+            from
+              .on('error', () => {})
+              .on('close', () => to.destroy())
+              .pipe(to);
+        }).listen(0, '127.0.0.1');
+        test.after(() => relay.close());
+        await once(relay, 'listening');
+        const bind = `amqp://127.0.0.1:${relay.address().port}`;
+        await engine.deploy(
+          filesOf('quorum', { in: { ...end.channel('quorum-in', 'inbound'), bind } }, STARTS),
+        );
+        await stage.until('quorum', 'up', 'inbound', engine);
+        const name = new URL(url).pathname.slice(1);
+        await stage.rows(`ALTER DATABASE "${name}" ALLOW_CONNECTIONS false`);
+        await stage.rows(
+          'SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE datname = ?',
+          name,
+        );
+        await stage.send('quorum', {});
+        await stage.until('quorum', 'paused', 'inbound', engine);
+        for (const socket of sockets) socket.destroy();
+        await stage.untilDetail('quorum', /database|PostgreSQL/i, engine);
+        assert.equal(sockets.size, 1);
+        await stage.rows(`ALTER DATABASE "${name}" ALLOW_CONNECTIONS true`);
+        await untilCompleted((text) => sql(url, text), 'quorum', 1);
+      });
 
     it("waits for the operator's queue with create: false, and leaves its arguments alone", async () => {
       await stage.engine.deploy(stage.relayFiles('given', { create: false }));
@@ -169,6 +305,68 @@ for (const end of farEnds.nats())
       assert.equal((await eventually(() => out[0])).body.got.subject, 'wild.a.b');
     });
 
+    it('computes the subject', async () => {
+      const keys = { stream: undefined, subject: '=region' };
+      await computesTarget(stage, keys, 'computed-eu', ['a b', '>', '$JS.API.INFO', { a: 1 }]);
+    });
+
+    it('begins at the position in start-from', async () => {
+      const { manager } = stage.peer;
+      await manager.streams.add({ name: 'LOG', subjects: ['log-in'] });
+      for (const n of [1, 2, 3]) await stage.send('log', { n });
+      const { timestamp } = await manager.streams.getMessage('LOG', { seq: 3 });
+      const positions = { logall: 'first', lognumber: 2, logtime: timestamp, lognew: 'new' };
+      for (const [module, position] of Object.entries(positions)) {
+        const keys = { stream: 'LOG', 'start-from': position };
+        await stage.engine.deploy(
+          filesOf(module, { in: { ...end.channel('log-in', 'inbound'), ...keys } }, STARTS),
+        );
+        await stage.until(module, 'up');
+      }
+      await stage.send('log', { n: 4 });
+      const firsts = () =>
+        stage.rows(`SELECT min(split_part(dedup_key, ':', 2)) AS first FROM inbox WHERE module LIKE 'log%'
+          GROUP BY module HAVING max(split_part(dedup_key, ':', 2)) = '4' ORDER BY first`);
+      await eventually(async () => (await firsts()).map(({ first }) => first).join() === '1,2,3,4');
+    });
+
+    it('widens its stream, moves its named consumer, and removes those that it no longer wants', async (test) => {
+      const { engine, query, deploy, settled } = await versions(stage, test, 'moved');
+      const filters = async () =>
+        (await stage.peer.manager.consumers.list('MOVED').next()).map(({ config }) => config.filter_subject);
+      const change = async (subject, consumer?) => {
+        await deploy({ stream: 'MOVED', subject, consumer });
+        await settled();
+        assert.deepEqual(await filters(), [subject]);
+      };
+      await change('moved.*');
+      await change('moved.>');
+      await stage.peer.publish('moved.a.b', { body: '{}' });
+      await untilCompleted(query, 'moved', 1);
+      await change('other', 'named');
+      await stage.untilDetail('moved', /stream MOVED still stores subject moved.>/, engine);
+      await change('third', 'named');
+    });
+
+    it('takes the messages that a dead replica held before newer ones, and says how a consumer differs', async () => {
+      const { manager } = stage.peer;
+      await manager.streams.add({ name: 'HELD', subjects: ['held-in', 'held-other'] });
+      const given = {
+        durable_name: 'given',
+        ack_policy: 'explicit',
+        ack_wait: 2e9,
+        filter_subject: 'held-in',
+      };
+      await manager.consumers.add('HELD', given);
+      await sendOrder(stage, 'held', 1);
+      await (await manager.jetstream().consumers.get('HELD', 'given')).next();
+      const keys = { ...end.channel('held-in', 'inbound'), stream: 'HELD', consumer: 'given' };
+      await stage.engine.deploy(filesOf('held', { in: keys }, ORDER_STEPS));
+      await untilCompleted((text) => stage.rows(text), 'held', 1);
+      await stage.engine.deploy(versionOf(2, 'held', { in: { ...keys, subject: 'held-other' } }, STARTS));
+      await stage.untilDetail('held', /consumer given reads subject held-in, not held-other/);
+    });
+
     it("never changes the operator's stream, and waits for the operator's consumer with create: false", async () => {
       await stage.peer.manager.streams.add({ name: 'GIVEN', subjects: ['given-in'] });
       await stage.engine.deploy(
@@ -229,6 +427,21 @@ for (const end of farEnds.mqtt())
         assert.deepEqual(await sql(url, 'SELECT id FROM dead_letter'), []);
         assert.doesNotMatch(replicas.flatMap(({ log }) => log.lines).join(), /broker\.down/);
       });
+
+    it('computes the topic', () =>
+      computesTarget(stage, { topic: '=region' }, 'computed-eu', ['a/#', '$SYS/x', '']));
+
+    it('ends the session of a topic that a version no longer has', async (test) => {
+      const { deploy, settled } = await versions(stage, test, 'retopic');
+      for (const topic of ['retopic-out', 'retopic-new']) {
+        await deploy({ topic });
+        await settled();
+      }
+      await stage.engine.deploy(stage.relayFiles('retopic'));
+      await stage.until('retopic', 'up');
+      await stage.send('retopic', {});
+      await stage.deliveryError('retopic', /nobody subscribes to topic retopic-out/);
+    });
 
     it('delivers to nobody with require-subscriber: false', async () => {
       await stage.engine.deploy(stage.relayFiles('unheard', {}, { 'require-subscriber': false }));

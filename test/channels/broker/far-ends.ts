@@ -1,5 +1,4 @@
 /** For each transport: the far end of its channels, which a test can take away and bring back. */
-import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { createServer } from 'node:http';
@@ -8,6 +7,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { newId } from '../../../base/new-id.ts';
 import { mqttPeer, natsPeer, rabbitMqPeer, type Peer } from '../../support/broker-peers.ts';
 import { freePort } from '../../support/engine-process.ts';
 import { kafkaPeer } from '../../support/kafka-peer.ts';
@@ -64,7 +64,7 @@ function folders(): FarEnd {
   const timers: NodeJS.Timeout[] = [];
   const seen = new Set<string>();
   const publish: Peer['publish'] = (place, { id, headers, body }) => {
-    const [folder, name] = [join(real, place), `${randomUUID()}.json`];
+    const [folder, name] = [join(real, place), `${newId()}.json`];
     fs.mkdirSync(join(folder, 'headers'), { recursive: true });
     fs.writeFileSync(
       join(folder, 'headers', `${name}.json`),

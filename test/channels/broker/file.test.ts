@@ -4,9 +4,12 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { keysEnv } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeTransport } from './behaviour.ts';
 import { farEnds } from './far-ends.ts';
+import { filesOf } from './stage.ts';
+import { ORDER_STEPS, sendOrder, untilCompleted } from './waiting-and-order.ts';
 
 for (const end of farEnds.file())
   describeTransport(end, (stage) => {
@@ -15,6 +18,28 @@ for (const end of farEnds.file())
       (...names) =>
         join(fileURLToPath(end.channel(place, 'inbound').bind), ...names);
     const appears = (path) => eventually(() => fs.existsSync(path), path);
+
+    it('encrypts messages that wait for room, and erases those of an erased instance', async (test) => {
+      const [engine] = (await stage.replicas(test, keysEnv('k1'))).replicas;
+      const query = async (text) => (await engine.engine.database.knex.raw(text)).rows;
+      const channels = { in: { ...end.channel('sealed-in', 'inbound'), 'max-concurrent-instances': 1 } };
+      await engine.deploy(filesOf('sealed', channels, ORDER_STEPS));
+      await sendOrder(stage, 'sealed', 'Jane-Roe', ['placed']);
+      const { id } = await eventually(async () => (await query('SELECT id FROM instance'))[0]);
+      await stage.send('sealed', { id: 'Jane-Roe' }, 'again', { 'message-type': 'placed' });
+      await sendOrder(stage, 'sealed', 'John-Doe');
+      await stage.untilDetail('sealed', /wait for room: 4$/, engine);
+      const stored = await query(
+        "SELECT m::text || encode(body, 'escape') AS text FROM waiting_message AS m",
+      );
+      assert.doesNotMatch(JSON.stringify(stored), /Jane-Roe|John-Doe/);
+      const { body } = await engine.post(`/admin/instances/${id}/erase`, {});
+      assert.deepEqual(
+        body.messages.map(({ kind }) => kind),
+        ['waiting-message'],
+      );
+      await untilCompleted(query, 'sealed', 1);
+    });
 
     it('leaves alone a file that still grows, temporary files and links', async () => {
       const out = await stage.relay('slow', { settle: 'PT2S', codec: 'text' });

@@ -27,6 +27,12 @@ export function filesOf(module: string, channels: object, steps?: object[]) {
   });
 }
 
+/** As `filesOf`, under another version. */
+export function versionOf(version: number, module: string, channels: object, steps?: object[]) {
+  const labels = { tenant: 'test', module, version: `${version}.0.0` };
+  return { ...filesOf(module, channels, steps), 'package.yaml': JSON.stringify({ labels }) };
+}
+
 export class Stage {
   readonly end: FarEnd;
   target;
@@ -141,6 +147,19 @@ export class Stage {
         );
       },
       () => `${state}: ${JSON.stringify(own)}`,
+    );
+  }
+
+  /** Waits until an inbound connection of the module says this. */
+  async untilDetail(module: string, pattern: RegExp, engine = this.engine): Promise<void> {
+    let own = [];
+    await eventually(
+      async () => {
+        const { connections } = (await engine.get('/sutra/connections')).body;
+        own = connections.filter((each) => each.module === module && each.direction === 'inbound');
+        return own.some(({ detail }) => pattern.test(detail ?? ''));
+      },
+      () => `${pattern}: ${JSON.stringify(own)}`,
     );
   }
 

@@ -42,6 +42,24 @@ it("reads the settings of Kafka's own clients", () => {
   );
 });
 
+it('reads the spellings of the original format, which have no effect on HTTP', () => {
+  const spelled = { singleton: true, consumer: 'exclusive', 'prefetch-count': 3 };
+  const login = { host: 'mq', port: 5673, username: 'me', password: '${MQ_PASSWORD}' };
+  const { findings, channels } = read(
+    { transport: 'rabbitmq', queue: 'a', ...login, ...spelled, singleton: undefined },
+    { transport: 'http', ...spelled },
+    { ...nats, consumer: 'exclusive' },
+  );
+  assert.deepEqual(findings, []);
+  const { bind, auth, broker } = channels.get('c0');
+  assert.deepEqual(
+    [bind, auth, broker.isSingleton, broker.prefetch],
+    ['amqp://mq:5673', { kind: 'basic', name: 'me', reference: 'env:MQ_PASSWORD' }, true, 3],
+  );
+  const named = channels.get('c2').broker;
+  assert.deepEqual([named.consumer, named.isSingleton], ['exclusive', false]);
+});
+
 it('names the one mistake of a channel', () => {
   const cases = [
     [{ ...rabbitmq, bind: undefined }, /KEY_MISSING .*amqp:\/\/host/],
@@ -69,6 +87,21 @@ it('names the one mistake of a channel', () => {
     [{ ...rabbitmq, 'reply-to': 'b' }, /needs direction: both/],
     [{ ...rabbitmq, topic: 'b' }, /topic is for mqtt, kafka channels/],
     [{ ...rabbitmq, prefetch: 0 }, /VALUE_INVALID/],
+    [{ ...rabbitmq, prefetch: 1, 'prefetch-count': 1 }, /another name for prefetch/],
+    [{ ...rabbitmq, consumer: 'mine' }, /one of exclusive/],
+    [{ ...rabbitmq, direction: 'outbound', singleton: true }, /for channels that take messages in/],
+    [{ ...rabbitmq, host: 'mq' }, /takes the place of bind/],
+    [{ ...rabbitmq, bind: undefined, host: 'mq/vhost' }, /host must be a name/],
+    [{ ...rabbitmq, bind: undefined, host: 'mq', port: 0 }, /1 to 65535/],
+    [{ ...rabbitmq, username: 'me' }, /KEY_MISSING .*password/],
+    [{ ...nats, subject: '=region' }, /only a channel that sends/],
+    [{ ...nats, direction: 'outbound', subject: '=region' }, /remove stream/],
+    [{ ...mqtt, direction: 'both', topic: '=region' }, /KEY_MISSING .*reply-to/],
+    [{ ...mqtt, direction: 'outbound', topic: '=region +' }, /FEEL/],
+    ...['last', 0, '2026-02-30T00:00:00Z', '2026-01-31'].map((at) => [
+      { ...nats, 'start-from': at },
+      /start-from/,
+    ]),
     [{ ...rabbitmq, 'dead-letters': false }, /cannot be false/],
     [{ ...rabbitmq, auth: { kind: 'bearer', reference: 'env:A' } }, /kind basic/],
     [{ ...rabbitmq, tls: { ca: 'env:CA' } }, /begins with amqps/],

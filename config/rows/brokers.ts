@@ -1,7 +1,17 @@
-/** The MQTT transport. */
+/** The transports over brokers and folders. */
 import { type SettingRows } from './row.ts';
 
-export const mqttRows = {
+export const DEFAULT_MAX_WAITING = 100_000;
+
+export const brokerRows = {
+  'sutra.broker.max-waiting': {
+    kind: 'integer',
+    default: String(DEFAULT_MAX_WAITING),
+    min: 1,
+    max: 10_000_000,
+    meaning:
+      'The most messages of one broker or file channel that wait for room in the database. Then the channel pauses.',
+  },
   'sutra.mqtt.replica-name': {
     kind: 'text',
     default: null,

@@ -1,0 +1,28 @@
+/** Lets the messages that share a key take turns, in the order in which they have joined. */
+
+export interface PlaceInOrder {
+  /** Resolves when every earlier message with one of the keys has left. Null: there is none. */
+  readonly ahead: Promise<unknown> | null;
+  /** To be called after `ahead`. It may be called again. */
+  readonly leave: () => void;
+}
+
+const FREE: PlaceInOrder = { ahead: null, leave: () => {} };
+
+export class KeyOrder {
+  /** By key: the last message that has joined, until it leaves. */
+  readonly #last = new Map<string, Promise<void>>();
+
+  join(keys: readonly string[]): PlaceInOrder {
+    if (keys.length === 0) return FREE;
+    const earlier = keys.flatMap((key) => this.#last.get(key) ?? []);
+    let resolve = (): void => {};
+    const left = new Promise<void>((own) => (resolve = own));
+    for (const key of keys) this.#last.set(key, left);
+    const leave = (): void => {
+      for (const key of keys) if (this.#last.get(key) === left) this.#last.delete(key);
+      resolve();
+    };
+    return { ahead: earlier.length === 0 ? null : Promise.all(earlier), leave };
+  }
+}

@@ -1,0 +1,202 @@
+/**
+ * Takes stored messages in when there is room. Every replica runs one, and they share the rows by their locks.
+ *
+ * W1 A row goes only with the commit of its turn or its dead letter.
+ * W2 A row is tried only when no earlier one has one of its keys.
+ * W3 Starts are tried oldest first, and few at a time while they are refused. The other rows of a channel are tried in turn,
+ *    and at once when the row ahead of them has gone.
+ * W4 Without a row or a channel on a broker, the loop costs one statement at its start.
+ */
+import { backoffDelayMs } from '../../base/backoff.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { heapLimits } from '../../base/heap-limits.ts';
+import { MemoryGate } from '../../base/memory-gate.ts';
+import type { Service } from '../ports/service.ts';
+import type { ChannelName, InboundDelivery } from '../ports/transport.ts';
+import { asRefusal, errorLabel, refusalKind, ROOM_CODES } from '../scheduler/refusal.ts';
+import { WakeLoop } from '../scheduler/wake-loop.ts';
+import {
+  firstWaitingOfKeys,
+  listWaiting,
+  markWaiting,
+  readWaiting,
+  type WaitingCount,
+  type WaitingHead,
+} from '../store/buffer/waiting.ts';
+import type { Database } from '../store/driver/database.ts';
+import { isDamage } from '../store/encryption/open-rows.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+import { settledTurn } from '../turns/turn-answers.ts';
+import type { BufferedAnswer, SubmitTurn, TurnRequest } from '../turns/turn.ts';
+import type { DeadLetters } from './dead-letters.ts';
+
+/** Guesses: how many rows of a channel one pass tries, and how many it looks through to find them. */
+const PAGE_ROWS = 100;
+const SCAN_ROWS = 1_000;
+const MAX_ATTEMPTS = 5;
+const BACKOFF = { baseDelayMs: 10, maxDelayMs: 1_000, jitter: true } as const;
+/** How soon the rows of a replica that has died are noticed. */
+const IDLE_MS = 5_000;
+/** Counting reads every row, so it may take only this share of the time. */
+const COUNT_SHARE = 0.05;
+
+export interface WaitingLoopOptions {
+  readonly database: Database;
+  /** The channels that have rows. */
+  readonly count: () => Promise<readonly WaitingCount[]>;
+  /** @throws EngineError of the refusal */
+  readonly requestOf: (delivery: InboundDelivery) => TurnRequest;
+  readonly submit: SubmitTurn;
+  readonly buffered: (answer: BufferedAnswer) => void;
+  readonly deadLetters: DeadLetters;
+  readonly meter: Meter;
+  readonly log: Log;
+}
+
+/** `full`: it needs a place. */
+type Outcome = 'left' | 'full' | 'stays';
+
+export function channelText({ tenant, module, channel }: ChannelName): string {
+  return `${tenant}/${module}/${channel}`;
+}
+
+/** Such a refusal holds for every start of the channel. Whether the buffer is needed depends on the message. */
+export function needsPlace(error: unknown): boolean {
+  return ROOM_CODES.has(errorLabel(error)) && errorLabel(error) !== 'SUTRA.INBOUND.BUFFER_FULL';
+}
+
+export class WaitingLoop implements Service {
+  readonly #options: WaitingLoopOptions;
+  readonly #loop: WakeLoop;
+  readonly #bodies = new MemoryGate(heapLimits.requestBytes);
+  /** By `channelText`: how many starts to try, and where the turn of the other rows has got to. */
+  readonly #progress = new Map<string, { startCount: number; position: number }>();
+  /** Keys whose first row may have become free. */
+  readonly #freed = new Set<string>();
+  /** By row. */
+  readonly #failures = new Map<string, number>();
+  #channels: readonly WaitingCount[] = [];
+  #countAt = 0;
+  #idlePasses = 0;
+  #isWatching = false;
+
+  constructor(options: WaitingLoopOptions) {
+    this.#options = options;
+    this.#loop = new WakeLoop({
+      pass: () => this.#pass(),
+      onFailure: (error, failures) => {
+        if (failures === 1) options.log.warn('broker.waiting-failed', { cause: errorLabel(error) });
+      },
+      random: Math.random,
+    });
+  }
+
+  async start(): Promise<void> {
+    await this.#loop.start();
+    this.#loop.wake();
+  }
+
+  stop(): Promise<void> {
+    return this.#loop.stop();
+  }
+
+  /** From now on it also looks for rows that other replicas have stored. */
+  watch(): void {
+    this.#isWatching = true;
+    this.#loop.wakeIn(IDLE_MS);
+  }
+
+  /** @param keys of a row that waits behind another, which may have gone since */
+  stored(keys: readonly string[]): void {
+    for (const key of keys) this.#freed.add(key);
+    this.#loop.wakeIn(10 * BACKOFF.baseDelayMs);
+  }
+
+  async #pass(): Promise<number | null> {
+    const { database, count } = this.#options;
+    const startedAt = performance.now();
+    if (startedAt >= this.#countAt || this.#channels.length === 0) {
+      this.#channels = await count();
+      this.#countAt = startedAt + Math.min(IDLE_MS, (performance.now() - startedAt) / COUNT_SHARE);
+    }
+    if (this.#channels.length === 0) {
+      this.#progress.clear();
+      this.#failures.clear();
+      return this.#isWatching ? IDLE_MS : null;
+    }
+    const keys = [...this.#freed];
+    this.#freed.clear();
+    const freed = keys.length === 0 ? [] : await firstWaitingOfKeys(database, keys);
+    let hasMoved = (await this.#tryAll(freed.filter(({ isBehind }) => !isBehind))).includes('left');
+    for (const channel of this.#channels) if (await this.#tryChannel(channel)) hasMoved = true;
+    this.#idlePasses = hasMoved ? 0 : this.#idlePasses + 1;
+    return hasMoved ? 0 : backoffDelayMs(BACKOFF, this.#idlePasses, Math.random);
+  }
+
+  /** Whether a row has left. */
+  async #tryChannel(channel: WaitingCount): Promise<boolean> {
+    const { database } = this.#options;
+    const progress = getOrAdd(this.#progress, channelText(channel), () => ({ startCount: 1, position: 0 }));
+    const scanned = await listWaiting(database, channel, false, progress.position, SCAN_ROWS);
+    const free = scanned.filter(({ isBehind }) => !isBehind).slice(0, PAGE_ROWS);
+    progress.position = (free[PAGE_ROWS - 1] ?? scanned[SCAN_ROWS - 1])?.position ?? 0;
+    const others = await this.#tryAll(free);
+    const starts = await this.#tryAll(await listWaiting(database, channel, true, 0, progress.startCount));
+    progress.startCount = Math.min(PAGE_ROWS, 1 + 2 * starts.filter((each) => each !== 'full').length);
+    return [...others, ...starts].includes('left');
+  }
+
+  /** The rows are read one by one, so that their turns are submitted in order, and still share commits. */
+  async #tryAll(heads: readonly WaitingHead[]): Promise<Outcome[]> {
+    const outcomes: Promise<Outcome>[] = [];
+    for (const head of heads) {
+      if (this.#loop.isStopping) break;
+      const leave = await this.#bodies.enter(head.bodyBytes);
+      const read = readWaiting(this.#options.database, head.id);
+      const outcome = read.then((delivery) => this.#try(head, delivery), unlessDamaged).finally(leave);
+      outcomes.push(outcome);
+      outcome.catch(() => {});
+      if (await read.then(() => false).catch((error: unknown) => !isDamage(error))) break;
+    }
+    await Promise.allSettled(outcomes);
+    return Promise.all(outcomes);
+  }
+
+  async #try(head: WaitingHead, delivery: InboundDelivery | null): Promise<Outcome> {
+    const outcome = delivery === null ? 'left' : await this.#deliver(head, delivery);
+    if (outcome === 'left') {
+      for (const key of head.keys) this.#freed.add(key);
+      this.#failures.delete(head.id);
+    }
+    return outcome;
+  }
+
+  async #deliver(head: WaitingHead, delivery: InboundDelivery): Promise<Outcome> {
+    const { database, requestOf, submit, buffered, deadLetters } = this.#options;
+    const { id } = head;
+    try {
+      const settles = { kind: 'waiting', id } as const;
+      const answer = await submit({ ...requestOf(delivery), shardKey: channelText(delivery), settles });
+      if (answer.kind === 'buffered') buffered(answer);
+      return settledTurn(answer) === 'busy' ? 'stays' : 'left';
+    } catch (error) {
+      const kind = refusalKind(error);
+      if (kind === 'outage') throw error;
+      if (kind === 'pressed' || errorLabel(error) === 'SUTRA.DEPLOYMENT.EDITION_UNKNOWN') return 'stays';
+      if (!ROOM_CODES.has(errorLabel(error))) {
+        const failures = (this.#failures.get(id) ?? 0) + 1;
+        this.#failures.set(id, failures);
+        if (kind === 'retryable' && failures < MAX_ATTEMPTS) return 'stays';
+        if ((await deadLetters.keepWaiting(id, delivery, asRefusal(error))) === 'kept') return 'left';
+      }
+      if (needsPlace(error) !== head.needsPlace) await markWaiting(database, id, !head.needsPlace);
+      return needsPlace(error) ? 'full' : 'stays';
+    }
+  }
+}
+
+/** The cipher has logged it. The row must not hold up the others. */
+function unlessDamaged(error: unknown): Outcome {
+  if (isDamage(error)) return 'stays';
+  throw error;
+}

@@ -1,0 +1,156 @@
+/** What every broker and folder must do about order, and about messages for which there is no room. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { eventually } from '../../support/eventually.ts';
+import { sql } from '../../support/own-servers.ts';
+import { filesOf, type Stage } from './stage.ts';
+
+const numbers = (count: number) => Array.from({ length: count }, (_, index) => index);
+const alias = { order: '=payload.id' };
+
+/** An order ends only if its three messages come in their order; any other becomes a dead letter. */
+export const ORDER_STEPS = [
+  { start: 'in', type: 'placed', variable: 'order', alias: { order: '=order.id' } },
+  { id: 'paid', wait: 'in', type: 'paid', alias },
+  { id: 'shipped', wait: 'in', type: 'shipped', alias },
+];
+const TYPES = ['placed', 'paid', 'shipped'];
+
+export function sendOrder(stage: Stage, module: string, id: unknown, types = TYPES): Promise<void> {
+  // Kafka keeps the order within a partition.
+  const key = stage.end.name === 'kafka' && { 'record-key': String(id) };
+  const send = (type) =>
+    stage.send(module, { id }, `${module}-${type}-${id}`, { 'message-type': type, ...key });
+  return types.reduce((sent, type) => sent.then(() => send(type)), Promise.resolve());
+}
+
+export async function untilCompleted(query, module: string, count: number): Promise<void> {
+  const select = (what) => query(`SELECT ${what} module = '${module}'`);
+  await eventually(
+    async () =>
+      (await select(`id FROM instance WHERE status = 'completed' AND`)).length === count ||
+      (await select('code FROM dead_letter WHERE')).length > 0,
+  );
+  assert.deepEqual(await select('code FROM dead_letter WHERE'), []);
+}
+
+export function waitingAndOrder(stage: Stage, target): void {
+  const { end } = stage;
+  const rows = (text) => stage.rows(text);
+  const deploy = async (module, keys, steps = ORDER_STEPS, engine = stage.engine) => {
+    await engine.deploy(
+      filesOf(module, { in: { ...end.channel(`${module}-in`, 'inbound'), ...keys } }, steps),
+    );
+  };
+  const waiting = (module) => stage.rows('SELECT id FROM waiting_message WHERE module = ?', module);
+
+  it('keeps the order of the messages for one key, also in a backlog and over a restart', async () => {
+    await deploy('keyed', {});
+    await stage.until('keyed', 'up');
+    await stage.engine.stop();
+    await Promise.all(numbers(40).map((id) => sendOrder(stage, 'keyed', id)));
+    await stage.startEngine();
+    await eventually(async () => (await stage.instanceCount('keyed')) > 0);
+    await stage.engine.stop();
+    await stage.startEngine();
+    await untilCompleted(rows, 'keyed', 40);
+  });
+
+  it('stores starts that wait, lets other messages pass, and keeps those of their keys behind them', async () => {
+    await deploy('queue', { 'max-concurrent-instances': 1, prefetch: 2 });
+    await stage.until('queue', 'up');
+    await sendOrder(stage, 'queue', 'first', ['placed']);
+    await eventually(async () => (await stage.instanceCount('queue')) === 1);
+    for (const id of numbers(5)) {
+      await sendOrder(stage, 'queue', id);
+      // Kafka has no order between keys.
+      await eventually(async () => (await waiting('queue')).length === 3 * (id + 1));
+    }
+    await stage.untilDetail('queue', /^messages that wait for room: 15$/);
+    const gauge = 'sutra_broker_waiting_messages{tenant="test",module="queue",channel="in"}';
+    assert.equal(await stage.metric(gauge), 15);
+    // They are acknowledged: none comes again to be stored a second time.
+    await stage.engine.stop();
+    await stage.startEngine();
+    await sendOrder(stage, 'queue', 'first', ['paid']);
+    await eventually(
+      async () => (await stage.rows("SELECT 1 FROM inbox WHERE dedup_key = 'queue-paid-first'"))[0],
+    );
+    assert.equal((await waiting('queue')).length, 15);
+    await sendOrder(stage, 'queue', 'first', ['shipped']);
+    await untilCompleted(rows, 'queue', 6);
+    const started = await stage.rows(
+      `SELECT dedup_key FROM inbox JOIN instance ON instance.id = inbox.instance_id
+       WHERE dedup_key LIKE 'queue-placed-%' ORDER BY instance.id`,
+    );
+    assert.deepEqual(
+      started.map(({ dedup_key: key }) => key.slice(13)),
+      ['first', ...numbers(5).map(String)],
+    );
+    assert.deepEqual(await stage.rows('SELECT key FROM waiting_key'), []);
+  });
+
+  it('stores messages while the buffer or the dead letters are full, and pauses at max-waiting', async (test) => {
+    const env = {
+      SUTRA_BUFFER_MAX_COUNT: '0',
+      SUTRA_DEAD_LETTER_MAX_COUNT: '1',
+      SUTRA_BROKER_MAX_WAITING: '2',
+    };
+    const [engine] = (await stage.replicas(test, env)).replicas;
+    const query = async (text) => (await engine.engine.database.knex.raw(text)).rows;
+    const channels = {
+      open: { transport: 'http', bind: 'POST /open', 'ack-mode': 'on-persist' },
+      in: { ...end.channel('early-in', 'inbound'), buffer: 'PT1H', prefetch: 1 },
+    };
+    await engine.deploy(
+      filesOf('early', channels, [
+        { start: 'open', alias },
+        { wait: 'in', alias },
+      ]),
+    );
+    await stage.until('early', 'up', 'inbound', engine);
+    for (const id of ['broken-1', 'broken-2']) {
+      await stage.peer.publish('early-in', { id, body: '{"id":' });
+      // Dead letters that are stored at the same time do not count each other.
+      await eventually(async () => (await query('SELECT id FROM dead_letter'))[0]);
+    }
+    await stage.send('early', { id: 'A' }, 'early-A');
+    await stage.untilDetail('early', /^messages that wait for room: 2$/, engine);
+    await stage.send('early', { id: 'B' }, 'early-B');
+    await stage.untilDetail('early', /^SUTRA.INBOUND.BUFFER_FULL, and .* sutra.broker.max-waiting/, engine);
+    assert.equal((await query('SELECT id FROM waiting_message')).length, 2);
+    const discardOne = async () => {
+      const { id } = await eventually(async () => (await query('SELECT id FROM dead_letter'))[0]);
+      await engine.call('DELETE', `/admin/dead-letters/${id}`);
+    };
+    await discardOne();
+    await discardOne();
+    for (const id of ['A', 'B']) await engine.post('/open', { id });
+    await untilCompleted(query, 'early', 2);
+    assert.deepEqual(await query('SELECT id FROM waiting_message'), []);
+  });
+
+  if (target.name !== 'postgresql') return;
+  it('keeps the order with two replicas, and when the one that receives stops', async (test) => {
+    const { replicas, url } = await stage.replicas(test, {}, {});
+    await deploy('twin', {}, ORDER_STEPS, replicas[0]);
+    const stateOf = async (replica) => (await replica.get('/sutra/connections')).body.connections[0]?.state;
+    const states = await eventually(async () => {
+      const both = await Promise.all(replicas.map(stateOf));
+      return both.includes('up') && both.every((state) => state === 'up' || state === 'standby') && both;
+    });
+    const sent = Promise.all(numbers(40).map((id) => sendOrder(stage, 'twin', id)));
+    await eventually(async () => (await sql(url, 'SELECT id FROM instance')).length > 0);
+    await replicas[states.indexOf('up')].stop();
+    await sent;
+    await untilCompleted((text) => sql(url, text), 'twin', 40);
+  });
+
+  it('lets one replica at a time receive with singleton: true', async (test) => {
+    const names = ['a', 'b'].map((name) => ({ SUTRA_MQTT_REPLICA_NAME: name }));
+    const { replicas } = await stage.replicas(test, ...names);
+    await deploy('single', { singleton: true }, [{ start: 'in' }, { set: { seen: '=true' } }], replicas[0]);
+    const stateOf = async (replica) => (await replica.get('/sutra/connections')).body.connections[0]?.state;
+    await eventually(async () => (await Promise.all(replicas.map(stateOf))).sort().join() === 'standby,up');
+  });
+}
