@@ -49,7 +49,7 @@ export class Clients {
   }
 
   /** @param trustsPublic besides the channel's own authority: a private API may have a public token endpoint */
-  fetchOf(endpoint: ChannelEndpoint, trustsPublic = false): typeof fetch | Failure {
+  fetchOf(endpoint: ChannelEndpoint, trustsPublic = false): typeof globalThis.fetch | Failure {
     const { access, fetchWith } = this.#options;
     if (endpoint.tls === undefined || fetchWith === undefined) return this.#options.fetch;
     const pems: Record<string, string> = {};
