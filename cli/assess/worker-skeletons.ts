@@ -4,6 +4,7 @@ import { CODE_HEADER } from '../../definitions/model/vendor-model.ts';
 import { CODE_CHANNEL, type Handler } from './assessment.ts';
 import { oneLine, useLines } from './report.ts';
 
+const TYPES_FILE = 'work.ts';
 const TYPES = `import type { Task } from 'sutra-engine/worker';
 
 /** An argument, field or input. It has an error in place of a value if the engine could not evaluate it. */
@@ -47,7 +48,11 @@ export function workerFiles(handlers: readonly Handler[]): ReadonlyMap<string, s
     const path = `handlers/${name}${files.has(`handlers/${name}.ts`) ? `.${files.size}` : ''}.ts`;
     files.set(path, handlersText(own));
   }
-  return new Map([['worker.ts', workerText([...files.keys()])], ['work.ts', TYPES], ...files]);
+  return new Map([['worker.ts', workerText([...files.keys()])], [TYPES_FILE, TYPES], ...files]);
+}
+
+function importOf(names: string, path: string): string {
+  return `import ${names} from ${JSON.stringify(path)};`.replaceAll('"', "'");
 }
 
 function handlersText(handlers: readonly Handler[]): string {
@@ -60,7 +65,7 @@ function handlersText(handlers: readonly Handler[]): string {
     ].join('\n'),
   );
   return `import { NonRetryableError } from 'sutra-engine/worker';
-import type { Handlers } from '../work.ts';
+${importOf('type { Handlers }', `../${TYPES_FILE}`)}
 
 export const handlers: Handlers = {
 ${entries.join('\n\n')}
@@ -70,8 +75,8 @@ ${entries.join('\n\n')}
 
 function workerText(paths: readonly string[]): string {
   return `import { NonRetryableError, stopOnSignals, type Task, Worker } from 'sutra-engine/worker';
-${paths.map((path, index) => `import { handlers as handlers${index} } from './${path}';`).join('\n')}
-import type { Variables, Work } from './work.ts';
+${paths.map((path, index) => importOf(`{ handlers as handlers${index} }`, `./${path}`)).join('\n')}
+${importOf('type { Variables, Work }', `./${TYPES_FILE}`)}
 
 const handlers = new Map([${paths.map((_, index) => `handlers${index}`).join(', ')}].flatMap((each) => Object.entries(each)));
 
