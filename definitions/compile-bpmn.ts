@@ -18,6 +18,7 @@ import { BPMN_NAMESPACE } from './bpmn/namespaces.ts';
 import { bpmnXmlSteps } from './bpmn/read/bpmn-xml.ts';
 import { bpmnChildren, booleanOf, label, nameOf, placeOf, type ReadContext } from './bpmn/read/context.ts';
 import { readScopeVariables } from './bpmn/read/data.ts';
+import { readRoutes } from './bpmn/read/coverage.ts';
 import { readNode } from './bpmn/read/nodes.ts';
 import { Report } from './bpmn/report.ts';
 import type { RequiredVariables } from './bpmn/required-variables.ts';
@@ -253,6 +254,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     start: Object.freeze(scopeStartOf(context, graph, graph.children)),
     eventSubProcessIds: Object.freeze(eventSubProcessesOf(graph, graph.children)),
     variables,
+    ...readRoutes(context, process, graph),
     ...(graph.isAudited === true ? { isAudited: true } : {}),
     ...(semanticsOf(process, 'camunda8Variables') === null ? {} : { hasCamunda8Variables: true }),
     ...(semanticsOf(process, 'strictConditions') === null ? {} : { hasStrictConditions: true }),

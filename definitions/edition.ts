@@ -205,7 +205,7 @@ export const behaviours = {
   },
   'message-rules': {
     since: 3,
-    now: 'A channel may name a folder of XSD files. `q:validators`, `q:onValidation`, `q:redactors` and `mode` of `q:reply` are read, and a business rule task may name a DMN file.',
+    now: 'A channel may name a folder of XSD files. `q:validators`, `q:onValidation`, `q:redactors`, `q:coverage` and `mode` of `q:reply` are read, and a business rule task may name a DMN file.',
     before: 'They are refused.',
   },
   'type-expressions': {

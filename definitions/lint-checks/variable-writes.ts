@@ -13,6 +13,7 @@ import {
   type DataMapping,
   type FlowNode,
 } from '../model/model.ts';
+import { COVERAGE_VARIABLES } from '../model/coverage.ts';
 import { RENDERED_TEXT } from '../templates/template.ts';
 
 export interface Writes {
@@ -83,6 +84,7 @@ function workOf(node: FlowNode): readonly (string | null)[] {
     case 'businessRuleTask':
       if (node.implementation.kind === 'template' && node.implementation.gives === 'text')
         return [RENDERED_TEXT, node.outputVariable ?? RENDERED_TEXT];
+      if (node.implementation.kind === 'coverage') return [COVERAGE_VARIABLES[node.implementation.action]];
       return node.implementation.kind === 'data' ? [] : [node.outputVariable];
     case 'scriptTask':
       return [node.outputVariable];

@@ -14,6 +14,7 @@ import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
 import type { StoreReference, StoreTable } from './data-store.ts';
+import type { CoverageTask, Route } from './coverage.ts';
 import type { LoopDefinition } from './loop-definition.ts';
 import type {
   AliasDefinition,
@@ -65,6 +66,8 @@ export interface ProcessDefinition {
   readonly isAudited?: true;
   /** Names of the package's data that are never shown in a history (sensitive-names.ts). Absent: there are none. */
   readonly sensitiveNames?: ReadonlySet<string>;
+  /** Absent: it declares none. */
+  readonly routes?: readonly Route[];
   /** Variables that the engine writes, and that are as if they were declared sensitive. */
   readonly hiddenNames?: readonly string[];
   /** Those that the process reads, and that each message therefore sets. */
@@ -277,6 +280,7 @@ export type Implementation =
   /** `decision`: the package's own one of that id, if it has one. */
   | { readonly kind: 'decision'; readonly decision: Decision | null; readonly call: DecisionCall }
   | Rendering
+  | CoverageTask
   | { readonly kind: 'data' };
 
 export interface RetryDefinition {

@@ -27,6 +27,7 @@ import { TemplateDirectory } from '../templates/template-directory.ts';
 import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
 import { readCodecFolders } from './codec-folders.ts';
+import { linkCoverageTasks } from './coverage-tasks.ts';
 import { crossCheck } from './cross-check.ts';
 import { readStores } from './data-stores.ts';
 import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
@@ -221,5 +222,6 @@ function* compileModels(
       });
     }
   }
+  linkCoverageTasks(processes, findings);
   return processes;
 }

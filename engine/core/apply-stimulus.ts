@@ -5,7 +5,7 @@
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import type { Context } from '../../definitions/values/value.ts';
-import { admitMessage } from './data/admit-message.ts';
+import { admitMessage } from './messages/admit-message.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
 import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
@@ -15,6 +15,7 @@ import { adHocAt } from './semantics/ad-hoc.ts';
 import { throwBpmnError } from './semantics/bpmn-error.ts';
 import { failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
 import { failTerminalCall, startAttempt, timeOutCall } from './semantics/call.ts';
+import { markCovered } from './semantics/coverage.ts';
 import { removeTokensOf } from './semantics/interrupt.ts';
 import { messageOccurs, timerOccurs } from './semantics/occurrences.ts';
 import { receiveSignal } from './semantics/signals.ts';
@@ -34,6 +35,7 @@ export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { read
 export function run(step: Step, isFresh = false): AdvanceResult {
   if (step.isRepairing) takeKeptOutcomes(step, isFresh);
   else runToQuiescence(step, isFresh);
+  if (step.covered !== null) markCovered(step);
   return step.finish();
 }
 

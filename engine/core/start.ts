@@ -10,7 +10,7 @@ import {
 import { memorySize } from '../../definitions/values/memory-size.ts';
 import { isContext, mergeContext, setProperty, type Context } from '../../definitions/values/value.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
-import { admitMessage } from './data/admit-message.ts';
+import { admitMessage } from './messages/admit-message.ts';
 import { evaluateAliases, registerAliases, registerBusinessKey } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
 import { holdPayload, keepsPayload } from './data/camunda8-mappings.ts';

@@ -43,6 +43,7 @@ import {
   requireSource,
 } from './q.ts';
 import { readTemplateScript, readTemplateTask } from './rendering.ts';
+import { readCoverageTask } from './coverage.ts';
 import { readRetry } from './retry.ts';
 import { readUserTaskDetails } from './user-task.ts';
 
@@ -133,6 +134,8 @@ function readImplementation(
   ) {
     return readDecision(context, element, attribute);
   }
+  const coverage = readCoverageTask(context, element, attribute.value);
+  if (coverage !== null) return coverage;
   const [, kind, name = ''] = /^(channel|registered):(.*)$/s.exec(attribute.value) ?? [];
   if (kind === undefined) {
     const message = `the implementation ${shown(attribute.value)} of ${label(element)} ${remedyOf(element, attribute)}`;

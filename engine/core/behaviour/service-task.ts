@@ -2,6 +2,7 @@ import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { holds } from '../data/evaluate.ts';
 import { throwBpmnError } from '../semantics/bpmn-error.ts';
 import { callTarget, startCall } from '../semantics/call.ts';
+import { runCoverageTask } from '../semantics/coverage.ts';
 import { render } from '../semantics/render.ts';
 import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
@@ -10,6 +11,7 @@ import type { Behaviour } from './behaviour.ts';
 export const serviceTask: Behaviour<ServiceTask> = {
   enter(step, token, node) {
     if (node.implementation.kind === 'template') render(step, token, node, node.implementation);
+    if (node.implementation.kind === 'coverage') runCoverageTask(step, token, node.implementation);
     const target = callTarget(node);
     if (target === null) return 'done';
     startCall(step, token, node, target);

@@ -25,7 +25,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import type { DedupKey, InboundMessage } from '../state/stimulus.ts';
 import { sourceOf } from './correlation.ts';
-import { Redactions } from './redactions.ts';
+import { Redactions } from '../messages/redactions.ts';
 import { lookUp } from './scope-variables.ts';
 import { sizeOf } from './value-size.ts';
 

@@ -145,3 +145,10 @@ function scopeFor(from: LiveScope, name: string): LiveScope {
   }
   return scope;
 }
+
+/** The root scope, or that of the called process: an instance of its own in other engines. */
+export function processScopeOf(from: LiveScope): LiveScope {
+  let scope = from;
+  while (scope.kind !== 'called' && scope.parent !== null) scope = scope.parent;
+  return scope;
+}

@@ -88,6 +88,8 @@ function implementationText(implementation: Implementation, answersOn: string | 
       return 'makes a decision of the package';
     case 'template':
       return 'renders a template';
+    case 'coverage':
+      return 'reports on routes';
     case 'data':
       return 'only maps data';
   }

@@ -11,6 +11,7 @@ import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
+import { noteFlow } from './coverage.ts';
 import { takeAnswer } from './call.ts';
 import { staysOpen, waitForEvent, waitForTime, type CatchEvent } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
@@ -119,6 +120,7 @@ function carryOn(step: Step, holder: LiveToken | LiveScope, node: FlowNode): Liv
     .outgoing.find((candidate) => candidate.targetId === node.id);
   if (flow === undefined) throw new InvariantError(`no flow leads from ${holder.elementId} to ${node.id}`);
   step.historyIn(holder.scope, 'flowTaken', holder.elementId, { flowId: flow.id });
+  noteFlow(step, holder.scope, flow.id);
   step.historyIn(holder.scope, 'entered', node.id);
   step.withdrawWaits(holder);
   step.moveToken(holder, node.id, flow.id, 'completing');

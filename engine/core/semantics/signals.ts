@@ -3,7 +3,7 @@ import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 import { isContext, mergeContext, type Value } from '../../../definitions/values/value.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateName } from '../data/evaluate.ts';
-import { visibleContext } from '../data/scope-variables.ts';
+import { visibleContext, processScopeOf } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -34,12 +34,6 @@ function payloadOf(step: Step, thrower: LiveToken, { body, hasAllVariables }: Si
   return mergeContext(Object.fromEntries(all), isContext(payload) ? payload : {});
 }
 
-/** The root scope, or that of the called process: an instance of its own in other engines. */
-function processScopeOf(from: LiveScope): LiveScope {
-  let scope = from;
-  while (scope.kind !== 'called' && scope.parent !== null) scope = scope.parent;
-  return scope;
-}
 
 /**
  * @param only the process whose waits receive it; null: all

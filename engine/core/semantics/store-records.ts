@@ -52,8 +52,11 @@ export function writeStore(step: Step, token: LiveToken, reference: StoreReferen
     countCopy(token.scope, context);
     next = { ...context, [field]: value };
   }
-  const { key, table } = wanted;
-  const write = { kind: 'recordWritten', store, key, value: next, ...(table && { table }) } as const;
+  putRecord(step, wanted, next);
+}
+
+export function putRecord(step: Step, { store, key, table }: RecordKey, value: Value): void {
+  const write = { kind: 'recordWritten', store, key, value, ...(table && { table }) } as const;
   step.openRecords().add(write);
   step.effects.push(write);
 }
@@ -62,7 +65,8 @@ function unexpected(message: string): never {
   throw new ElementFailure('SUTRA.CORE.RECORD_UNEXPECTED', message);
 }
 
-function recordAt(step: Step, key: RecordKey): Value {
+/** @throws NeedsRecord */
+export function recordAt(step: Step, key: RecordKey): Value {
   const record = step.records?.writesOf(key).at(-1) ?? { value: step.context.records?.get(key) };
   if (record.value === undefined) throw new NeedsRecord(key);
   return record.value;

@@ -43,6 +43,8 @@ export interface LiveScope {
   joining: Map<string, Map<string, LiveToken[]>> | null;
   /** Complex gateways that wait to be reset: the flows whose tokens they took. Null until one does. */
   complexGateways: Map<string, ReadonlySet<string>> | null;
+  /** Of a process: the flows that it has taken of each route. */
+  routes: Map<string, number> | null;
 }
 
 export interface LiveToken {
@@ -139,6 +141,7 @@ export function liveScope(scope: ScopeSeed): LiveScope {
     waits: [],
     joining: null,
     complexGateways: null,
+    routes: null,
   };
 }
 
@@ -294,6 +297,7 @@ function loadScope(state: LiveState, stored: Scope, { root, groundOf, writes, pa
     writes,
   });
   state.scopes.set(id, scope);
+  if (stored.routes !== undefined) scope.routes = new Map(Object.entries(stored.routes));
   if (stored.complexGateways === undefined) return;
   for (const [gatewayId, flowIds] of Object.entries(stored.complexGateways)) {
     keepTaken(scope, gatewayId, new Set(flowIds));
@@ -393,7 +397,7 @@ function storedLoop(loop: LiveLoop): LoopState {
 
 /** `transient` variables do not outlive the step: they are looked up again or sent again. */
 export function storedScope(scope: LiveScope): Scope {
-  const { id, elementId, parent, owner, kind, index, called, complexGateways } = scope;
+  const { id, elementId, parent, owner, kind, index, called, complexGateways, routes } = scope;
   const transient = parent === null || kind === 'called' ? scope.graph.transientVariables : [];
   let { variables } = scope;
   if (transient.some((name) => ownProperty(variables, name) !== undefined)) {
@@ -401,7 +405,7 @@ export function storedScope(scope: LiveScope): Scope {
   }
   const parentId = parent?.id ?? null;
   const ownerTokenId = owner?.id ?? null;
-  if (called === undefined && complexGateways === null) {
+  if (called === undefined && complexGateways === null && routes === null) {
     if (kind === undefined) return { id, parentId, elementId, ownerTokenId, variables };
     if (index === undefined) return { id, parentId, elementId, ownerTokenId, variables, kind };
     return { id, parentId, elementId, ownerTokenId, variables, kind, index };
@@ -419,6 +423,7 @@ export function storedScope(scope: LiveScope): Scope {
     ...(index === undefined ? {} : { index }),
     ...(called === undefined ? {} : { called }),
     ...(resetting.length === 0 ? {} : { complexGateways: Object.fromEntries(resetting) }),
+    ...(routes === null ? {} : { routes: Object.fromEntries(routes) }),
   };
 }
 

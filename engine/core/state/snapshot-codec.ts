@@ -78,8 +78,8 @@ function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
 
 /** What is undefined is left out of the text. */
 function inOrder(scope: Scope): Scope {
-  const { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways } = scope;
-  const ordered = { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways };
+  const { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways, routes } = scope;
+  const ordered = { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways, routes };
   return ordered satisfies Record<keyof Scope, unknown> as Scope;
 }
 

@@ -72,6 +72,8 @@ export interface Scope {
   readonly called?: { readonly deploymentId: string; readonly processId: string; readonly isInstance?: true };
   /** By id: complex gateways that have fired and wait to be reset, and the flows whose tokens they took. */
   readonly complexGateways?: Readonly<Record<string, readonly string[]>>;
+  /** Of a process with `q:coverage`: how many flows it has taken of each route. */
+  readonly routes?: Readonly<Record<string, number>>;
 }
 
 export interface Token {

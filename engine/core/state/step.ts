@@ -15,7 +15,7 @@ import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
-import type { AdvanceResult, Effect, HistoryEffect } from './effect.ts';
+import type { AdvanceResult, Effect, HistoryEffect, RecordKey } from './effect.ts';
 import { ElementFailure } from './element-failure.ts';
 import { graphOf, type Graph } from './graph.ts';
 import { NeedsParts } from './incomplete.ts';
@@ -95,6 +95,8 @@ export class Step {
   sizeError: string | null = null;
   /** Set when the step is known to repair the instance: the outcomes that it has kept are applied. */
   isRepairing = false;
+  /** Routes that this step has completed, and not yet marked. */
+  covered: { readonly record: RecordKey; readonly path: string }[] | null = null;
   /** Set when tokens begin at elements that somebody has named. */
   placement: Placement | null = null;
 

@@ -333,7 +333,7 @@ const places: readonly RefusalRow[] = [
 ];
 
 const LATER: readonly (readonly [string, string])[] = [
-  ...['simpleValidator', 'process', 'coverage'].map(
+  ...['simpleValidator', 'process'].map(
     (name) => [name, call(`▮<q:${name} any="thing"><q:whatever/></q:${name}>`)] as const,
   ),
 ];
