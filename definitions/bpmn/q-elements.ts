@@ -304,7 +304,12 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
   redactor: { ...ROW, parents: ['redactors'], repeatableOn: 'all', attributes: { ref: required('text') } },
   onValidation: { ...RULE, attributes: { mode: required('on-validation'), errorCode: optional('text') } },
   process: UNREAD,
-  coverage: { ...ROW, owners: ['process'], repeatableOn: 'all', attributes: { path: required('text'), flows: required('setting') } },
+  coverage: {
+    ...ROW,
+    owners: ['process'],
+    repeatableOn: 'all',
+    attributes: { path: required('text'), flows: required('setting') },
+  },
 };
 
 export function qElementRow(localName: string): QElementRow | null {

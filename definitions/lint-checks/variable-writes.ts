@@ -1,3 +1,4 @@
+import { COVERAGE_VARIABLES } from '../model/coverage.ts';
 /**
  * What each flow node writes into variables, by name.
  *
@@ -13,7 +14,6 @@ import {
   type DataMapping,
   type FlowNode,
 } from '../model/model.ts';
-import { COVERAGE_VARIABLES } from '../model/coverage.ts';
 import { RENDERED_TEXT } from '../templates/template.ts';
 
 export interface Writes {

@@ -13,8 +13,8 @@ import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
-import type { StoreReference, StoreTable } from './data-store.ts';
 import type { CoverageTask, Route } from './coverage.ts';
+import type { StoreReference, StoreTable } from './data-store.ts';
 import type { LoopDefinition } from './loop-definition.ts';
 import type {
   AliasDefinition,

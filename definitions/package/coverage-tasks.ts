@@ -10,11 +10,13 @@ export function linkCoverageTasks(processes: Map<string, ProcessDefinition>, fin
       if (node.kind !== 'serviceTask' || node.implementation.kind !== 'coverage') return [];
       const { processId } = node.implementation;
       const routes = processes.get(processId)?.routes;
-      if (routes !== undefined) return [[id, Object.freeze({ ...node, implementation: { ...node.implementation, routes } })]];
+      if (routes !== undefined)
+        return [[id, Object.freeze({ ...node, implementation: { ...node.implementation, routes } })]];
       const message = `The package has no process ${quoteText(processId)} with a q:coverage.`;
       findings.push({ code: 'SUTRA.BPMN.REFERENCE_DANGLING', severity: 'error', message, place: node.place });
       return [];
     });
-    if (linked.length > 0) processes.set(process.id, Object.freeze({ ...process, nodes: new Map([...process.nodes, ...linked]) }));
+    if (linked.length > 0)
+      processes.set(process.id, Object.freeze({ ...process, nodes: new Map([...process.nodes, ...linked]) }));
   }
 }

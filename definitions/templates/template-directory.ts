@@ -70,6 +70,7 @@ export class TemplateDirectory {
       const text = decodeFileText(content);
       if (text === null || text.includes('\0'))
         throw new TemplateFault('it is not UTF-8 text', { file: path });
+      if (text.trim() === '') throw new TemplateFault('it is empty', { file: path });
       const contentType = named ?? contentTypeOf(path, text);
       const format = formatOfContentType(contentType);
       const helper = { xml: 'escapeXml', json: 'escapeJson', csv: 'escapeCsv', form: 'escapeUrl', text: '' }[

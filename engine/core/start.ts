@@ -10,13 +10,13 @@ import {
 import { memorySize } from '../../definitions/values/memory-size.ts';
 import { isContext, mergeContext, setProperty, type Context } from '../../definitions/values/value.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
-import { admitMessage } from './messages/admit-message.ts';
 import { evaluateAliases, registerAliases, registerBusinessKey } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
 import { holdPayload, keepsPayload } from './data/camunda8-mappings.ts';
 import { sourceOf } from './data/correlation.ts';
 import { siteOf } from './data/evaluate.ts';
 import { assignAll } from './data/scope-variables.ts';
+import { admitMessage } from './messages/admit-message.ts';
 import { armNewScope } from './semantics/event-waits.ts';
 import { takePayload } from './semantics/occurrences.ts';
 import { beginProcessAt } from './semantics/place-tokens.ts';

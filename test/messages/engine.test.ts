@@ -322,15 +322,24 @@ steps:
   });
 
   it('marks a route when an instance has taken its flows in order, over several turns', async () => {
-    const routes = [['whole', 'to-wait to-end'], ['begun', 'to-wait'], ['backwards', 'to-end to-wait']];
+    const routes = [
+      ['whole', 'to-wait to-end'],
+      ['begun', 'to-wait'],
+      ['backwards', 'to-end to-wait'],
+    ];
     const declared = routes.map(([path, flows]) => `<q:coverage path="${path}" flows="${flows}"/>`).join('');
     const task = (action, variable) =>
       bpmn(action, [
         node('startEvent', 's', `<q:source channel="in" messageTypeValue="${action}"/>`),
         node('serviceTask', 't', `<q:reply body="${variable}"/>`, `implementation="coverage:${action}:p"`),
       ]);
-    const alias = '<q:source channel="more" messageTypeValue="begin"/><q:alias name="id" expression="payload.id" onConflict="correlate"/>';
-    const elements = [node('startEvent', 's', alias), node('receiveTask', 'wait', '<q:source channel="more"/>'), node('endEvent', 'end')];
+    const alias =
+      '<q:source channel="more" messageTypeValue="begin"/><q:alias name="id" expression="payload.id" onConflict="correlate"/>';
+    const elements = [
+      node('startEvent', 's', alias),
+      node('receiveTask', 'wait', '<q:source channel="more"/>'),
+      node('endEvent', 'end'),
+    ];
     const post = await deploy('', null, {
       'bpmn/p.bpmn': bpmn('p', elements, `<extensionElements>${declared}</extensionElements>`),
       'bpmn/report.bpmn': task('report', 'coverageReport'),
@@ -340,7 +349,11 @@ steps:
     const ids = [1, 2, 3, 4, 5, 6];
     await Promise.all(ids.map((id) => post({ id }, { 'message-type': 'begin' }, 'more')));
     const report = { process: 'p', total: 3, percentage: 33.33, covered: 1 };
-    assert.deepEqual(await ask('report'), { ...report, coveredPaths: ['begun'], uncoveredPaths: ['whole', 'backwards'] });
+    assert.deepEqual(await ask('report'), {
+      ...report,
+      coveredPaths: ['begun'],
+      uncoveredPaths: ['whole', 'backwards'],
+    });
     await Promise.all(ids.map((id) => post({ id }, {}, 'more')));
     assert.deepEqual((await ask('report')).coveredPaths, ['whole', 'begun']);
     assert.deepEqual(await ask('reset'), { process: 'p', total: 3, cleared: 2 });

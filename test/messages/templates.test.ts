@@ -76,6 +76,8 @@ describe('Handlebars', () => {
     it(`fails for ${text}, and names the line`, () =>
       assert.throws(() => render(`\n${text}`, data), /line 2 cannot write/));
 
+  it('refuses an empty file', () => assert.match(compiled('\n').findings[0].message, /it is empty/));
+
   it('ends when it does too much', () => {
     const many = Array.from({ length: 1000 }, (_, index) => index);
     const loops = '{{#each @root.many}}'.repeat(4) + '{{/each}}'.repeat(4);

@@ -28,6 +28,7 @@ import {
   type ReadContext,
   resolveRoot,
 } from './context.ts';
+import { readCoverageTask } from './coverage.ts';
 import { DECISION_FILE, DECISION_PREFIX, readDecision } from './decision.ts';
 import {
   readAliases,
@@ -43,7 +44,6 @@ import {
   requireSource,
 } from './q.ts';
 import { readTemplateScript, readTemplateTask } from './rendering.ts';
-import { readCoverageTask } from './coverage.ts';
 import { readRetry } from './retry.ts';
 import { readUserTaskDetails } from './user-task.ts';
 

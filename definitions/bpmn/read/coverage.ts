@@ -6,14 +6,23 @@ import type { GraphDraft } from '../graph.ts';
 import { qChildren, requireBehaviour, type ReadContext } from './context.ts';
 import { rejectQ } from './q.ts';
 
-export function readRoutes(context: ReadContext, process: XmlElement, { flows }: GraphDraft): { routes?: readonly Route[] } {
+export function readRoutes(
+  context: ReadContext,
+  process: XmlElement,
+  { flows }: GraphDraft,
+): { routes?: readonly Route[] } {
   const { report } = context;
   const routes = new Map<string, Route>();
   for (const element of qChildren(process, 'coverage')) {
     requireBehaviour(context, element, 'message-rules');
     const path = attributeOf(element, 'path') ?? '';
     const flowIds = attributeOf(element, 'flows')?.match(/\S+/g) ?? [];
-    if (routes.has(path)) report.error('SUTRA.Q.NAME_DUPLICATE', element, `the path ${shown(path)} is declared twice; choose another name`);
+    if (routes.has(path))
+      report.error(
+        'SUTRA.Q.NAME_DUPLICATE',
+        element,
+        `the path ${shown(path)} is declared twice; choose another name`,
+      );
     for (const id of flowIds.filter((each) => !flows.has(each))) {
       const message = `q:coverage names ${shown(id)}, which is no sequence flow of the process${report.suggest(id, flows.keys())}`;
       report.error('SUTRA.BPMN.REFERENCE_DANGLING', element, message);
@@ -24,7 +33,11 @@ export function readRoutes(context: ReadContext, process: XmlElement, { flows }:
 }
 
 /** Null: the implementation is of another kind. */
-export function readCoverageTask(context: ReadContext, element: XmlElement, implementation: string): CoverageTask | null {
+export function readCoverageTask(
+  context: ReadContext,
+  element: XmlElement,
+  implementation: string,
+): CoverageTask | null {
   const [, action, processId = ''] = /^coverage:(report|reset):(.+)$/.exec(implementation) ?? [];
   if (element.localName !== 'serviceTask' || (action !== 'report' && action !== 'reset')) return null;
   requireBehaviour(context, element, 'message-rules');

@@ -42,7 +42,12 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
   const implementation = attribute(source, element, 'implementation');
   const { text } = implementation ?? { text: '' };
   if (implementation !== null && TEMPLATE_NAME.test(text)) return readRender(source, draft, implementation);
-  if (text.startsWith('coverage:')) return refuse(source, element, `${label(element)} reports on routes, which flows do not have; take it out first`);
+  if (text.startsWith('coverage:'))
+    return refuse(
+      source,
+      element,
+      `${label(element)} reports on routes, which flows do not have; take it out first`,
+    );
   if (implementation === null || !/^(?:channel|registered):/.test(text)) return readSet(source, draft);
   if (text.startsWith(`${CHANNEL_PREFIX}${REGISTERED_PREFIX}`)) {
     return refuse(

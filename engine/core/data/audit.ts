@@ -20,12 +20,12 @@ import type {
 import { ANYTHING, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import { isContext, Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
+import { Redactions } from '../messages/redactions.ts';
 import type { HistoryEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import type { DedupKey, InboundMessage } from '../state/stimulus.ts';
 import { sourceOf } from './correlation.ts';
-import { Redactions } from '../messages/redactions.ts';
 import { lookUp } from './scope-variables.ts';
 import { sizeOf } from './value-size.ts';
 

@@ -5,8 +5,8 @@
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import { isContext, Temporal, type Value } from '../../../definitions/values/value.ts';
-import { cutValuesIn } from './cut-values.ts';
 import { REDACTED, Redactions } from '../messages/redactions.ts';
+import { cutValuesIn } from './cut-values.ts';
 
 /** A shorter value is a part of too many unrelated texts. */
 const MIN_CHARACTERS = 4;

@@ -13,15 +13,15 @@ import {
   type Context,
   type Value,
 } from '../../../definitions/values/value.ts';
+import { decisionResult } from '../data/decide.ts';
+import { headerText } from '../data/evaluate.ts';
+import { lookUp } from '../data/scope-variables.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { MAX_ISSUES, type InboundMessage, type Issue } from '../state/inbound-message.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import { decisionResult } from '../data/decide.ts';
-import { headerText } from '../data/evaluate.ts';
 import { redactionsOf } from './redactions.ts';
-import { lookUp } from '../data/scope-variables.ts';
 
 const RULESET_FAILED: CoreCode = 'SUTRA.VALIDATE.DMN.RULESET_FAILED';
 

@@ -5,10 +5,10 @@
 import { COVERAGE_VARIABLES, type CoverageTask } from '../../../definitions/model/coverage.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { assign, processScopeOf } from '../data/scope-variables.ts';
-import { putRecord, recordAt } from './store-records.ts';
 import type { RecordKey } from '../state/effect.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
+import { putRecord, recordAt } from './store-records.ts';
 
 export function noteFlow(step: Step, from: LiveScope, flowId: string): void {
   const { id, routes } = from.graph.process;
@@ -32,7 +32,11 @@ export function markCovered(step: Step): void {
 }
 
 /** @throws NeedsRecord */
-export function runCoverageTask(step: Step, { scope }: LiveToken, { action, processId, routes }: CoverageTask): void {
+export function runCoverageTask(
+  step: Step,
+  { scope }: LiveToken,
+  { action, processId, routes }: CoverageTask,
+): void {
   markCovered(step);
   const record = { ...keyOf(scope, processId), isForUpdate: action === 'reset' };
   const marks = marksIn(step, record);
@@ -45,7 +49,11 @@ export function runCoverageTask(step: Step, { scope }: LiveToken, { action, proc
     coveredPaths: paths.filter((path) => marks.includes(path)),
     uncoveredPaths: paths.filter((path) => !marks.includes(path)),
   };
-  assign(scope, COVERAGE_VARIABLES[action], { process: processId, total, ...(action === 'reset' ? { cleared: covered } : report) });
+  assign(scope, COVERAGE_VARIABLES[action], {
+    process: processId,
+    total,
+    ...(action === 'reset' ? { cleared: covered } : report),
+  });
 }
 
 function keyOf({ deploymentId }: LiveScope, processId: string): RecordKey {

@@ -11,8 +11,8 @@ import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
-import { noteFlow } from './coverage.ts';
 import { takeAnswer } from './call.ts';
+import { noteFlow } from './coverage.ts';
 import { staysOpen, waitForEvent, waitForTime, type CatchEvent } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
 

@@ -34,7 +34,6 @@ function payloadOf(step: Step, thrower: LiveToken, { body, hasAllVariables }: Si
   return mergeContext(Object.fromEntries(all), isContext(payload) ? payload : {});
 }
 
-
 /**
  * @param only the process whose waits receive it; null: all
  * @returns how many waits there were

@@ -1,10 +1,10 @@
 /** Moving tokens over sequence flows, and the ends of tokens and scopes. */
 import type { SequenceFlow } from '../../../definitions/model/model.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import { noteFlow } from './coverage.ts';
 import type { Step } from '../state/step.ts';
 import { keepInside } from './compensation-records.ts';
 import { continueCompensation } from './compensation.ts';
+import { noteFlow } from './coverage.ts';
 import { removeTokensOf } from './interrupt.ts';
 import { keepUnfinished } from './nested-compensation.ts';
 
@@ -22,7 +22,8 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
   if (outgoing.length > 1) {
     for (const flow of flows) step.historyIn(token.scope, 'flowTaken', node.id, { flowId: flow.id });
   }
-  if (token.scope.graph.process.routes !== undefined) for (const { id } of flows) noteFlow(step, token.scope, id);
+  if (token.scope.graph.process.routes !== undefined)
+    for (const { id } of flows) noteFlow(step, token.scope, id);
   step.moveToken(token, first.targetId, first.id);
   if (flows.length === 1) return;
   for (const flow of flows.slice(1)) step.newToken(token.scope, flow.targetId, 'entering', flow.id);

@@ -78,8 +78,20 @@ function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
 
 /** What is undefined is left out of the text. */
 function inOrder(scope: Scope): Scope {
-  const { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways, routes } = scope;
-  const ordered = { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways, routes };
+  const { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways, routes } =
+    scope;
+  const ordered = {
+    id,
+    parentId,
+    elementId,
+    ownerTokenId,
+    variables,
+    kind,
+    index,
+    called,
+    complexGateways,
+    routes,
+  };
   return ordered satisfies Record<keyof Scope, unknown> as Scope;
 }
 
