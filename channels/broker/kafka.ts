@@ -45,7 +45,9 @@ export const kafka: BrokerAdapter = {
 
   async produce(connection, topic) {
     const client = await KafkaClient.of(connection);
-    const producer = await client.producer(connection.address.mayCreate);
+    const { mayCreate, isComputed } = connection.address;
+    // Data must not be able to create any number of topics.
+    const producer = await client.producer(mayCreate && !isComputed);
     return (message) =>
       send(producer, message.target ?? topic, message).catch((error: unknown) => {
         // The library would connect again by itself, and nobody would see that the cluster is down.

@@ -1,7 +1,7 @@
 /** What a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
 import type { Finding } from '../../base/engine-error.ts';
-import { transportKindOf } from '../../definitions/channels/transports.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { transportKindOf } from '../../definitions/channels/transports.ts';
 import { lintFile } from '../../definitions/lint/file.ts';
 import { findingCodes } from '../../definitions/lint/finding-codes.ts';
 import { remedyOf } from '../../definitions/lint/format.ts';
@@ -131,7 +131,9 @@ export function assess(files: readonly PackageFile[]): Assessment {
     models,
     handlers: handlersOf(packages),
     topics: sorted(
-      channels.flatMap((channel) => (transportKindOf(channel)?.hasWorkers === true && channel.name !== CODE_CHANNEL ? channel.name : [])),
+      channels.flatMap((channel) =>
+        transportKindOf(channel)?.hasWorkers === true && channel.name !== CODE_CHANNEL ? channel.name : [],
+      ),
     ),
     hosts: sorted(
       channels.flatMap(({ connector }) =>

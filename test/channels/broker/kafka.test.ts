@@ -36,16 +36,16 @@ async function committed(stage: Stage, groupId: string, topic: string): Promise<
 }
 
 function records(stage: Stage): void {
-  it("takes a record's key from the data, and gives it the partition that Java's client would", async () => {
+  it("takes a record's topic and key from the data, and gives the key the partition that Java's client would", async () => {
     const steps = [{ start: 'in' }, { send: 'out', headers: { 'record-key': '=payload.customer' } }];
     const channels = {
       in: stage.end.channel('hashed-in', 'inbound'),
-      out: stage.end.channel('hashed-out', 'outbound'),
+      out: stage.end.channel('="hashed-" + payload.to', 'outbound'),
     };
     await stage.engine.deploy(filesOf('hashed', channels, steps));
     const [out, theirs] = [await stage.listen('hashed-out'), await stage.listen('hashed-theirs')];
     const keys = numbers(12).map((n) => `Köln ${n}`);
-    for (const customer of keys) await stage.send('hashed', { customer });
+    for (const customer of keys) await stage.send('hashed', { customer, to: 'out' });
     const java = ['-X', 'partitioner=murmur2_random'];
     await kcatSends(
       stage,
