@@ -1,11 +1,11 @@
-import type { Classify } from './attempt/outcome.ts';
-import { parseDuration } from './duration.ts';
-import { WorkerOptionsError } from './errors.ts';
 /**
  * The options of a worker and of a client, read once.
  *
  * O1 A wrong option is refused with a message that names it, all of them at once. Nothing is lowered or guessed.
  */
+import type { Classify } from './attempt/outcome.ts';
+import { parseDuration } from './duration.ts';
+import { WorkerOptionsError } from './errors.ts';
 import { fetchAnyPort, fetchWithTls, tlsProblem, type TlsOptions } from './http/any-port.ts';
 import { isToken, type Auth } from './http/auth.ts';
 import type { Stringify } from './http/body.ts';

@@ -1,5 +1,5 @@
-import { messageOf } from './errors.ts';
 /** Runs the handlers of queries. Whatever a handler does, its query is answered once and the worker goes on. */
+import { messageOf } from './errors.ts';
 import type { Stringify } from './http/body.ts';
 import { wholeJson } from './http/whole-json.ts';
 import type { StreamConnection } from './stream/stream-connection.ts';

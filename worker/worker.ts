@@ -1,9 +1,3 @@
-import type { Receipt, RunEnd } from './attempt/run-end.ts';
-import { TaskRun } from './attempt/task-run.ts';
-import { callErrorOf, lossOf } from './attempt/verdict.ts';
-import { Emitter, type Listener } from './emitter.ts';
-import { DrainError, LockLostError, messageOf, type AbortReason, type CallError } from './errors.ts';
-import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';
 /**
  * A worker: fetches tasks of its channels, runs their handlers, and tells the engine how they ended.
  *
@@ -14,6 +8,12 @@ import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';
  * I4 A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
  * I5 `stop` always resolves, within the drain time, the graces and one call's time; then no timer and no call is left.
  */
+import type { Receipt, RunEnd } from './attempt/run-end.ts';
+import { TaskRun } from './attempt/task-run.ts';
+import { callErrorOf, lossOf } from './attempt/verdict.ts';
+import { Emitter, type Listener } from './emitter.ts';
+import { DrainError, LockLostError, messageOf, type AbortReason, type CallError } from './errors.ts';
+import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';
 import { Authorizer } from './http/auth.ts';
 import { EngineClient, REVOKED } from './http/engine-client.ts';
 import { HttpCaller } from './http/http-call.ts';

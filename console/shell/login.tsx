@@ -1,5 +1,5 @@
-import { useState } from 'preact/hooks';
 /** Signing in with an API key or by single sign-on, and entering the admin key while authentication is off. */
+import { useState } from 'preact/hooks';
 import { withBase } from '../api/base.ts';
 import { request, setCredential } from '../api/client.ts';
 import { discardDrafts } from '../api/drafts.ts';

@@ -1,5 +1,5 @@
-import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks';
 /** The menu, the search box, and the view that the address names. */
+import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks';
 import { BASE } from '../api/base.ts';
 import { hasCredential, withQuery, type Query } from '../api/client.ts';
 import type { Me } from '../api/session.ts';

@@ -1,8 +1,8 @@
+/** FEEL in a BPMN file: compiled, or reported where in the file it is wrong. */
 import type { Place } from '../../base/engine-error.ts';
 import { roleOf, type ExpressionRole, type ModelExpression } from '../expression-check/expression-use.ts';
 import { ExpressionCount } from '../expression-count.ts';
 import { compileExpression, type CompiledExpression, type FeelDialect, FeelSyntaxError } from '../feel.ts';
-/** FEEL in a BPMN file: compiled, or reported where in the file it is wrong. */
 import { shortLimitFault } from '../feel/check-text.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';

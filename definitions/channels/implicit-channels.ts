@@ -1,7 +1,3 @@
-import type { Finding } from '../../base/engine-error.ts';
-import { quoteText } from '../../base/quote-text.ts';
-import type { ChannelRequest } from '../dialects/dialect-context.ts';
-import { compileExpression } from '../feel.ts';
 /**
  * Channels that models use by the names of messages, topics and job types, and that `channels.yaml` does not declare.
  *
@@ -14,6 +10,10 @@ import { compileExpression } from '../feel.ts';
  * | messages that do both        | `local`: from process to process of the module                   |
  * | messages with computed names | `local`: only the Camunda APIs can say a message's name          |
  */
+import type { Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { ChannelRequest } from '../dialects/dialect-context.ts';
+import { compileExpression } from '../feel.ts';
 import type { Connector } from '../model/connector.ts';
 import type { ChannelDefinition, PackageIdentity, PackageModel, TaskPolicy } from '../model/package-model.ts';
 import { PRIORITY_OF_HEADER } from '../model/task-priority.ts';

@@ -1,5 +1,5 @@
-import type { Place } from '../../base/engine-error.ts';
 /** What every translator of one file shares. */
+import type { Place } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { ElementMaker } from '../bpmn/element-maker.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';

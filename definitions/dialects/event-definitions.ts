@@ -1,3 +1,4 @@
+/** What vendors add to signal, error, escalation, terminate and conditional events. */
 import { compileExpression } from '../feel.ts';
 import { attributeOf, findAttribute, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
@@ -5,7 +6,6 @@ import { filled, joined, type Written, writtenAttribute } from '../xml/source-te
 import { callMapping } from './camunda7/activities.ts';
 import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
-/** What vendors add to signal, error, escalation, terminate and conditional events. */
 import { contextParts } from './juel/feel-text.ts';
 import { feelOfJuel, feelOfValue, isJuel } from './juel/written.ts';
 import { camundaAttribute, camundaElements, ownAttribute, zeebeElement } from './vendor-settings.ts';

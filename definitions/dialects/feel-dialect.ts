@@ -1,5 +1,5 @@
-import { Q_NAMESPACE } from '../bpmn/namespaces.ts';
 /** Which FEEL the expressions of a BPMN file are written in. */
+import { Q_NAMESPACE } from '../bpmn/namespaces.ts';
 import { type Edition, hasBehaviour } from '../edition.ts';
 import type { FeelDialect } from '../feel.ts';
 import type { XmlElement } from '../xml/document.ts';

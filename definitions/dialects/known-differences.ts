@@ -1,5 +1,5 @@
-import { bpmnChildren } from '../bpmn/read/context.ts';
 /** Warns where an element of a Camunda file runs here, but can take another path or give another value than there. */
+import { bpmnChildren } from '../bpmn/read/context.ts';
 import { hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';

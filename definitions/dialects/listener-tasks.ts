@@ -1,12 +1,12 @@
-import { FLOW_NODES } from '../bpmn/elements.ts';
-import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
-import { bpmnChildren } from '../bpmn/read/context.ts';
 /**
  * Execution listeners of Camunda 7 and 8, as tasks before and after their element.
  *
  * A listener blocks its element, and so does such a task. What differs is told in a warning; where no
  * task can stand for the listener, it is refused.
  */
+import { FLOW_NODES } from '../bpmn/elements.ts';
+import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
+import { bpmnChildren } from '../bpmn/read/context.ts';
 import { hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';

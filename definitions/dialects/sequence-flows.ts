@@ -1,5 +1,3 @@
-import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
-import { bpmnChildren } from '../bpmn/read/context.ts';
 /**
  * Conditions and default flows, as BPMN and the engine of the file read them.
  *
@@ -8,6 +6,8 @@ import { bpmnChildren } from '../bpmn/read/context.ts';
  *    (BpmnParse, validateExclusiveGateway), and always takes such a flow out of an inclusive gateway.
  * F3 Camunda 7 and 8 ignore conditions after parallel and event-based gateways.
  */
+import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
+import { bpmnChildren } from '../bpmn/read/context.ts';
 import { hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';

@@ -1,5 +1,5 @@
-import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
 /** One element of a process: what the vendors' settings on it become. */
+import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
 import { hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';

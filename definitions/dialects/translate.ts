@@ -1,3 +1,9 @@
+/**
+ * What vendors write into BPMN files, as what BPMN and the q: vocabulary have.
+ *
+ * D1 What has no meaning of its own here stays as it is; what would change what runs is translated or refused.
+ * D2 Every place in the result is one in the author's file.
+ */
 import type { Finding } from '../../base/engine-error.ts';
 import { isDocumentation } from '../bpmn/check/structure.ts';
 import { ElementMaker } from '../bpmn/element-maker.ts';
@@ -9,12 +15,6 @@ import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { Origins, TranslatedDocument } from '../xml/translated-document.ts';
 import { AddedErrors } from './added-errors.ts';
-/**
- * What vendors write into BPMN files, as what BPMN and the q: vocabulary have.
- *
- * D1 What has no meaning of its own here stays as it is; what would change what runs is translated or refused.
- * D2 Every place in the result is one in the author's file.
- */
 import { siteOfExpression } from './camunda7/worker-values.ts';
 import { checkNames } from './check-names.ts';
 import type { DialectCode } from './codes.ts';

@@ -1,8 +1,8 @@
-import { shown } from '../xml/shown.ts';
-import { type Written, part, trimmed } from '../xml/source-text.ts';
 /**
  * Tasks whose work is code of another engine, or is not given: refused, or external tasks when package.yaml says so.
  */
+import { shown } from '../xml/shown.ts';
+import { type Written, part, trimmed } from '../xml/source-text.ts';
 import { describeCode, type WrittenCode } from './camunda7/code-work.ts';
 import { type DialectContext, isCorrected, labelOf, made } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';

@@ -1,3 +1,4 @@
+/** The two readings of FEEL: the standard's, and that of Camunda's engine for files that were made for it. */
 import { builtins } from './builtins/index.ts';
 import { addedFunctions } from './camunda/added-functions.ts';
 import { changedFunctions } from './camunda/changed-functions.ts';
@@ -5,7 +6,6 @@ import { withExactLists } from './camunda/exact-lists.ts';
 import { lenientConversions, strictConversions } from './camunda/juel-conversions.ts';
 import { juelMembers } from './camunda/juel-members.ts';
 import { randomFunctions } from './camunda/random-functions.ts';
-/** The two readings of FEEL: the standard's, and that of Camunda's engine for files that were made for it. */
 import { scriptOperators } from './camunda/script-operators.ts';
 import type { FeelFunction } from './runtime.ts';
 

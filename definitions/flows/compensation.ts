@@ -1,8 +1,8 @@
+/** Which steps of a flow can be undone, and which of them each `compensate` step reaches. */
 import { isVariableName } from '../bpmn/q-values.ts';
 import type { Written } from '../xml/source-text.ts';
 import { partsOf } from './flow-parts.ts';
 import type { CompensateStep, Flow, Step, Steps, Trigger } from './flow.ts';
-/** Which steps of a flow can be undone, and which of them each `compensate` step reaches. */
 import { interrupts } from './races.ts';
 
 export interface FlowCompensation {

@@ -1,5 +1,5 @@
-import { getOrAdd } from '../../base/get-or-add.ts';
 /** Gives a value the form that its content type names. A string is that form already. */
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { charsetOf, encodeIn, encodeText, namedCharset, withCharset } from '../../base/http/charset.ts';
 import { toPlainJson } from '../values/plain-json.ts';
 import type { Value } from '../values/value.ts';

@@ -1,4 +1,3 @@
-import { COVERAGE_VARIABLES } from '../model/coverage.ts';
 /**
  * What each flow node writes into variables, by name.
  *
@@ -6,6 +5,7 @@ import { COVERAGE_VARIABLES } from '../model/coverage.ts';
  * V2 What is local to an activity is listed as well, under the same name; who tells variables apart gives up on a
  *    name that is local anywhere.
  */
+import { COVERAGE_VARIABLES } from '../model/coverage.ts';
 import {
   messageTriggersOf,
   isActivity,

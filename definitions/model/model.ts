@@ -1,5 +1,3 @@
-import type { Place } from '../../base/engine-error.ts';
-import type { Decision } from '../dmn/decisions.ts';
 /**
  * The compiled process model: what a BPMN file means to the engine, checked and immutable.
  *
@@ -9,6 +7,8 @@ import type { Decision } from '../dmn/decisions.ts';
  * M3 Expressions are compiled: a model that exists cannot fail to parse later.
  * M4 Everything carries a `place`, so that a fault at run time names file, line, column and element.
  */
+import type { Place } from '../../base/engine-error.ts';
+import type { Decision } from '../dmn/decisions.ts';
 import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';

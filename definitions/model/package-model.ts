@@ -1,10 +1,10 @@
+/**
+ * A checked package: everything that one deployment brings, compiled and immutable.
+ */
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { Place } from '../../base/engine-error.ts';
 import type { ChannelAuth } from '../../base/http/channel-auth.ts';
 import type { DecisionDirectory } from '../dmn/decision-directory.ts';
-/**
- * A checked package: everything that one deployment brings, compiled and immutable.
- */
 import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CsvOptions } from '../formats/read-csv.ts';

@@ -1,12 +1,12 @@
-import { createHash } from 'node:crypto';
-import type { Finding } from '../../base/engine-error.ts';
-import { quoteText } from '../../base/quote-text.ts';
 /**
  * Who a package is: its labels, from `package.yaml` or from the folder's name, and its deployment id.
  *
  * I1 The files of a model always hold its labels: for a package without `package.yaml` one is made from
  *    the folder's name. So the id covers the labels, and stored files compile without the folder's name.
  */
+import { createHash } from 'node:crypto';
+import type { Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
 import type { TranslateOptions } from '../dialects/translate.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';

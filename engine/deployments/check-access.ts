@@ -1,5 +1,5 @@
-import { EngineError, type Finding } from '../../base/engine-error.ts';
 /** Refuses a package that names a secret or a destination which the operator has not allowed. */
+import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { referencesOf } from '../../base/http/channel-auth.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';

@@ -1,5 +1,5 @@
-import { InvariantError } from '../../base/invariant-error.ts';
 /** Runs a program's handlers with the SDK's own `TaskRun`, so that results and errors mean what they do in a worker. */
+import { InvariantError } from '../../base/invariant-error.ts';
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
 import { TaskRun } from '../../worker/attempt/task-run.ts';
 import { CallError, DrainError } from '../../worker/errors.ts';

@@ -1,5 +1,5 @@
-import { refusedAttributes } from '../../definitions/bpmn/check/refused-attributes.ts';
 /** Writes `docs/reference/bpmn.md`: what the compiler does with every element, event and restricted attribute of BPMN. */
+import { refusedAttributes } from '../../definitions/bpmn/check/refused-attributes.ts';
 import { bpmnCodes } from '../../definitions/bpmn/codes.ts';
 import { bpmnElements, type ElementRow } from '../../definitions/bpmn/elements.ts';
 import { elementNotes, restrictedAttributes, type RestrictedAttribute } from './bpmn-notes.ts';

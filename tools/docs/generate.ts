@@ -1,3 +1,8 @@
+/**
+ * Writes the reference pages `docs/reference/config.md`, `docs/reference/errors.md`, `docs/reference/bpmn.md`, `docs/reference/models.md` and `docs/reference/lint.md`
+ * from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
+ * It also adds to the record of routes, codes and metrics: see public-record.ts.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -7,11 +12,6 @@ import type { SettingRow } from '../../config/rows/row.ts';
 import { environmentName, settingRows } from '../../config/schema.ts';
 import { bpmnPage } from './bpmn-page.ts';
 import { readCodeTables, ROOT_DIR } from './code-tables.ts';
-/**
- * Writes the reference pages `docs/reference/config.md`, `docs/reference/errors.md`, `docs/reference/bpmn.md`, `docs/reference/models.md` and `docs/reference/lint.md`
- * from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
- * It also adds to the record of routes, codes and metrics: see public-record.ts.
- */
 import { editionsPage } from './editions-page.ts';
 import { flowSchemaText } from './flow-schema.ts';
 import { lintPage } from './lint-page.ts';

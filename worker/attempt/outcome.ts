@@ -1,5 +1,5 @@
-import { BpmnError, messageOf, NonRetryableError, RetryableError, type Failure } from '../errors.ts';
 /** What a handler's end means, before the engine has been told: a result, a failure, or a BPMN error. */
+import { BpmnError, messageOf, NonRetryableError, RetryableError, type Failure } from '../errors.ts';
 import { resultFields, type Stringify } from '../http/body.ts';
 import { wholeJson } from '../http/whole-json.ts';
 import { pathsOf, type StandardSchemaV1 } from '../standard-schema.ts';

@@ -1,6 +1,6 @@
+/** The calls of a `Client`. Each is safe to repeat, and is repeated until the engine has answered it or its time is over. */
 import { Backoff, retryAfterMs } from '../backoff.ts';
 import { CallError } from '../errors.ts';
-/** The calls of a `Client`. Each is safe to repeat, and is repeated until the engine has answered it or its time is over. */
 import { Authorizer } from '../http/auth.ts';
 import { HttpCaller, type HttpAnswer, type NoAnswer } from '../http/http-call.ts';
 import { readClientOptions, type ClientSettings } from '../options.ts';

@@ -1,6 +1,6 @@
+/** For programs that make work: sends messages, starts processes, enqueues jobs, and waits for their results. */
 import { parseDuration } from '../duration.ts';
 import { StepFailedError, WaitTimeoutError } from '../errors.ts';
-/** For programs that make work: sends messages, starts processes, enqueues jobs, and waits for their results. */
 import { decodeBase64, isJsonType } from '../http/body.ts';
 import type { ClientOptions } from '../options.ts';
 import { isObject } from '../task.ts';

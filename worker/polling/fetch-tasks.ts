@@ -1,4 +1,3 @@
-import { callErrorOf } from '../attempt/verdict.ts';
 /**
  * One fetch: what is asked for, and what of the answer is ours to run.
  *
@@ -8,6 +7,7 @@ import { callErrorOf } from '../attempt/verdict.ts';
  * F3 On a stream a fetch that waits is a standing one: it stays open, and may get a task for each slot that becomes free.
  *    That needs all channels to share the slots, so a worker with a `maxTasks` for one channel fetches each time.
  */
+import { callErrorOf } from '../attempt/verdict.ts';
 import { formatDuration, parseDuration } from '../duration.ts';
 import type { EngineClient, Reply, TakenReply } from '../http/engine-client.ts';
 import type { Standing } from '../http/http-call.ts';

@@ -1,5 +1,3 @@
-import { Backoff } from '../backoff.ts';
-import { CallError, messageOf } from '../errors.ts';
 /**
  * Keeps a worker's stream connected, and makes the worker's calls on it.
  *
@@ -8,6 +6,8 @@ import { CallError, messageOf } from '../errors.ts';
  * M3 It is ready from its first registration on, except between a permanent rejection and the next registration.
  * M4 With `transport: 'auto'`, fetches go over HTTP too from a failed attempt to connect until the next registration.
  */
+import { Backoff } from '../backoff.ts';
+import { CallError, messageOf } from '../errors.ts';
 import type { Authorizer } from '../http/auth.ts';
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';

@@ -1,5 +1,5 @@
-import { within } from '../../../base/within.ts';
 /** What the gates of services need of the task service: to hear how attempts end, and to refuse locks by id. */
+import { within } from '../../../base/within.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { readTasks } from '../../../engine/store/tasks/settle.ts';
 import type { TaskDispatcher } from '../dispatch/dispatcher.ts';

@@ -1,7 +1,7 @@
+/** Warns of flow nodes that no token can ever reach. */
 import type { NodeDraft } from '../graph.ts';
 import { label } from '../read/context.ts';
 import { childrenOf, launchableOf, scopeStartOf } from '../scope-start.ts';
-/** Warns of flow nodes that no token can ever reach. */
 import type { CheckContext } from './context.ts';
 
 interface Scope {

@@ -1,8 +1,8 @@
+/** Camunda 7: data, calls and loops of activities. */
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { isCamundaName, isVariableName } from '../../bpmn/q-values.ts';
 import { bpmnChildren } from '../../bpmn/read/context.ts';
 import { noteRead } from '../juel/variables.ts';
-/** Camunda 7: data, calls and loops of activities. */
 import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';

@@ -1,10 +1,10 @@
+/** Expressions and scripts that do nothing but set variables: they become a script with a result. */
 import { hasBehaviour } from '../../edition.ts';
 import { joined, part, stringLiteral, type Written } from '../../xml/source-text.ts';
 import type { DialectContext } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { tryJuel } from '../juel/written.ts';
 import { makeScript } from '../task-drafts.ts';
-/** Expressions and scripts that do nothing but set variables: they become a script with a result. */
 import { inBraces, juelCallOf } from './code-work.ts';
 
 const START = /^\s*[$#]\{\s*execution\.(?:setVariable\(\s*(['"])([^'"`\\]+)\1\s*,|(setProcessBusinessKey)\()/;

@@ -1,5 +1,5 @@
-import { bpmnChildren } from '../../bpmn/read/context.ts';
 /** Activiti and Flowable: a `dataObject` with a `value` is a variable of its process or sub-process with that value. */
+import { bpmnChildren } from '../../bpmn/read/context.ts';
 import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';

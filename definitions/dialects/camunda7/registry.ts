@@ -1,5 +1,5 @@
-import { type DialectRegistry, refusedUnless, rows } from '../registry.ts';
 /** What Camunda 7 and its forks (Activiti, Flowable, Operaton) write. */
+import { type DialectRegistry, refusedUnless, rows } from '../registry.ts';
 import { forkRows } from './forks-registry.ts';
 
 const CALLS = 'serviceTask sendTask businessRuleTask messageEventDefinition';

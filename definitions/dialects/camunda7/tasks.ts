@@ -1,6 +1,6 @@
+/** Camunda 7: what does the work of a task. */
 import { isEventDefinition } from '../../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
-/** Camunda 7: what does the work of a task. */
 import { hasBehaviour } from '../../edition.ts';
 import { ALL_VARIABLES, ANY_JOB_TYPE, type CodeFacts } from '../../model/vendor-model.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';

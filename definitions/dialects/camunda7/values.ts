@@ -1,5 +1,5 @@
-import { isFeelLanguage } from '../../bpmn/expressions.ts';
 /** Values of Camunda 7's mappings as FEEL: texts, expressions, lists and maps. */
+import { isFeelLanguage } from '../../bpmn/expressions.ts';
 import { hasBehaviour } from '../../edition.ts';
 import type { XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';

@@ -1,5 +1,5 @@
-import { type DialectRegistry, refusedUnless, rows } from '../registry.ts';
 /** What jBPM's modelers write. */
+import { type DialectRegistry, refusedUnless, rows } from '../registry.ts';
 import { JBPM_NAMESPACE } from './constants.ts';
 
 export const jbpm: DialectRegistry = {

@@ -1,5 +1,3 @@
-import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../edition.ts';
-import { compileExpression, FeelSyntaxError, type FeelDialect } from '../../feel.ts';
 /**
  * JUEL, the expressions of Camunda 7, Activiti, Flowable and Operaton, to FEEL.
  *
@@ -10,6 +8,8 @@ import { compileExpression, FeelSyntaxError, type FeelDialect } from '../../feel
  *
  * Source: JSR 245, Expression Language 2.2, and JUEL 2.2 where that says nothing: methods, escapes, null properties.
  */
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../edition.ts';
+import { compileExpression, FeelSyntaxError, type FeelDialect } from '../../feel.ts';
 import { LONG_FACTOR, shortLimitFault } from '../../feel/check-text.ts';
 import { exactly, exactText } from './exact.ts';
 import { JuelFault, type JuelRefusalReason } from './fault.ts';

@@ -1,6 +1,3 @@
-import { bpmnChildren } from '../../bpmn/read/context.ts';
-import type { WhenMissing } from '../../bpmn/required-variables.ts';
-import { builtinsOf } from '../../feel/dialect.ts';
 /**
  * The names that a JUEL text of a Camunda 7 file reads.
  *
@@ -10,6 +7,9 @@ import { builtinsOf } from '../../feel/dialect.ts';
  * V3 Where a result may differ and no value at run time can tell, the text gets a warning.
  * V4 A name is that of a variable, whatever FEEL has of the same name.
  */
+import { bpmnChildren } from '../../bpmn/read/context.ts';
+import type { WhenMissing } from '../../bpmn/required-variables.ts';
+import { builtinsOf } from '../../feel/dialect.ts';
 import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import type { Written } from '../../xml/source-text.ts';

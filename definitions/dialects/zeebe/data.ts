@@ -1,6 +1,6 @@
+/** Zeebe: variable mappings and loops. The rules by which they run are in engine/core/data/camunda8-mappings.ts. */
 import { isVariableName } from '../../bpmn/q-values.ts';
 import { bpmnChildren } from '../../bpmn/read/context.ts';
-/** Zeebe: variable mappings and loops. The rules by which they run are in engine/core/data/camunda8-mappings.ts. */
 import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';

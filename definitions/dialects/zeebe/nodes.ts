@@ -1,5 +1,5 @@
-import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
 /** Zeebe: what does the work of a task, and what a call activity calls. */
+import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { hasBehaviour } from '../../edition.ts';
 import type { XmlElement } from '../../xml/document.ts';
 import { joined, trimmed, type Written } from '../../xml/source-text.ts';

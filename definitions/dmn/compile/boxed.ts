@@ -1,6 +1,6 @@
+/** Boxed expressions to code. Source: DMN 1.5, 7.3 (boxed expressions) and 10.2 (their semantics in FEEL). */
 import type { BoxedExpression } from '../model.ts';
 import { compileDecisionTable } from '../table/decision-table.ts';
-/** Boxed expressions to code. Source: DMN 1.5, 7.3 (boxed expressions) and 10.2 (their semantics in FEEL). */
 import { compileContext, compileList, compileRelation } from './context.ts';
 import { compileFunctionDefinition, compileInvocation } from './function.ts';
 import { compileConditional, compileFilter, compileFor, compileQuantified } from './iteration.ts';

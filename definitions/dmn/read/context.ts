@@ -1,6 +1,6 @@
+/** What every reader of a DMN file shares, and the small questions they ask of elements. */
 import type { Place } from '../../../base/engine-error.ts';
 import { ExpressionCount } from '../../expression-count.ts';
-/** What every reader of a DMN file shares, and the small questions they ask of elements. */
 import { shortLimitFault } from '../../feel/check-text.ts';
 import type { XmlAttribute, XmlElement } from '../../xml/document.ts';
 import { attributeOf, findAttribute } from '../../xml/document.ts';

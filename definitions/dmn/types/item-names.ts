@@ -1,5 +1,3 @@
-import type { DmnModel, ItemDefinition, TypeReference } from '../model.ts';
-import { isFeel } from '../read/namespaces.ts';
 /**
  * What the type names of decision models stand for.
  *
@@ -8,6 +6,8 @@ import { isFeel } from '../read/namespaces.ts';
  *    names of imports that fit, the longest counts. What is imported there is reached by both names.
  * N3 An import without a name makes the types of the imported model known by their own names.
  */
+import type { DmnModel, ItemDefinition, TypeReference } from '../model.ts';
+import { isFeel } from '../read/namespaces.ts';
 import { feelItems, type ItemType } from './item-types.ts';
 
 export type FoundType =

@@ -1,10 +1,10 @@
+/** What the builders of one document share. */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import { type Edition, keptMeaning } from '../../edition.ts';
 import type { Written } from '../../xml/source-text.ts';
 import type { PlaceSource } from '../../xml/translated-document.ts';
 import type { FlowCompensation } from '../compensation.ts';
-/** What the builders of one document share. */
 import type { Step } from '../flow.ts';
 import type { BuiltIds } from './ids.ts';
 import type { BuiltRoots } from './roots.ts';

@@ -1,5 +1,3 @@
-import type { Finding } from '../../../base/engine-error.ts';
-import { ElementMaker } from '../../bpmn/element-maker.ts';
 /**
  * A flow as a BPMN document: what docs/reference/flows.md says of each step, in elements that the checks and readers of BPMN
  * files know.
@@ -9,6 +7,8 @@ import { ElementMaker } from '../../bpmn/element-maker.ts';
  * D2 The same flow makes the same document, ids included.
  * D3 It is whole: what leads nowhere gets an end, and a step that nothing leads to is reported.
  */
+import type { Finding } from '../../../base/engine-error.ts';
+import { ElementMaker } from '../../bpmn/element-maker.ts';
 import { CURRENT_EDITION, type Edition } from '../../edition.ts';
 import type { XmlDocument, XmlElement } from '../../xml/document.ts';
 import { MadeDocument } from '../../xml/made-document.ts';

@@ -1,8 +1,8 @@
+/** Steps that are a sub-process of BPMN: a scope of its own, that is through when nothing in it goes on. */
 import { hasBehaviour } from '../../edition.ts';
 import type { XmlElement } from '../../xml/document.ts';
 import type { ParallelStep, RepeatStep, Steps } from '../flow.ts';
 import { isFeel, notTrue } from '../not-true.ts';
-/** Steps that are a sub-process of BPMN: a scope of its own, that is through when nothing in it goes on. */
 import { earlyEndsOf } from '../races.ts';
 import { flag, made, warnOfEdition } from './context.ts';
 import type { Path } from './scope.ts';

@@ -1,11 +1,11 @@
-import type { XmlElement } from '../../xml/document.ts';
-import type { Handler, TryStep } from '../flow.ts';
 /**
  * `try`: a sub-process, a boundary event for each handler, and what undoes it.
  *
  * T1 A handler that interrupts goes on behind the step, as what it interrupts would have.
  * T2 A handler that does not interrupt is beside the step: it ends by itself, and nothing waits for it.
  */
+import type { XmlElement } from '../../xml/document.ts';
+import type { Handler, TryStep } from '../flow.ts';
 import { interrupts } from '../races.ts';
 import { made } from './context.ts';
 import { addedNode, insideOf, joined, nodeOf, type Outcome, type Site, type StepBuilder } from './site.ts';

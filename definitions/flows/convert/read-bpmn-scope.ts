@@ -1,10 +1,10 @@
+/** A process or sub-process of BPMN to the steps of a flow: first what each node says, then in which order. */
 import { FLOW_NODES } from '../../bpmn/elements.ts';
 import type { NodeDraft } from '../../bpmn/graph.ts';
 import { bpmnChildren, label } from '../../bpmn/read/context.ts';
 import type { XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import type { ParallelStep, Start, Step, Steps, TryStep } from '../flow.ts';
-/** A process or sub-process of BPMN to the steps of a flow: first what each node says, then in which order. */
 import { earlyEndsOf, withPlainEnds, goesOn } from '../races.ts';
 import {
   checkPlainStart,

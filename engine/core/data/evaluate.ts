@@ -1,8 +1,8 @@
+/** Expressions of a model, evaluated at a token. */
 import { MAX_NAME_LENGTH } from '../../../definitions/bpmn/q-values.ts';
 import { TurnBudgetError, type CompiledExpression, type VariableLookup } from '../../../definitions/feel.ts';
 import { toText } from '../../../definitions/feel/number-text.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
-/** Expressions of a model, evaluated at a token. */
 import { ALL_VARIABLES } from '../../../definitions/model/vendor-model.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import { ownProperty, Temporal, type Context, type Value } from '../../../definitions/values/value.ts';

@@ -1,5 +1,5 @@
-import type { TurnBudget } from '../../../definitions/feel.ts';
 /** Decides whether an element takes a message that may be invalid, and works out the variables that describe it. */
+import type { TurnBudget } from '../../../definitions/feel.ts';
 import {
   REDACTED_VALUES,
   type MessageRules,

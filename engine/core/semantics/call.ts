@@ -1,14 +1,14 @@
+/**
+ * Channel calls: a request goes out under a key of its own, and the task waits for what comes home under it.
+ *
+ * A `registered:` function is the same call on an internal channel, so that there is one way to wait for work.
+ */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { isContext, setProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
 import { isCamunda7, loopCounts } from '../data/camunda7-variables.ts';
-/**
- * Channel calls: a request goes out under a key of its own, and the task waits for what comes home under it.
- *
- * A `registered:` function is the same call on an internal channel, so that there is one way to wait for work.
- */
 import { codeHeaders } from '../data/code-work.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';

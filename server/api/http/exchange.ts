@@ -1,4 +1,3 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 /**
  * One request and its response, for hot routes, channels and Express alike.
  *
@@ -9,6 +8,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
  *    belongs to the connection, so a listener must remove itself once it has responded.
  * E3 A response's `undelivered` is called once if the response was not written in full, and otherwise never.
  */
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Unpack } from '../../../channels/http/content-encoding.ts';
 import { toPlainJsonContent } from '../../../definitions/values/plain-json.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';

@@ -1,6 +1,6 @@
+/** A route is one row of data. The router, the access check, request parsing and OpenAPI all read the same row. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ZodType } from 'zod';
-/** A route is one row of data. The router, the access check, request parsing and OpenAPI all read the same row. */
 import type { Unpack } from '../../../channels/http/content-encoding.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Caller, Guard } from './access.ts';

@@ -1,6 +1,6 @@
+/** An engine with its database, and the far end of one transport. */
 import { freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
-/** An engine with its database, and the far end of one transport. */
 import { eventually } from '../../support/eventually.ts';
 import { LOGIN, TLS } from '../../support/own-brokers.ts';
 import { flows, packageFiles } from '../../support/packages.ts';

@@ -1,8 +1,3 @@
-import { createHash } from 'node:crypto';
-import { EngineError } from '../../../../base/engine-error.ts';
-import { quoteText } from '../../../../base/quote-text.ts';
-import { runInSlices } from '../../../../base/steps.ts';
-import type { Settings } from '../../../../config/settings.ts';
 /**
  * Builds a package from the files of an upload. Camunda deploys files, but our deployment is a package with an identity.
  *
@@ -13,6 +8,11 @@ import type { Settings } from '../../../../config/settings.ts';
  * U3 A file that no package can use is left out with a note, or refused if leaving it out would change what runs.
  * U4 Of the package options that the operator allows, an upload gets the fewest with which it compiles.
  */
+import { createHash } from 'node:crypto';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { quoteText } from '../../../../base/quote-text.ts';
+import { runInSlices } from '../../../../base/steps.ts';
+import type { Settings } from '../../../../config/settings.ts';
 import type { Runner } from '../../../../definitions/dialects/dialect-context.ts';
 import type { TranslateOptions } from '../../../../definitions/dialects/translate.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';

@@ -1,5 +1,5 @@
-import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
 /** `deployment`: uploads, and what is deployed. */
+import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import {

@@ -1,6 +1,6 @@
+/** Maps our error codes to Camunda's exception names. The default is `RestException`. */
 import type { Finding } from '../../../../base/engine-error.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
-/** Maps our error codes to Camunda's exception names. The default is `RestException`. */
 import type { Problem } from '../../errors/problem.ts';
 
 /** The exception of Camunda by our code. */

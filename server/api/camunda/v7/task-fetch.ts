@@ -1,13 +1,13 @@
-import { traceOf } from '../../../../base/trace-context.ts';
-import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
-import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
-import { hasBehaviour } from '../../../../definitions/edition.ts';
 /**
  * `POST external-task/fetchAndLock`: the task service's fetch, with Camunda's request and response fields.
  *
  * F1 A poll without `asyncResponseTimeout` is answered at once. Any other ends by that timeout.
  * F2 A task that does not reach the client is unlocked.
  */
+import { traceOf } from '../../../../base/trace-context.ts';
+import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
+import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { CODE_HEADER } from '../../../../definitions/model/vendor-model.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../../../../definitions/values/value.ts';

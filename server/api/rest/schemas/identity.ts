@@ -1,5 +1,5 @@
-import { ROLES } from '../../../../config/roles.ts';
 /** JSON Schemas of the responses about principals, keys, logins and the audit log. */
+import { ROLES } from '../../../../config/roles.ts';
 import { FAULT_KINDS } from '../../../../engine/store/audit/verify.ts';
 import { GRANTS } from '../../http/grants.ts';
 import {
