@@ -2,7 +2,6 @@
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { isCamundaName, isVariableName } from '../../bpmn/q-values.ts';
 import { bpmnChildren } from '../../bpmn/read/context.ts';
-import { noteRead } from '../juel/variables.ts';
 import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
@@ -26,6 +25,7 @@ import {
 } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { isFeelName } from '../juel/feel-text.ts';
+import { noteRead } from '../juel/variables.ts';
 import { feelOfJuel, feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
 import {
   addInputs,

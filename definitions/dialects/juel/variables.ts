@@ -9,8 +9,8 @@
  */
 import { bpmnChildren } from '../../bpmn/read/context.ts';
 import type { WhenMissing } from '../../bpmn/required-variables.ts';
-import { builtinsOf } from '../../feel/dialect.ts';
 import { hasBehaviour } from '../../edition.ts';
+import { builtinsOf } from '../../feel/dialect.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import type { Written } from '../../xml/source-text.ts';
 import { type DialectContext, isCorrected } from '../dialect-context.ts';
