@@ -54,6 +54,8 @@ export async function runCommand(...args: readonly string[]): Promise<void> {
   if (code !== 0) throw new Error(`sutra ${args.join(' ')} ended with ${String(code)}`);
 }
 
+let databaseCount = 0;
+
 export interface OwnDatabase {
   readonly url: string;
   drop(): Promise<void>;
@@ -61,7 +63,7 @@ export interface OwnDatabase {
 
 /** A new database on the server. */
 export async function createDatabase(server: string): Promise<OwnDatabase> {
-  const name = `sutra_bench_${String(process.pid)}`;
+  const name = `sutra_bench_${String(process.pid)}_${String((databaseCount += 1))}`;
   await withClient(server, (client) => client.query(`CREATE DATABASE ${name}`));
   const own = new URL(server);
   own.pathname = `/${name}`;
