@@ -1,4 +1,4 @@
-/** Every metric of the engine: the reference that `docs/reference/operate.md` shows and that the meter enforces. */
+/** Every metric of the engine: the reference that `docs/reference/metrics.md` shows and that the meter enforces. */
 
 export type MetricRow = { readonly help: string; readonly labels?: readonly string[] } & (
   | { readonly kind: 'counter' | 'gauge' }

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { EngineError } from '../../base/engine-error.ts';
 import { createLog } from '../../engine/telemetry/log.ts';
@@ -23,23 +22,6 @@ describe('metrics', () => {
           [...row.buckets],
         );
     }
-  });
-
-  it('are all on the page for operators, as the table has them', async () => {
-    const page = (await readFile(new URL('../../docs/reference/operate.md', import.meta.url), 'utf8')).split(
-      '<!-- metrics -->',
-    );
-    const rows = [...(page[1] ?? '').matchAll(/^\| `([a-z_]+)` *\| ([a-z]+) *\| (.*?) *\| (.*?) *\|$/gm)];
-    const table = Object.entries<MetricRow>(metricTable).map(([name, row]) => [
-      name,
-      row.kind,
-      (row.labels ?? []).map((label) => `\`${label}\``).join(', '),
-      row.help,
-    ]);
-    assert.deepEqual(
-      rows.map((row) => row.slice(1, 5)),
-      table,
-    );
   });
 
   it('count, distribute and read gauges at each scrape', async () => {

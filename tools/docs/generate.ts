@@ -1,6 +1,5 @@
 /**
- * Writes the reference pages `docs/reference/config.md`, `docs/reference/errors.md`, `docs/reference/bpmn.md`, `docs/reference/models.md` and `docs/reference/lint.md`
- * from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
+ * Writes the generated pages from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
  * It also adds to the record of routes, codes and metrics: see public-record.ts.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -10,8 +9,10 @@ import { formatDuration } from '../../base/iso8601.ts';
 import { contradictions } from '../../config/contradictions.ts';
 import type { SettingRow } from '../../config/rows/row.ts';
 import { environmentName, settingRows } from '../../config/schema.ts';
+import { metricTable, type MetricRow } from '../../engine/telemetry/metric-table.ts';
 import { bpmnPage } from './bpmn-page.ts';
 import { readCodeTables, ROOT_DIR } from './code-tables.ts';
+import { commandsPage } from './commands-page.ts';
 import { editionsPage } from './editions-page.ts';
 import { flowSchemaText } from './flow-schema.ts';
 import { lintPage } from './lint-page.ts';
@@ -19,6 +20,7 @@ import { GENERATED, line } from './markdown.ts';
 import { modelsPage } from './models-page.ts';
 import { operationsPage } from './operations-page.ts';
 import { addToRecord, compareWithRecord, currentEntries, RECORD_DIR } from './public-record.ts';
+import { routesPage } from './routes-page.ts';
 
 /** Text of every generated page by its path from the root. */
 export async function generatePages(): Promise<ReadonlyMap<string, string>> {
@@ -29,6 +31,9 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['docs/reference/bpmn.md', bpmnPage()],
     ['docs/reference/models.md', modelsPage()],
     ['docs/reference/camunda-operations.md', operationsPage()],
+    ['docs/reference/commands.md', await commandsPage()],
+    ['docs/reference/routes.md', routesPage()],
+    ['docs/reference/metrics.md', metricsPage()],
     ['docs/flow.schema.json', flowSchemaText()],
     ['docs/reference/lint.md', await lintPage()],
   ]);
@@ -113,6 +118,21 @@ function bounds(row: SettingRow): string {
     case 'secret-reference':
       return 'env:NAME or secret:NAME';
   }
+}
+
+function metricsPage(): string {
+  const rows = Object.entries<MetricRow>(metricTable).map(([name, { kind, labels = [], help }]) =>
+    line(`\`${name}\``, kind, labels.map((label) => `\`${label}\``).join(', '), help),
+  );
+  return (
+    [
+      '# Metrics',
+      GENERATED,
+      `\`GET /metrics\` responds in the Prometheus text format, with these metrics and the usual \`process_*\` and \`nodejs_*\`. No label contains an id.
+The \`route\` label is the route's path template, or \`http-channel\` for the path of a channel. [Monitoring](monitoring.md) has alert rules and a dashboard.`,
+      [line('name', 'kind', 'labels', 'meaning'), line('---', '---', '---', '---'), ...rows].join('\n'),
+    ].join('\n\n') + '\n'
+  );
 }
 
 const RETRY_WORDS = { safe: 'yes', never: 'no', 'after-change': 'after a change' } as const;

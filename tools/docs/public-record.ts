@@ -16,6 +16,10 @@ const ENTRY = /^(?:route|code|metric) /;
 
 /** Of every API, for what the rows say. */
 export function allRoutes(): ReturnType<typeof routeTable> {
+  return routeTable(placeholderServices());
+}
+
+export function placeholderServices(): Parameters<typeof routeTable>[0] {
   const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true', SUTRA_COMPAT_WEAVE: 'true' };
   const { settings } = loadSettings({ env, cwd: RECORD_DIR });
   // No handler runs, so every service but the settings can be a placeholder that accepts any use.
@@ -26,7 +30,7 @@ export function allRoutes(): ReturnType<typeof routeTable> {
     },
     apply: () => placeholder,
   });
-  return routeTable(placeholder as Parameters<typeof routeTable>[0]);
+  return placeholder as Parameters<typeof routeTable>[0];
 }
 
 /** Sorted. A fact that can grow, such as a metric's labels, has a line per item. */

@@ -1,0 +1,59 @@
+/** The page `docs/reference/commands.md`, from the tree of commands that `sutra help` shows. */
+import { Help, type Command } from 'commander';
+import { listedCommands } from '../../cli/command-loaders.ts';
+import { nouns } from '../../cli/operate/nouns.ts';
+import { GENERATED, line } from './markdown.ts';
+
+const INTRODUCTION = `\`sutra help <command> [verb]\` prints the same. [The command line](cli.md) explains filters, output and exit codes.
+A _former name_ is that of releases 0.1.0 and 0.2.0. It keeps working, with the same options.`;
+
+const help = new Help();
+/** Outside code spans, Markdown would take `<id>` for a tag and `*` for emphasis. */
+const prose = (text: string): string =>
+  text.replaceAll(/`[^`]*`|[<*]/g, (found) => (found.length === 1 ? `\\${found}` : found));
+const table = (rows: readonly string[]): string[] =>
+  rows.length === 0 ? [] : [[line('argument or option', 'meaning'), line('---', '---'), ...rows].join('\n')];
+
+function rowsOf(command: Command): string[] {
+  const row = (term: string, meaning: string): string => line(`\`${term}\``, prose(meaning));
+  return [
+    ...command.registeredArguments.map((each) => row(each.name(), help.argumentDescription(each))),
+    ...command.options
+      .filter((each) => !each.hidden)
+      .map((each) => row(each.flags, help.optionDescription(each))),
+  ];
+}
+
+export async function commandsPage(): Promise<string> {
+  const commands = (await listedCommands()).flatMap((each) =>
+    each.commands.length > 0 && each.options.length === 0 ? each.commands : [each, ...each.commands],
+  );
+  // `whoami` has no options but those of every command for a running engine.
+  const shared = commands.filter((each) => each.name() === 'whoami').flatMap(rowsOf);
+  const sections = commands.flatMap((command) => {
+    const noun = command.parent?.name() ?? '';
+    const name = `${noun} ${command.name()}`.trim();
+    const former = nouns[noun]?.verbs[command.name()] ?? null;
+    const rows = rowsOf(command);
+    const own = rows.filter((row) => !shared.includes(row));
+    const sharedCount = rows.length - own.length;
+    const isConnecting = sharedCount >= shared.length - 1;
+    const lacked = shared
+      .filter((row) => !rows.includes(row))
+      .map((row) => `, but for ${row.split(' | ')[0]?.slice(2) ?? ''}`);
+    return [
+      `## ${name}`,
+      [
+        `\`${`sutra ${name} ${command.usage()}`.trim()}\``,
+        former === null ? '' : ` (former name: \`${former}\`)`,
+      ].join(''),
+      prose(command.description()) +
+        (isConnecting ? ` It takes the [shared options](#shared-options)${lacked.join('')}.` : ''),
+      ...table(isConnecting ? own : rows),
+    ];
+  });
+  return (
+    ['# Commands', GENERATED, INTRODUCTION, '## Shared options', ...table(shared), ...sections].join('\n\n') +
+    '\n'
+  );
+}
