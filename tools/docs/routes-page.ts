@@ -1,5 +1,4 @@
 /** The page `docs/reference/routes.md`, from the rows that serve the native API. */
-import type { z } from 'zod';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { grantRows } from '../../server/api/http/grants.ts';
 import { jsonSchemaOf } from '../../server/api/rest/openapi.ts';
@@ -11,7 +10,7 @@ import { placeholderServices } from './public-record.ts';
 const INTRODUCTION = `These are the routes of Sutra's own API. \`GET /openapi.json\` adds the type, bounds and meaning of each parameter and field, the responses and the error codes.
 [The operator's API](operate.md) has the rules that they share. The [roles](security.md#roles) apply with authentication; \`admin\` has them all.`;
 
-function namesOf(schema: z.ZodType | undefined): string[] {
+function namesOf(schema: ServedRoute['query'] | undefined): string[] {
   const described = schema === undefined ? {} : jsonSchemaOf(schema);
   const forms = described.oneOf ?? described.anyOf ?? [described];
   return [...new Set(forms.flatMap((form) => Object.keys(form.properties ?? {})))];
