@@ -2,16 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { it } from 'node:test';
-import { qElements } from '../../definitions/bpmn/q-elements.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 
 const page = await readFile(new URL('../../docs/reference/packages.md', import.meta.url), 'utf8');
-
-it('the page names every q: element, as one that runs or as one that is refused', () => {
-  for (const name of Object.keys(qElements))
-    assert.ok(page.includes(`q:${name}\``) || page.includes(`\`${name}\``), name);
-});
 
 for (const target of testDatabases()) {
   it(`the example of the page correlates as it says, on ${target.name}`, async () => {

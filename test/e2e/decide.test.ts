@@ -61,10 +61,11 @@ describe('sutra decide', { concurrency: 2 }, () => {
   const decide = (name: string, ...args: readonly string[]): Promise<CommandResult> =>
     sutra(['decide', join(folder, name), ...args]);
 
-  it('is what docs/reference/decisions.md shows', async () => {
-    const page = await readFile(`${projectDir}docs/reference/decisions.md`, 'utf8');
+  it('is what docs/reference/decisions.md and the recorded transcripts show', async () => {
+    const paths = ['docs/reference/decisions.md', 'test/e2e/decide-transcripts.txt'];
+    const page = (await Promise.all(paths.map((path) => readFile(projectDir + path, 'utf8')))).join('\n');
     const blocks = [...page.matchAll(/^```\n\$ sutra ((?:'[^']*'|[^'\n])*)\n([^]*?)^```$/gm)];
-    assert.ok(blocks.length >= 2);
+    assert.ok(blocks.length >= 3);
     for (const [, command = '', shown] of blocks) {
       const args = [...command.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, word]) => quoted ?? word ?? '');
       const { stdout, stderr } = await sutra(args);

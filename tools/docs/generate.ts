@@ -14,12 +14,15 @@ import { bpmnPage } from './bpmn-page.ts';
 import { readCodeTables, ROOT_DIR } from './code-tables.ts';
 import { commandsPage } from './commands-page.ts';
 import { editionsPage } from './editions-page.ts';
+import { feelPage } from './feel-page.ts';
+import { flowKeysPage } from './flow-keys-page.ts';
 import { flowSchemaText } from './flow-schema.ts';
 import { lintPage } from './lint-page.ts';
 import { GENERATED, line } from './markdown.ts';
 import { modelsPage } from './models-page.ts';
 import { operationsPage } from './operations-page.ts';
 import { addToRecord, compareWithRecord, currentEntries, RECORD_DIR } from './public-record.ts';
+import { qElementsPage } from './q-elements-page.ts';
 import { routesPage } from './routes-page.ts';
 
 /** Text of every generated page by its path from the root. */
@@ -28,6 +31,9 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['docs/reference/config.md', configPage()],
     ['docs/reference/errors.md', await errorsPage()],
     ['docs/reference/editions.md', editionsPage()],
+    ['docs/reference/feel-functions.md', feelPage()],
+    ['docs/reference/flow-keys.md', flowKeysPage()],
+    ['docs/reference/q-elements.md', qElementsPage()],
     ['docs/reference/bpmn.md', bpmnPage()],
     ['docs/reference/models.md', modelsPage()],
     ['docs/reference/camunda-operations.md', operationsPage()],

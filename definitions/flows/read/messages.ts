@@ -45,12 +45,12 @@ const alias: Kind<AliasSettings> = shortOr<AliasSettings>(
     multi: null,
   })),
   form({
-    expression: required(expression, 'The value, over the variables.'),
-    message: optional(expression, 'The value, over a message that comes, when that is another.'),
+    expression: required(expression, 'Computes the value from the variables.'),
+    message: optional(expression, 'Reads the value from a message. Default: the same expression.'),
     unique: optional(flag, 'Whether only one instance may hold a value.'),
     'on-conflict': optional(
       choice('reject', 'correlate'),
-      'What becomes of a start whose unique value another instance holds.',
+      'How a start is handled if another instance holds its unique value. Default: reject.',
     ),
     multi: optional(flag, 'Whether one message reaches every instance that waits with the value.'),
   }),
@@ -82,14 +82,14 @@ const onValidation: Kind<OnValidation> = shortOr<OnValidation>(
 
 /** Where a message goes to and which ones are meant. */
 export const sourceFields = {
-  variable: optional(variable, 'The variable that takes the payload (payload).'),
+  variable: optional(variable, 'The variable that takes the payload. Default: payload.'),
   merge: optional(flag, 'Whether the properties of the payload become variables instead.'),
   type: optional(name, 'The message type.'),
   'type-pattern': optional(name, 'A pattern of message types; * stands for any text.'),
-  validators: optional(list(name, 'item'), 'Files of rules/ whose hits are errors of the message.'),
+  validators: optional(list(name, 'item'), 'Decision models in rules/ that validate the message.'),
   'on-validation': optional(
     onValidation,
-    'What becomes of an invalid message; with route, the flow reads the variable validation.',
+    'How an invalid message is handled. With route, the flow reads the variable validation.',
   ),
   redactors: optional(
     list(name, 'item'),
@@ -144,9 +144,9 @@ export const source: Kind<FlowSource> = named(
 export const messageFields = {
   channel: optional(channel, 'The channel.'),
   destination: optional(expression, "FEEL that gives a channel's name."),
-  body: optional(expression, 'The payload; without it all visible variables.'),
+  body: optional(expression, 'The payload. Default: all visible variables.'),
   headers: optional(headers, 'Headers of the message.'),
-  'content-type': optional(mediaType, 'The media type of the body (application/json).'),
+  'content-type': optional(mediaType, 'The media type of the body. Default: application/json.'),
 } as const;
 
 export const messageRules = { oneOf: ['channel', 'destination'] } as const;
@@ -173,9 +173,9 @@ export const message: Kind<FlowMessage> = named(
 
 /** What is answered. */
 export const replyFields = {
-  body: optional(expression, 'The payload (null).'),
+  body: optional(expression, 'The payload. Default: null.'),
   headers: optional(headers, 'Headers of the answer.'),
-  'content-type': optional(mediaType, 'The media type of the body (application/json).'),
+  'content-type': optional(mediaType, 'The media type of the body. Default: application/json.'),
   continue: optional(flag, 'It has no effect, and gets a warning.'),
 } as const;
 
@@ -206,11 +206,11 @@ export const renderedReply: Kind<FlowReply | false> = shortOr<FlowReply | false>
 export const callFields = {
   input: optional(
     pairs('a mapping of parameters to FEEL expressions', name),
-    'What is sent, by name; without it all visible variables.',
+    'The input, by name. Default: all visible variables.',
   ),
   output: optional(
     variable,
-    'The variable that takes the answer; without it its properties become variables.',
+    'The variable that takes the answer. Default: each of its properties becomes a variable.',
   ),
 } as const;
 

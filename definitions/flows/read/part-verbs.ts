@@ -10,15 +10,15 @@ type Case = ChooseStep['cases'][number];
 
 const whenForm = {
   fields: {
-    when: required(expression, 'FEEL that is true or false.'),
-    name: optional(name, 'For people.'),
-    steps: optional(stepsOrNone, 'What is done when it is the first that is true.'),
+    when: required(expression, 'The condition of the case.'),
+    name: optional(name, 'A display name.'),
+    steps: optional(stepsOrNone, 'The steps of the case.'),
   },
   rules: { hints: { else: 'else is a case of its own, the last', if: 'its key is when' } },
 } as const;
 
 const elseForm = {
-  fields: { else: required(stepsOrNone, 'What is done when no case is true.') },
+  fields: { else: required(stepsOrNone, 'The steps that run if no case is true.') },
   rules: {},
 } as const;
 
@@ -60,14 +60,14 @@ const cases: Kind<Cases> = mapped(list(caseOrElse, 'case'), (read, value): Cases
 
 export const choose = verb({
   verb: 'choose',
-  about: 'Takes the first case that is true; without one it takes else, or goes on.',
+  about: 'Runs the first of its cases that is true. If none is, it runs else, or the flow continues.',
   value: cases,
   options: {},
   build: (base, chosen) => ({ ...base, verb: 'choose', ...chosen }),
 });
 
 const branchForm = form({
-  name: optional(name, 'For people.'),
+  name: optional(name, 'A display name.'),
   steps: required(steps, 'The steps of the branch.'),
 });
 
@@ -89,8 +89,8 @@ const branches = list(branch, 'branch', 2);
 
 const branchesForm = form(
   {
-    all: optional(branches, 'All branches are done.'),
-    any: optional(branches, 'The first branch that is done ends the others.'),
+    all: optional(branches, 'Branches that must all finish.'),
+    any: optional(branches, 'Branches of which the first to finish cancels the others.'),
   },
   { oneOf: ['all', 'any'] },
 );
@@ -115,7 +115,7 @@ const branchesOrForm: Kind<Branches> = {
 
 export const parallel = verb({
   verb: 'parallel',
-  about: 'Does several lists of steps at the same time.',
+  about: 'Runs several branches at the same time. A plain list means all.',
   value: branchesOrForm,
   options: {},
   build: (base, { until, branches: read }) => ({ ...base, verb: 'parallel', until, branches: read }),
@@ -127,14 +127,17 @@ const collect: Kind<readonly [Written, Written]> = onePair(
 
 export const forEach = verb({
   verb: 'for-each',
-  about: 'Does its steps for each item of a list; its value is the variable of the item.',
+  about: 'Runs its steps for each item of a list. The value names the variable that holds the item.',
   value: variable,
   options: {
     in: required(expression, 'FEEL that gives the list.'),
-    'one-by-one': optional(flag, 'Whether the next is begun when the one before is done.'),
-    until: optional(expression, 'FEEL, asked after each; true ends the rest.'),
-    collect: optional(collect, '{ list: variable }: what the variable is in each in the end, as a list.'),
-    steps: required(steps, 'What is done for each.'),
+    'one-by-one': optional(flag, 'Whether each run waits for the one before. Default: all run at once.'),
+    until: optional(expression, 'Tested after each run. If it is true, the other runs are cancelled.'),
+    collect: optional(
+      collect,
+      '{ results: result } makes results a list of the value that result has after each run.',
+    ),
+    steps: required(steps, 'The steps of one run.'),
   },
   build: (base, item, options) => ({
     ...base,
@@ -150,18 +153,18 @@ export const forEach = verb({
 
 const limits = form(
   {
-    while: optional(expression, 'FEEL, asked before each run; false ends it.'),
-    until: optional(expression, 'FEEL, asked after each run; true ends it.'),
-    'at-most': optional(positiveInteger, 'The most runs.'),
+    while: optional(expression, 'Tested before each run. If it is false, the loop ends.'),
+    until: optional(expression, 'Tested after each run. If it is true, the loop ends.'),
+    'at-most': optional(positiveInteger, 'The greatest number of runs.'),
   },
   { anyOf: ['while', 'until', 'at-most'], exclusive: [['while', 'until']] },
 );
 
 export const repeat = verb({
   verb: 'repeat',
-  about: 'Does its steps again and again.',
+  about: 'Runs its steps repeatedly.',
   value: limits,
-  options: { steps: required(steps, 'What is repeated.') },
+  options: { steps: required(steps, 'The steps of one run.') },
   build: (base, values, options): RepeatStep | null => {
     const kind = values.while === null ? 'until' : 'while';
     const asked = values.while ?? values.until;

@@ -82,7 +82,7 @@ const waitedChannel: Kind<Written> = {
 /** Exactly one of the first four, and what belongs to it. */
 export const triggerFields = {
   channel: optional(waitedChannel, 'The channel on which a message comes.'),
-  timer: optional(timer, 'A time.'),
+  timer: optional(timer, 'A duration, a date or a cycle.'),
   signal: optional(name, 'The name of a signal.'),
   condition: optional(expression, 'FEEL that becomes true.'),
   ...sourceFields,

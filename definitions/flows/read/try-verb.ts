@@ -6,10 +6,10 @@ import { code, flag, steps, stepsOrNone, variable, type Kind } from './kinds.ts'
 import { timeFields, timeRules, timerOf } from './triggers.ts';
 import { BASE_KEYS, baseOf, verb, withBase, type StepBase } from './verb.ts';
 
-const handlerSteps = optional(stepsOrNone, 'What is done then.');
-const codeField = optional(code, 'The code; without it any.');
+const handlerSteps = optional(stepsOrNone, 'The steps of the handler.');
+const codeField = optional(code, 'The code to catch. Default: any.');
 const codeVariable = optional(variable, 'The variable that takes the code.');
-const goesOn = optional(flag, 'Whether the steps go on meanwhile.');
+const goesOn = optional(flag, 'Whether the steps of the try keep running.');
 
 const errorForm = {
   fields: {
@@ -99,12 +99,15 @@ export function undoable(step: Step, compensation: TryStep['compensation']): Ste
 
 export const tryVerb = verb({
   verb: 'try',
-  about: 'Does its steps, and says what is done when they fail, take too long, escalate or are to be undone.',
+  about: 'Runs its steps, with handlers for errors, timeouts and escalations.',
   value: steps,
   options: {
-    'on-error': optional(onError, 'BPMN errors: those of fail, of throws, SUTRA.CALL.TIMEOUT.'),
-    'on-timeout': optional(onTimeout, 'When the steps are not done in time.'),
-    'on-escalation': optional(onEscalation, 'Escalations of the steps.'),
+    'on-error': optional(
+      onError,
+      'Handles errors: those of fail, of throws, of workers, and SUTRA.CALL.TIMEOUT.',
+    ),
+    'on-timeout': optional(onTimeout, 'Runs if the steps have not finished in time.'),
+    'on-escalation': optional(onEscalation, 'Handles escalations.'),
     compensate: undoField,
   },
   build: (base, inside, options) => ({

@@ -42,13 +42,10 @@ export interface VerbRow {
 export const baseFields = {
   id: optional(
     id,
-    'Names the step for ever: instances wait under it. Without it the id is derived from the name, else from the step.',
+    'The id by which running instances know the step. Default: derived from its name or content.',
   ),
-  name: optional(name, 'For people.'),
-  audit: optional(
-    writtenFlag,
-    'Whether the history has the payloads that come and go here, without what is sensitive.',
-  ),
+  name: optional(name, 'A display name.'),
+  audit: optional(writtenFlag, 'Whether the history records the payloads of this step.'),
 } as const;
 
 export const BASE_KEYS: readonly string[] = Object.keys(baseFields);

@@ -66,8 +66,8 @@ const variableSettings: Kind<VariableSettings> = shortOr<VariableSettings>(
   mapped(
     form({
       type: optional(name, 'It has no effect, and gets a warning.'),
-      sensitive: optional(flag, 'Whether it is never shown.'),
-      transient: optional(flag, 'Whether it is not kept over a wait.'),
+      sensitive: optional(flag, 'Whether the value is hidden from operators.'),
+      transient: optional(flag, 'Whether the value is dropped when the instance waits.'),
       'subject-key': optional(flag, 'Whether its value names a person, whose instances can be erased by it.'),
     }),
     ({ type, sensitive, transient, 'subject-key': isSubjectKey }) => ({
@@ -87,14 +87,14 @@ const variables: Kind<readonly FlowVariable[]> = mapped(
 /** The keys of the file. */
 export const flowForm = {
   fields: {
-    id: optional(id, "The id of the process; without it the file's name."),
-    name: optional(name, 'For people.'),
+    id: optional(id, "The id of the process. Default: the file's name without its extension."),
+    name: optional(name, 'A display name.'),
     audit: optional(
       writtenFlag,
-      'Whether the history has the payloads of all steps that do not say otherwise.',
+      'Whether the history records the payloads of all steps, unless a step turns that off.',
     ),
-    variables: optional(variables, 'Variables that are declared: null until something is written to them.'),
-    steps: required(topSteps, 'What is done, from top to bottom.'),
+    variables: optional(variables, 'Declared variables, by name. They start as null.'),
+    steps: required(topSteps, 'The steps, which run from top to bottom.'),
   },
   rules: {},
 } as const;

@@ -19,7 +19,10 @@ import {
 type Alternative = WaitFirstStep['alternatives'][number];
 
 const alternativeForm = {
-  fields: { ...triggerFields, steps: optional(stepsOrNone, 'What follows when it comes first.') },
+  fields: {
+    ...triggerFields,
+    steps: optional(stepsOrNone, 'The steps that run if this entry of the list comes first.'),
+  },
   rules: triggerRules,
 } as const;
 
@@ -40,7 +43,8 @@ const alternatives = list(alternative, 'item', 2);
 
 const waitOne = formVerb({
   verb: 'wait',
-  about: 'Waits for a message on a channel, a timer, a signal or a condition; a list: for the first of them.',
+  about:
+    'Waits for a message on a channel, a timer, a signal or a condition, or for the first of a list of them.',
   main: 'channel',
   fields: { ...triggerFields, compensate: undoField },
   rules: triggerRules,
@@ -72,7 +76,7 @@ export const wait: VerbRow = {
 const startForm = {
   fields: {
     ...triggerFields,
-    'dedup-key': optional(expression, 'What makes two messages the same: the second starts nothing.'),
+    'dedup-key': optional(expression, 'A second message with the same key starts nothing.'),
   },
   rules: triggerRules,
 } as const;
@@ -110,7 +114,7 @@ const startItem: Kind<Start> = {
 const startItems = list(startItem, 'item');
 
 const START_ABOUT =
-  'What starts an instance: a message on a channel, a timer, a signal or a condition; a list: any of them. Without it a process is started by its id.';
+  'Starts an instance on a message, a timer, a signal or a condition, or on any of a list of them. It must be the first step.';
 
 export const startSchema: Schema = {
   anyOf: [

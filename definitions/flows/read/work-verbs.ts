@@ -40,23 +40,23 @@ const target: Kind<Written> = {
 const throws = list(
   form({
     code: required(code, 'The code of the BPMN error.'),
-    when: required(expression, 'FEEL over the answer and the variables.'),
+    when: required(expression, 'A condition on the answer and the variables.'),
   }),
   'item',
 );
 
 export const call = verb({
   verb: 'call',
-  about: 'Sends a request on a channel and waits for the answer; or calls a function, as registered:<name>.',
+  about: 'Sends a request on a channel and waits for the answer, or calls the function registered:<name>.',
   value: target,
   options: {
     ...callFields,
     ...requestFields,
-    timeout: optional(duration, 'When the call is given up: the error SUTRA.CALL.TIMEOUT.'),
+    timeout: optional(duration, 'After this time, the call fails with the error SUTRA.CALL.TIMEOUT.'),
     retry: optional(retry, 'How often, and after which delays, the task is tried when its worker fails.'),
     alias: optional(aliases, 'Keys under which the answer finds the instance, besides that of the request.'),
-    response: optional(source, 'The channel on which the answer comes, when it is another.'),
-    throws: optional(throws, 'Answers that are BPMN errors.'),
+    response: optional(source, 'The channel of the answer, if it is not that of the request.'),
+    throws: optional(throws, 'Turns some answers into errors.'),
     compensate: undoField,
   },
   build: (base, to, options) =>
@@ -80,7 +80,7 @@ export const call = verb({
 
 export const send = formVerb({
   verb: 'send',
-  about: 'Sends a message on a channel and goes on.',
+  about: 'Sends a message on a channel and does not wait.',
   main: 'channel',
   fields: { ...messageFields, compensate: undoField },
   rules: messageRules,
@@ -89,7 +89,7 @@ export const send = formVerb({
 
 export const replyVerb = formVerb({
   verb: 'reply',
-  about: 'Answers the request that started the instance: the body, as FEEL.',
+  about: 'Answers the request that started the instance. The value is the body, or a mapping.',
   main: 'body',
   fields: replyFields,
   build: (base, values) => ({ ...base, verb: 'reply', reply: replyOf(values) }),
@@ -97,7 +97,7 @@ export const replyVerb = formVerb({
 
 export const signal = verb({
   verb: 'signal',
-  about: 'Throws a signal to all who wait for it.',
+  about: 'Sends a signal to every instance that waits for it.',
   value: name,
   options: { body: optional(expression, 'The payload.'), compensate: undoField },
   build: (base, thrown, options) =>
@@ -122,7 +122,7 @@ export const compensate = verb({
 
 export const decide = verb({
   verb: 'decide',
-  about: 'Makes a decision of the package: its id or name.',
+  about: 'Evaluates the decision in rules/ that has this id or name.',
   value: name,
   options: { ...callFields, compensate: undoField },
   build: (base, decision, { input, output, compensate: undo }) =>
@@ -190,16 +190,16 @@ const process: Kind<Written> = {
 
 export const flow = verb({
   verb: 'flow',
-  about: 'Calls another process and waits until it is done.',
+  about: 'Runs another process and waits for it. The value is its id, or an expression after =.',
   value: process,
   options: {
     input: optional(
       pairs('a mapping of variables to FEEL expressions', name),
-      'The variables of the called process; without it all visible ones.',
+      'The variables of the called process. Default: all visible ones.',
     ),
     output: optional(
       pairs('a mapping of variables to FEEL expressions', name),
-      'Variables here, from FEEL over those of the called process.',
+      'Sets variables from expressions that read those of the called process.',
     ),
     compensate: undoField,
   },
@@ -227,7 +227,7 @@ export const fail = verb({
 const endFields = {
   reply: optional(reply, 'Answers the request that started the instance.'),
   send: optional(message, 'A message that is sent at the end.'),
-  terminate: optional(flag, 'Whether everything else in the same part ends too.'),
+  terminate: optional(flag, 'Whether everything else in the same block is cancelled.'),
 } as const;
 
 export const end = formVerb({

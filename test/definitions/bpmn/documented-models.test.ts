@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { compileText, extensions, processWith } from './marked-file.ts';
+import { compileText, processWith } from './marked-file.ts';
 
 const page = readFileSync(new URL('../../../docs/reference/packages.md', import.meta.url), 'utf8');
 
@@ -16,21 +16,15 @@ const snippets = page
     return blocks.filter((text) => !text.startsWith('<?xml')).map((text) => [heading, text] as const);
   });
 
-/** A whole file around a block; what stands in extension elements alone gets a call activity. */
+/** A whole file around a block. */
 function fileWith(text: string): string {
   const roots = /<dataStore [^>]*\/>/.exec(text)?.[0] ?? '';
-  const inside = text.startsWith('<q:')
-    ? `<callActivity id="n">${extensions(text)}</callActivity>`
-    : `<task id="n"/>${text.replace(roots, '')}`;
-  return processWith(inside, roots);
+  return processWith(`<task id="n"/>${text.replace(roots, '')}`, roots);
 }
 
 describe('the models in docs/reference/packages.md', () => {
   test('are of every subject that has its own section', () => {
-    assert.deepEqual(
-      [...new Set(snippets.map(([heading]) => heading))],
-      ['Data', 'Loops', 'Calling processes', 'Calls: ask, and wait for the answer', 'Decisions'],
-    );
+    assert.deepEqual([...new Set(snippets.map(([heading]) => heading))], ['Data', 'Calling processes']);
   });
 
   for (const [index, [heading, text]] of snippets.entries()) {

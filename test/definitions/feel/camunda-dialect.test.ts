@@ -1,4 +1,4 @@
-/** Camunda's FEEL beyond the examples in docs/reference/feel.md, and that standard FEEL has none of it. */
+/** Camunda's FEEL beyond the examples in tools/docs/feel-examples.tsv, and that standard FEEL has none of it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { feelDialectOf } from '../../../definitions/dialects/feel-dialect.ts';

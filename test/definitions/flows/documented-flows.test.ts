@@ -1,11 +1,10 @@
-/** `docs/reference/flows.md`: its flows compile as they stand, and it has all words of the notation. */
+/** `docs/reference/flows.md`: its flows compile as they stand. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { flowsCodes } from '../../../definitions/flows/codes.ts';
 import { compileFlow } from '../../../definitions/flows/compile-flow.ts';
-import { flowForm, verbRows } from '../../../definitions/flows/read/vocabulary.ts';
 import { derivedId } from '../../../definitions/flows/step-ids.ts';
 import { testDecisions } from '../bpmn/test-decisions.ts';
 import { read, withSteps } from './flow-texts.ts';
@@ -30,14 +29,9 @@ describe('the flows in docs/reference/flows.md', () => {
       [...new Set(flows.map(([heading]) => heading))],
       [
         'Expressions',
-        'How it starts',
-        'Calls, messages, decisions',
-        'Waiting',
-        'Timers',
+        'Starting and waiting',
         'Choosing, repeating, doing several things',
         'When it goes wrong',
-        'Undoing steps',
-        'Ends',
       ],
     );
   });
@@ -52,15 +46,6 @@ describe('the flows in docs/reference/flows.md', () => {
       assert.equal(processes.length, 1);
     });
   }
-
-  test('have every verb and every option of it', () => {
-    const used = flows.map(([, text]) => text).join('\n');
-    const keys = [...verbRows].flatMap(([verb, { optionKeys }]) => [verb, ...optionKeys]);
-    assert.deepEqual(
-      keys.filter((key) => !new RegExp(`[ {]${key}:`).test(used)),
-      [],
-    );
-  });
 });
 
 test('the expressions of the page are what it says of them', () => {
@@ -99,12 +84,6 @@ describe('the ids of the page are those that are made', () => {
       assert.equal(read1 === undefined ? null : derivedId(read1), id);
     });
   }
-});
-
-test('the page names the keys of the file', () => {
-  const keys = Object.keys(flowForm.fields);
-  assert.ok(keys.length >= 4);
-  for (const key of keys) assert.ok(page.includes(`| \`${key}\``), key);
 });
 
 test('the codes and files that the page names exist', () => {
