@@ -2,6 +2,7 @@
 import type { Finding } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';
+import { dialectCodes } from '../../definitions/dialects/codes.ts';
 import { lintFile } from '../../definitions/lint/file.ts';
 import { findingCodes } from '../../definitions/lint/finding-codes.ts';
 import { remedyOf } from '../../definitions/lint/format.ts';
@@ -198,7 +199,7 @@ function assessed(
       message,
       // The message of a dialect has its remedy.
       remedy:
-        severity === 'error' && !code.startsWith('SUTRA.DIALECT.') ? remedyOf(code, findingCodes) : null,
+        severity === 'error' && !Object.hasOwn(dialectCodes, code) ? remedyOf(code, findingCodes) : null,
       line: place.line ?? null,
       element: place.elementId ?? null,
     }));

@@ -105,7 +105,11 @@ for (const target of testDatabases()) {
         await rest.deploy(PACK);
         assert.equal((await rest.deploy({ ...PACK, ...byEdition(form, {}) })).id, pack.id);
         const { findings } = (await engine.get(`/sutra/deployments/${pack.id}/findings`)).body;
-        assert.equal(JSON.stringify(findings).includes('EARLIER_EDITION'), byEdition(true, false));
+        const kept = findings.filter(({ code }) => code === 'SUTRA.DIALECT.EARLIER_EDITION');
+        const others = kept.filter(
+          ({ message }) => !message.includes('the called process as part of its caller'),
+        );
+        assert.deepEqual([kept.length - others.length, others.length > 0], [1, byEdition(true, false)]);
       });
 
       test('starts as many instances for one Camunda 8 correlation key as its release did', async () => {
