@@ -37,6 +37,8 @@ export interface WorkerValue {
   readonly code: Written;
   /** Of a script. Null: JUEL. */
   readonly format: string | null;
+  /** `code` is the name of the script's file. */
+  readonly isResource: boolean;
   readonly variable: string;
   /** The variable was made up for it. */
   readonly isOwn: boolean;
@@ -72,6 +74,8 @@ export interface DialectContext {
   /** Of the value that is being translated. Absent: no task could compute it. */
   readonly site?: ValueSite | null;
   readonly workerValues: WorkerValue[];
+  /** The value is an output parameter that can read `decisionResult`. */
+  readonly hasDecisionResult?: boolean;
   /** Of the listener that is being translated. */
   readonly listener?: { readonly event: string; readonly element: string };
   readonly edition: Edition;
@@ -118,6 +122,7 @@ export function leaveToWorker(
   context: DialectContext,
   code: Written,
   format: string | null,
+  isResource = false,
 ): Written | null | undefined {
   const { site = null, workerValues } = context;
   const isAllowed = context.unboundTasks === 'external-task' && hasBehaviour(context, 'code-as-work');
@@ -125,7 +130,7 @@ export function leaveToWorker(
   const output = site.parameter?.localName === 'outputParameter' ? attributeOf(site.parameter, 'name') : null;
   const number = workerValues.filter((value) => value.site.node === site.node).length + 1;
   const variable = output ?? `value${number}_${(attributeOf(site.node, 'id') ?? '').replaceAll(/\W/g, '_')}`;
-  workerValues.push({ site, code, format, variable, isOwn: output === null });
+  workerValues.push({ site, code, format, isResource, variable, isOwn: output === null });
   return output === null ? { ...code, text: variable, inside: code.place } : null;
 }
 

@@ -15,6 +15,7 @@ import {
   translateCalled,
 } from './camunda7/activities.ts';
 import { mapDataObjects, setInitialValues } from './camunda7/data-object-values.ts';
+import { encloseEvents } from './camunda7/event-inputs.ts';
 import { declareError } from './camunda7/root-references.ts';
 import { bindScriptTask } from './camunda7/scripts.ts';
 import { bindCamundaWork, hasEventDefinition, isBound } from './camunda7/tasks.ts';
@@ -103,7 +104,7 @@ export function translateNode(
   addIndexVariable(context, draft);
   dropLoopMarker(context, draft);
   mapIo(context, draft);
-  mapInputOutput(context, draft);
+  mapInputOutput(context, draft, around.at(-1));
   addFirstEditionOutput(context, draft);
   warnOfKnownDifferences(context, draft.base);
 }
@@ -113,6 +114,7 @@ function mapScope(context: DialectContext, draft: ElementDraft): void {
   checkFlowPriorities(context, draft);
   addListenerTasks(context, draft);
   addValueTasks(context, draft);
+  encloseEvents(context, draft);
 }
 
 function callAsInstance(context: DialectContext, draft: ElementDraft): void {

@@ -10,7 +10,8 @@ import { isSettingExpression, settingFault, type UserTaskSetting } from '../mode
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, joined, part, trimmed, type Written, writtenText } from '../xml/source-text.ts';
-import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
+import { BEAN_CALL, readsBean } from './camunda7/beans.ts';
+import { type DialectContext, labelOf, leaveToWorker, made, warnOfDifference } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { inlineFormOf } from './inline-forms.ts';
 import { isJuel, tryJuel } from './juel/written.ts';
@@ -147,7 +148,8 @@ function readSetting(
   setting: UserTaskSetting,
   written: Written,
 ): Written | null {
-  const feel = !isSettingExpression(written.text) && isJuel(written.text) ? tryJuel(context, written) : null;
+  const isComputed = !isSettingExpression(written.text) && isJuel(written.text);
+  const feel = isComputed ? feelOfSetting(context, task, written) : null;
   const leaveOut = (fault: string): null => {
     warnOfDifference(
       context,
@@ -160,6 +162,17 @@ function readSetting(
   const read = feel === null ? written : joined(feel, ['=', feel]);
   const fault = isSettingExpression(read.text) ? syntaxFault(read) : settingFault(setting, read.text);
   return fault === null ? read : leaveOut(fault);
+}
+
+/** As `tryJuel`, but the worker of a `code-channel` computes what needs a bean. Its task cannot stand inside a loop. */
+function feelOfSetting(context: DialectContext, task: XmlElement, juel: Written): Written | string {
+  const hasSite =
+    context.codeChannel !== null && bpmnChildren(task, 'multiInstanceLoopCharacteristics').length === 0;
+  const site = hasSite ? ({ node: task, side: 'before', parameter: task } as const) : null;
+  const byWorker = (): Written | null | undefined => leaveToWorker({ ...context, site }, juel, null);
+  if (readsBean(context, juel.text)) return byWorker() ?? tryJuel(context, juel);
+  const feel = tryJuel(context, juel);
+  return typeof feel === 'string' && BEAN_CALL.test(juel.text) ? (byWorker() ?? feel) : feel;
 }
 
 function syntaxFault({ text }: Written): string | null {

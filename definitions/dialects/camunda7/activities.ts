@@ -36,19 +36,23 @@ import {
   type VariableMapping,
 } from '../task-drafts.ts';
 import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from '../vendor-settings.ts';
+import { hasDecisionResult } from './decision-rows.ts';
+import { takeEventInputs } from './event-inputs.ts';
 import { feelOfHolder } from './values.ts';
 
 /** `camunda:inputOutput` of an activity, and of an event that has become one. */
-export function mapInputOutput(context: DialectContext, draft: ElementDraft): void {
+export function mapInputOutput(context: DialectContext, draft: ElementDraft, scope?: XmlElement): void {
   const [inputOutput] = camundaElements(draft.base, 'inputOutput');
   if (inputOutput === undefined) return;
   const inputs = parameters(context, inputOutput, 'inputParameter', draft.base);
-  const outputs = parameters(context, inputOutput, 'outputParameter', draft.base);
+  const after = { ...context, hasDecisionResult: hasDecisionResult(context, draft) };
+  const outputs = parameters(after, inputOutput, 'outputParameter', draft.base);
   for (const { target } of inputs) {
     if (context.isCamunda7 && !isVariableName(target.text.trim().split('.')[0] ?? ''))
       isCorrected(context, 'camunda7-readings', target, 'this input is a variable of the process');
   }
-  if (isEvent(draft) && mapEventData(context, draft, inputOutput, inputs, outputs)) return;
+  const left = takeEventInputs(context, draft, scope, { inputs, outputs });
+  if (isEvent(draft) && mapEventData(context, draft, inputOutput, left, outputs)) return;
   addInputs(context, draft, inputs);
   addOutputs(context, draft, outputs);
 }

@@ -92,6 +92,11 @@ function argumentsOf(
   }));
 }
 
+export function codeOfResource(format: string, resource: Written): WrittenCode {
+  const facts = { kind: 'script', language: format.trim().toLowerCase(), resource: resource.text } as const;
+  return { facts, operands: [] };
+}
+
 export function codeOfScript(context: DialectContext, format: string, script: Written): WrittenCode {
   const facts = { kind: 'script', language: format.trim().toLowerCase(), script: script.text } as const;
   const language = scriptLanguageOf(format);

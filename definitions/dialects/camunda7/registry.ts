@@ -9,6 +9,11 @@ const EVENTS = 'startEvent endEvent intermediateCatchEvent intermediateThrowEven
 const GATEWAYS = 'exclusiveGateway inclusiveGateway parallelGateway eventBasedGateway complexGateway';
 const NODES = `${ACTIVITIES} ${EVENTS} ${GATEWAYS}`;
 
+const OWN_TENANT = ['tenantId', 'getTenantId()'].flatMap((name) => [
+  `\${execution.${name}}`,
+  `#{execution.${name}}`,
+]);
+const TENANT = 'calls stay inside of their tenant: take the attribute out, or write `${execution.tenantId}`';
 const DURABLE = 'every step is durable here';
 const BINDING =
   '`q:call`: `latest` (the default), `deployment`, `version` or `versionTag`; a version or tag may be JUEL';
@@ -97,13 +102,7 @@ export const camunda7: DialectRegistry = {
       'decisionRefBinding decisionRefVersion decisionRefVersionTag',
       BINDING,
     ),
-    ...rows(
-      'attribute',
-      'refused',
-      'businessRuleTask',
-      'decisionRefTenantId',
-      'calls stay inside of their tenant: take the attribute out',
-    ),
+    ...refusedUnless(OWN_TENANT, 'businessRuleTask', 'decisionRefTenantId', TENANT),
     ...rows(
       'attribute',
       'refused',
@@ -128,13 +127,7 @@ export const camunda7: DialectRegistry = {
       '`key` finds the process by its id; `id` is refused',
     ),
     ...rows('attribute', 'mapped', 'callActivity', 'sameDeployment', '`true` is the binding `deployment`'),
-    ...rows(
-      'attribute',
-      'refused',
-      'callActivity',
-      'calledElementTenantId',
-      'calls stay inside of their tenant: take the attribute out',
-    ),
+    ...refusedUnless(OWN_TENANT, 'callActivity', 'calledElementTenantId', TENANT),
     ...rows(
       'attribute',
       'refused',
@@ -244,7 +237,7 @@ export const camunda7: DialectRegistry = {
       'mapped',
       `${EVENTS} ${GATEWAYS}`,
       'inputOutput',
-      'on a none event, or one whose message is an external task: as on a task. On other events only outputs; else refused',
+      'on a none event, or one whose message is an external task: as on a task. Other events have outputs, and [most have inputs](#data); else refused',
     ),
     ...rows('element', 'mapped', 'inputOutput', 'inputParameter', 'a data input: a variable of the activity'),
     ...rows('element', 'mapped', 'inputOutput', 'outputParameter', 'a data output association'),

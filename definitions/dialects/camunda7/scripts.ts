@@ -11,7 +11,7 @@ import { makeScript } from '../task-drafts.ts';
 import { bindUnbound } from '../unbound-work.ts';
 import { camundaAttribute } from '../vendor-settings.ts';
 import { bindAssignment, bindLiteralScript } from './assignment.ts';
-import { codeOfScript } from './code-work.ts';
+import { codeOfResource, codeOfScript } from './code-work.ts';
 import { bindExpression, makeValue, resultVariable } from './tasks.ts';
 
 const JUEL_SCRIPT = /^\s*juel\s*$/i;
@@ -57,10 +57,9 @@ function isDefaultJuel(context: DialectContext, draft: ElementDraft, script: Wri
 export function bindScript(context: DialectContext, draft: ElementDraft, script: WrittenScript): void {
   const { format, text, at, resource, result } = script;
   if (resource !== null) {
-    const facts = { kind: 'script', language: format.trim().toLowerCase(), resource: resource.text } as const;
     const work = { what: `the script in ${shown(resource.text)}`, at: resource, channel: null };
     const kept = hasBehaviour(context, 'code-as-work') ? result : null;
-    bindUnbound(context, draft, { ...work, code: () => ({ facts, operands: [] }), result: kept });
+    bindUnbound(context, draft, { ...work, code: () => codeOfResource(format, resource), result: kept });
     return;
   }
   const isJuelScript = JUEL_SCRIPT.test(format);

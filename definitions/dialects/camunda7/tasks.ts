@@ -31,8 +31,10 @@ import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from '..
 import { addPriority } from '../work-priority.ts';
 import { callMapping } from './activities.ts';
 import { bindAssignment } from './assignment.ts';
+import { BEAN_CALL, readsBean } from './beans.ts';
 import { codeOfExpression, fieldOperands, fieldsOf, innerText, type WrittenCode } from './code-work.ts';
 import { bindConnector } from './connector.ts';
+import { hasDecisionResult, keepRows } from './decision-rows.ts';
 import { feelOfHolder } from './values.ts';
 
 /** Service, send and business rule tasks, and what an event with a message definition does. True: it is bound now. */
@@ -195,8 +197,10 @@ function bindDecision(context: DialectContext, draft: ElementDraft, decision: Wr
   const { make } = context;
   const computed = isJuel(decision.text) ? ['=', feelOfJuel(context, decision) ?? 'null'] : [decision];
   draft.set(make.attribute('implementation', joined(decision, ['decision:', ...computed])));
-  addResult(context, draft, draft.base);
   const mapping = filled(camundaAttribute(context, draft.base, 'mapDecisionResult'));
+  const hasRows = hasDecisionResult(context, draft);
+  if (hasRows) keepRows(context, draft, resultVariable(context, draft.base), mapping);
+  else addResult(context, draft, draft.base);
   if (
     !isCorrected(
       context,
@@ -210,16 +214,16 @@ function bindDecision(context: DialectContext, draft: ElementDraft, decision: Wr
     context.report.warningAt('SUTRA.DIALECT.RESULT_DIFFERS', mapping.place(), message);
     return true;
   }
-  refuseDecisionResult(context, draft);
+  if (!hasRows) refuseDecisionResult(context, draft);
   if (draft.hasQ('call')) return true;
-  const result = mapping ?? made(context, draft.base, 'resultList');
+  const result = (hasRows ? null : mapping) ?? made(context, draft.base, 'resultList');
   draft.addExtension(
     make.q('call', decision, { result, ...camunda7Binding(context, draft.base, 'decisionRef') }),
   );
   return true;
 }
 
-/** `decisionResult` is a Java object there. Here the name would be null, without a word. */
+/** Without the rows, the name would be null. */
 function refuseDecisionResult(context: DialectContext, { base }: ElementDraft): void {
   if (resultVariable(context, base)?.text === 'decisionResult') return;
   for (const parameter of camundaElements(base, 'inputOutput').flatMap((io) =>
@@ -287,7 +291,6 @@ export function bindCode(
   return connector !== undefined;
 }
 
-const BEAN_CALL = /^\s*[$#]\{\s*(?!execution\b)\w+\.\w+\(/;
 const GETTER_CALL = /^\s*[$#]\{\s*(?!execution\b)\w+\.(?:get[A-Z]|is(?!Empty|Blank)[A-Z])\w*\(/;
 
 /** An expression that FEEL can say is evaluated; one that calls a bean is code. */
@@ -302,7 +305,7 @@ export function bindExpression(
   const callsBean =
     hasBehaviour(context, 'camunda7-assignments') &&
     (result === null ? BEAN_CALL : GETTER_CALL).test(expression.text);
-  const juel = callsBean ? 'there are no beans here' : null;
+  const juel = callsBean || readsBean(context, expression.text) ? 'there are no beans here' : null;
   const feel = isJuel(expression.text) ? (juel ?? tryJuel(context, expression)) : stringLiteral(expression);
   // A computed name had no translation before scripts had one.
   if (

@@ -3,7 +3,7 @@ import { isFeelLanguage } from '../../bpmn/expressions.ts';
 import { hasBehaviour } from '../../edition.ts';
 import type { XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
-import { joined, trimmed, type Written, writtenText } from '../../xml/source-text.ts';
+import { filled, joined, trimmed, type Written, writtenText } from '../../xml/source-text.ts';
 import {
   type DialectContext,
   isCorrected,
@@ -43,6 +43,10 @@ function feelOfElement(context: DialectContext, element: XmlElement): Written | 
       const format = ownAttribute(context, element, 'scriptFormat')?.text.trim() ?? '';
       if (element.localName === 'script' && text.text !== '')
         return feelOfScript(context, format, text, 'value');
+      const resource =
+        element.localName === 'script' ? filled(ownAttribute(context, element, 'resource')) : null;
+      const variable = resource === null ? undefined : leaveToWorker(context, resource, format, true);
+      if (variable !== undefined) return variable;
       const message = `${labelOf(element)} is not run: write the value as an expression, \${…}`;
       return refuse(context, 'SUTRA.DIALECT.CODE_NOT_EXECUTED', made(context, element, ''), message);
     }

@@ -11,15 +11,19 @@ import type { Written } from '../../xml/source-text.ts';
 import {
   type DialectContext,
   labelOf,
+  quietly,
   refuse,
   type ValueSite,
   warnOfDifference,
+  type WorkerValue,
 } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
 import { insertTasks, obstacleOf } from '../listener-tasks.ts';
+import { addInputs, type VariableMapping } from '../task-drafts.ts';
 import { bindUnbound } from '../unbound-work.ts';
-import { camundaAttribute, camundaElements, ownChildren } from '../vendor-settings.ts';
-import { codeOfExpression, codeOfScript } from './code-work.ts';
+import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from '../vendor-settings.ts';
+import { codeOfExpression, codeOfResource, codeOfScript, type WrittenCode } from './code-work.ts';
+import { feelOfHolder } from './values.ts';
 
 /** The site of an expression element of BPMN. Null: it is evaluated where no task can come first. */
 export function siteOfExpression(element: XmlElement, around: readonly XmlElement[]): ValueSite | null {
@@ -50,10 +54,12 @@ export function addValueTasks(context: DialectContext, scope: ElementDraft): voi
       const current =
         values.length === 0 ? undefined : scope.children.find((child) => attributeOf(child, 'id') === id);
       if (current === undefined) continue;
-      const tasks = values.flatMap(({ code, format, variable, site, isOwn }, index) => {
+      const tasks = values.flatMap((value, index) => {
+        const { code, format, variable, isOwn } = value;
+        const inputs = inputsFor(context, value);
         const obstacle =
           obstacleOf(scope, current, side === 'after' ? 'end' : 'start', side) ??
-          localObstacleOf(context, site, code);
+          (typeof inputs === 'string' ? inputs : localObstacleOf(context, value));
         if (obstacle !== null) {
           const message = `${shown(code.text.trim())} is code that a worker would have to run, but ${obstacle}; compute it in a task of its own`;
           refuse(context, 'SUTRA.DIALECT.EXPRESSION_REFUSED', code, message);
@@ -62,15 +68,14 @@ export function addValueTasks(context: DialectContext, scope: ElementDraft): voi
         const plain = (text: string): Written => ({ ...code, text, inside: code.place });
         const taskId = plain(`${id ?? ''}.${side}.value.${index + 1}`);
         const task = new ElementDraft(context.make.bpmn('serviceTask', taskId, { id: taskId }), []);
-        const describe = (): ReturnType<typeof codeOfScript> =>
-          format === null ? codeOfExpression(context, code) : codeOfScript(context, format, code);
+        if (typeof inputs !== 'string') addInputs(context, task, inputs);
         const what =
           format === null ? `expression ${shown(code.text.trim())}` : `the script in ${shown(format)}`;
         bindUnbound(context, task, {
           what,
           at: code,
           channel: null,
-          code: describe,
+          code: () => codeOf(context, value),
           result: plain(variable),
         });
         const message = `a worker computes this value in the task ${shown(taskId.text)}, each time ${side} ${labelOf(node)} and even if the value is not needed`;
@@ -90,23 +95,56 @@ export function addValueTasks(context: DialectContext, scope: ElementDraft): voi
   }
 }
 
+function codeOf(context: DialectContext, { code, format, isResource }: WorkerValue): WrittenCode {
+  if (format === null) return codeOfExpression(context, code);
+  return isResource ? codeOfResource(format, code) : codeOfScript(context, format, code);
+}
+
+function mentions(text: string, name: string | null): boolean {
+  return text.split(/[^\p{L}\p{N}_]+/u).includes(name ?? ' ');
+}
+
+/** The inputs of the element that the code may read, which its task then has too. A text: why it cannot have them. */
+function inputsFor(
+  context: DialectContext,
+  { site: { node, side, parameter }, code, isResource }: WorkerValue,
+): readonly VariableMapping[] | string {
+  if (parameter === undefined && node.localName !== 'intermediateCatchEvent') return [];
+  const inputs = camundaElements(node, 'inputOutput').flatMap((io) => ownChildren(io, 'inputParameter'));
+  const position = inputs.findIndex((input) => input === parameter);
+  const earlier = position < 0 ? inputs : inputs.slice(0, position);
+  const local = earlier
+    .map((input) => attributeOf(input, 'name'))
+    .find((name) => isResource || mentions(code.text, name));
+  if (local === undefined) return [];
+  const mappings = earlier.flatMap((element) => {
+    const target = ownAttribute(context, element, 'name');
+    const computed = context.workerValues.find(({ site }) => site.parameter === element);
+    // The task of an earlier input has run by then, but may have given only a part of a list or map.
+    const isWhole = position >= 0 && element.children.every(({ localName }) => localName === 'script');
+    const source =
+      computed === undefined
+        ? feelOfHolder(quietly(context), element)
+        : isWhole
+          ? { ...code, text: computed.variable, inside: code.place }
+          : null;
+    return target === null || source === null ? [] : [{ target, source, element }];
+  });
+  return side === 'before' && mappings.length === earlier.length
+    ? mappings
+    : `it ${isResource ? 'may read' : 'reads'} ${shown(local ?? '')}, which exists only inside ${labelOf(node)}`;
+}
+
 /** The task stands outside the element, where its own variables do not exist. */
 function localObstacleOf(
   context: DialectContext,
-  { node, side, parameter }: ValueSite,
-  code: Written,
+  { site: { node, side, parameter }, code, isResource }: WorkerValue,
 ): string | null {
   const loops = bpmnChildren(node, 'multiInstanceLoopCharacteristics');
   if (parameter !== undefined && loops.length > 0)
     return `${labelOf(node)} needs it for each instance of its loop`;
   const [io] = camundaElements(node, 'inputOutput');
   if (parameter === undefined || io === undefined) return null;
-  const mentions = (text: string, name: string | null): boolean =>
-    text.split(/[^\p{L}\p{N}_]+/u).includes(name ?? ' ');
-  const inputs = ownChildren(io, 'inputParameter');
-  const earlier = inputs.includes(parameter) ? inputs.slice(0, inputs.indexOf(parameter)) : inputs;
-  const local = earlier.map((input) => attributeOf(input, 'name')).find((name) => mentions(code.text, name));
-  if (local !== undefined) return `it reads ${shown(local ?? '')}, which exists only inside ${labelOf(node)}`;
   const textOf = ({ text, children }: XmlElement): string => [text, ...children.map(textOf)].join(' ');
   const outputs = side === 'after' ? ownChildren(io, 'outputParameter') : [];
   const isRead = outputs
@@ -115,10 +153,10 @@ function localObstacleOf(
   const hasResult =
     side === 'after' &&
     camundaAttribute(context, node, 'decisionRef') !== null &&
-    mentions(code.text, 'decisionResult');
+    (isResource || mentions(code.text, 'decisionResult'));
   return isRead
     ? 'a later output parameter reads it'
     : hasResult
-      ? 'decisionResult does not exist here'
+      ? `decisionResult exists only inside ${labelOf(node)}`
       : null;
 }

@@ -4,6 +4,7 @@
  */
 import { ALL_VARIABLES } from '../../model/vendor-model.ts';
 import { TYPE_TAG } from '../../values/camunda-object.ts';
+import { decisionAccessor } from './decision-result.ts';
 import { asValue, called, type FeelKind, type FeelText, isFeelName, quoted, written } from './feel-text.ts';
 import { getterName } from './methods.ts';
 import { asNumber, binaryOperators } from './operators.ts';
@@ -38,6 +39,8 @@ const UNITS: ReadonlyMap<string, string> = new Map(
 /** Null: the ordinary translation is exact, or refuses the node. */
 export function exactly(node: JuelNode, of: Translate, replacements: Replacements): FeelText | null {
   const { offset } = node;
+  const accessor = decisionAccessor(node, of, replacements);
+  if (accessor !== null) return accessor;
   if (node.kind === 'name') return quotedVariable(node.name, offset, replacements);
   if (node.kind === 'property')
     return isEngine(node.base) ? null : member('juelProperty', of(node.base), node.name, offset);

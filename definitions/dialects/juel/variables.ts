@@ -15,6 +15,7 @@ import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import type { Written } from '../../xml/source-text.ts';
 import { type DialectContext, isCorrected } from '../dialect-context.ts';
 import { camundaAttribute } from '../vendor-settings.ts';
+import { DECISION_RESULT } from './decision-result.ts';
 import { getterOf } from './exact.ts';
 import { parseJuel } from './parse.ts';
 import type { JuelNode } from './tree.ts';
@@ -101,7 +102,7 @@ function differenceOf(node: JuelNode): string | null {
     node.kind === 'method' &&
     node.base.kind === 'name' &&
     getterOf(node) !== null &&
-    !NOT_PROVIDED.includes(node.base.name)
+    ![...NOT_PROVIDED, DECISION_RESULT].includes(node.base.name)
   )
     return `${node.method}() reads a property of the variable ${node.base.name}; if that is a bean in Camunda 7, let a worker compute the value`;
   if (node.kind !== 'binary' || !'+-*/%'.includes(node.operator)) return null;

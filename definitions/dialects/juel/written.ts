@@ -4,7 +4,9 @@ import { hasBehaviour } from '../../edition.ts';
 import { ALL_VARIABLES } from '../../model/vendor-model.ts';
 import { shown } from '../../xml/shown.ts';
 import { rewritten, stringLiteral, type Written } from '../../xml/source-text.ts';
+import { readsBean } from '../camunda7/beans.ts';
 import { type DialectContext, leaveToWorker } from '../dialect-context.ts';
+import { DECISION_RESULT } from './decision-result.ts';
 import type { Replacements } from './paths.ts';
 import { type JuelOptions, translateJuel } from './translate.ts';
 import { noteVariables } from './variables.ts';
@@ -29,8 +31,10 @@ const WITH_BPMN_COUNTS: Replacements = new Map([
 ]);
 /** A process of Camunda 7 knows the counts by their own names, so those of BPMN are free for variables. */
 const OF_CAMUNDA7: Replacements = new Map([...RENAMED, [ALL_VARIABLES, `\`${ALL_VARIABLES}\``]]);
+const AFTER_DECISION: Replacements = new Map([...OF_CAMUNDA7, [DECISION_RESULT, DECISION_RESULT]]);
 
 export function replacementsOf(context: DialectContext): Replacements {
+  if (context.hasDecisionResult === true) return AFTER_DECISION;
   return context.isCamunda7 && hasBehaviour(context, 'variable-names') ? OF_CAMUNDA7 : WITH_BPMN_COUNTS;
 }
 
@@ -44,6 +48,8 @@ export function feelOfJuel(
   juel: Written,
   whenMissing?: WhenMissing,
 ): Written | null {
+  const ofBean = readsBean(context, juel.text) ? leaveToWorker(context, juel, null) : undefined;
+  if (ofBean !== undefined) return ofBean;
   const translation = tryJuel(context, juel, whenMissing);
   if (typeof translation !== 'string') return translation;
   const refused = translateJuel(juel.text, optionsOf(context));

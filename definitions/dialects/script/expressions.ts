@@ -1,5 +1,6 @@
 /** Expressions of a script as FEEL. The operators are those of the script's language (feel/camunda/script-operators.ts). */
 import { shown } from '../../xml/shown.ts';
+import { DECISION_RESULT } from '../juel/decision-result.ts';
 import { getterOf } from '../juel/exact.ts';
 import {
   asValue,
@@ -131,7 +132,10 @@ export class ScriptExpressions {
         return called(offset, 'juelJson', [this.of(argument)]);
       if (argument !== undefined && call === 'JSON.stringify')
         return called(offset, 'to json', [asValue(this.of(argument))], { kind: 'string' });
-      if (NO_VARIABLE.test(base.name) || getterOf(node) !== null)
+      const mayBeBean =
+        getterOf(node) !== null &&
+        !(base.name === DECISION_RESULT && this.#setting.replacements.has(base.name));
+      if (NO_VARIABLE.test(base.name) || mayBeBean)
         throw unsupported(`a class or bean such as ${shown(base.name)}`, base.offset);
     }
     const [guarded] = base.kind === 'function' && base.name === '@?.' ? base.args : [];

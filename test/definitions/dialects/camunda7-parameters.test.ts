@@ -1,0 +1,213 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
+import { compileDecisions } from '../../../definitions/dmn/decisions.ts';
+import { Instance } from '../../core/instance.ts';
+import { decisionModel, inputData } from '../../support/decisions.ts';
+import {
+  choice,
+  escaped,
+  external,
+  file,
+  input,
+  io,
+  output,
+  script,
+  started,
+  UNBOUND,
+} from './camunda7-file.ts';
+import { chain, compileVendor, element, instanceOf, node } from './vendor-file.ts';
+
+const GENERIC = { ...UNBOUND, codeChannel: 'code' };
+const workOf = (instance) => JSON.parse(instance.sends.at(-1).headers['sutra-work']);
+const errors = (inside, options = {}) =>
+  compileVendor(file(inside), options)
+    .findings.filter(({ severity }) => severity === 'error')
+    .map(({ message }) => message)
+    .join('\n');
+
+describe('decisionResult', () => {
+  const rule = (when, ...outputs) =>
+    `<rule><inputEntry><text>${when}</text></inputEntry>${outputs.map((text) => `<outputEntry><text>${text}</text></outputEntry>`).join('')}</rule>`;
+  const table = (id, outputs, rules) => `<decision id="${id}" name="${id}"><variable name="${id}"/>
+    <informationRequirement><requiredInput href="#count"/></informationRequirement><decisionTable hitPolicy="COLLECT">
+    <input><inputExpression><text>count</text></inputExpression></input>${outputs.map((name) => `<output name="${name}"/>`).join('')}${rules}</decisionTable></decision>`;
+  const text = decisionModel(
+    inputData('count: number') +
+      table('one', ['fee'], rule('> 0', 5) + rule('> 1', 7)) +
+      table('two', ['fee', 'key'], rule('> 0', 5, '"a"') + rule('> 1', 7, '"b"')),
+  );
+  const { models, findings } = compileDecisions([{ path: 'rules/a.dmn', content: Buffer.from(text) }]);
+  assert.deepEqual(findings, []);
+  const decisions = new DecisionDirectory(models, true);
+  const task = (id, value, more = '') =>
+    node(
+      'businessRuleTask',
+      `camunda:decisionRef="${id}" camunda:decisionRefBinding="deployment" ${more}`,
+      io(output('out', value)),
+    );
+  const decided = (count, inside) => {
+    const { processes, findings: found } = compileVendor(file(inside), { decisions });
+    assert.deepEqual(found, []);
+    return new Instance(processes[0], { decisions }).start({ variables: { count } });
+  };
+
+  for (const [id, count, accessor, expected] of [
+    ['one', 1, 'getSingleEntry()', 5],
+    ['one', 0, 'getSingleEntry()', null],
+    ['one', 1, 'singleEntry', 5],
+    ['one', 1, 'getSingleResult().getSingleEntry()', 5],
+    ['one', 0, 'getSingleResult()', null],
+    ['two', 1, 'getSingleResult().key', 'a'],
+    ['two', 1, "getSingleResult().get('fee')", 5],
+    ['two', 2, "get(1).getEntry('key')", 'b'],
+    ['two', 2, 'getFirstResult().getFirstEntry()', 5],
+    ['two', 2, 'getFirstResult().getEntryMap()', { fee: 5, key: 'a' }],
+    ['two', 2, "collectEntries('key')", ['a', 'b']],
+    ['two', 0, "collectEntries('key')", []],
+    ['one', 2, 'getResultList()', [{ fee: 5 }, { fee: 7 }]],
+    ['one', 2, 'size()', 2],
+  ] as const) {
+    test(`${accessor} of ${count} rows`, () => {
+      assert.deepEqual(decided(count, task(id, `\${decisionResult.${accessor}}`)).variables, {
+        count,
+        out: expected,
+      });
+    });
+  }
+
+  test('fails where more than one row or output is found', () => {
+    assert.notEqual(decided(2, task('one', '${decisionResult.getSingleResult()}')).failureCode, null);
+    assert.notEqual(decided(1, task('two', '${decisionResult.getSingleEntry()}')).failureCode, null);
+  });
+
+  test('is read by a script', () => {
+    const value = script('groovy', 'decisionResult.getSingleResult().fee');
+    assert.equal(decided(1, task('two', value)).variables.out, 5);
+  });
+
+  test('leaves the result variable its form', () => {
+    for (const [form, result] of [
+      ['singleEntry', 5],
+      ['singleResult', { fee: 5 }],
+      ['collectEntries', [5]],
+      ['resultList', [{ fee: 5 }]],
+    ] as const) {
+      const more = `camunda:resultVariable="result" camunda:mapDecisionResult="${form}"`;
+      assert.deepEqual(decided(1, task('one', '${decisionResult.size()}', more)).variables, {
+        count: 1,
+        result,
+        out: 1,
+      });
+    }
+  });
+
+  test('is refused with a typed accessor, and in an earlier edition', () => {
+    assert.match(errors(task('one', '${decisionResult.getSingleEntryTyped()}'), { decisions }), /Typed/);
+    assert.match(errors(task('one', '${decisionResult}'), { decisions, edition: 2 }), /does not exist/);
+  });
+});
+
+describe('input parameters of an event', () => {
+  const timer = (text) =>
+    `<bpmn:timerEventDefinition><bpmn:timeDuration>${text}</bpmn:timeDuration></bpmn:timerEventDefinition>`;
+  const waiting = (parameters, text) => node('intermediateCatchEvent', '', io(parameters), timer(text));
+
+  test('are local variables for its timer and its outputs', () => {
+    const instance = started(waiting(input('wait', 'PT${hours}H') + output('waited', '${wait}'), '${wait}'), {
+      hours: 2,
+    });
+    assert.deepEqual(instance.fire('n').variables, { hours: 2, waited: 'PT2H' });
+    assert.equal(instance.status, 'completed');
+  });
+
+  test('go to the worker that computes its timer', () => {
+    const instance = started(waiting(input('kind', 'long'), '${waits.of(kind)}'), {}, UNBOUND);
+    assert.equal(workOf(instance).arguments[0].value, 'long');
+    assert.equal(instance.answer('n.before.value.1', 'PT1H').fire('n').status, 'completed');
+  });
+
+  test('do not keep the variables of a message in', () => {
+    const event = node(
+      'intermediateCatchEvent',
+      '',
+      io(input('step', 'one') + output('last', '${step}')),
+      '<bpmn:messageEventDefinition messageRef="m"/>',
+    );
+    const instance = instanceOf(file(event, '<bpmn:message id="m" name="paid"/>')).start({
+      variables: { businessKey: 'k' },
+    });
+    assert.deepEqual(instance.deliver('n', { sum: 3 }).variables, { businessKey: 'k', sum: 3, last: 'one' });
+  });
+
+  test('are left out if nothing reads them, but not in an earlier edition', () => {
+    const event = waiting(input('note', 'x'), 'PT1H');
+    assert.match(compileVendor(file(event)).findings[0].message, /not set/);
+    assert.deepEqual(started(event).fire('n').variables, {});
+    assert.match(errors(event, { edition: 2 }), /input mappings/);
+  });
+
+  test('are refused where a sub-process would change the event', () => {
+    assert.match(errors(waiting(input('a', 'PT1H') + output('a', '${a}'), 'PT1H')), /input mappings/);
+    const raced = element('intermediateCatchEvent', 'a', '', io(input('wait', 'PT1H')), timer('${wait}'));
+    const other = element('intermediateCatchEvent', 'b', '', '', timer('PT2H'));
+    assert.match(
+      errors(node('eventBasedGateway', '') + raced + other + chain('n', 'a') + chain('n', 'b')),
+      /input mappings/,
+    );
+  });
+});
+
+describe('a worker computes', () => {
+  test('a script in a file, with the inputs before it', () => {
+    const template = '<camunda:script scriptFormat="freemarker" resource="mail.ftl"/>';
+    const task = external(
+      'n',
+      io(input('to', '${users.find(id)}') + input('subject', 'Order ${id}') + input('text', template)),
+    );
+    const instance = started(task, { id: 'A' }, UNBOUND).answer('n.before.value.1', 'sales');
+    assert.deepEqual([workOf(instance).language, workOf(instance).resource], ['freemarker', 'mail.ftl']);
+    assert.deepEqual(
+      [instance.sends.at(-1).body.to, instance.sends.at(-1).body.subject],
+      ['sales', 'Order A'],
+    );
+    assert.equal(instance.answer('n.before.value.2', 'Hello').sends.at(-1).body.text, 'Hello');
+    assert.equal(instance.variables.subject, undefined);
+  });
+
+  test('the assignee of a user task, if it serves all code', () => {
+    const task = node('userTask', 'camunda:assignee="${users.managerOf(id)}"');
+    const instance = started(task, { id: 'A' }, GENERIC);
+    assert.equal(workOf(instance).method, 'managerOf');
+    assert.match(
+      JSON.stringify(instance.answer('n.before.value.1', 'manager-7').wait('user-task', 'n')),
+      /manager-7/,
+    );
+    assert.deepEqual(started(task, {}, UNBOUND).active, ['n']);
+  });
+
+  test('a getter of what the file shows to be a bean', () => {
+    const delegate =
+      element('serviceTask', 'later', 'camunda:delegateExpression="${stock}"') + chain('yes', 'later');
+    for (const inside of [choice('${stock.isOpen()}') + delegate, choice('${!stockService.isEmpty()}')])
+      assert.deepEqual(started(inside, {}, GENERIC).answer('n.before.value.1', true).active, ['yes']);
+  });
+
+  test('no getter of a variable', () => {
+    const variables = { order: { open: true }, chosenService: { open: true } };
+    const setter =
+      external('later', io(output('chosenService', escaped('${order}')))) + chain('yes', 'later');
+    assert.deepEqual(started(choice('${order.isOpen()}'), variables, GENERIC).active, ['yes']);
+    assert.deepEqual(started(choice('${chosenService.isOpen()}') + setter, variables, GENERIC).active, [
+      'yes',
+    ]);
+    assert.deepEqual(started(choice('${chosenService.isOpen()}'), variables, UNBOUND).active, ['yes']);
+  });
+});
+
+test('a call may name its own tenant, and no other', () => {
+  const call = (tenant) =>
+    node('callActivity', `calledElement="p" camunda:calledElementTenantId="${tenant}"`);
+  assert.equal(errors(call('${execution.tenantId}')), '');
+  assert.match(errors(call('other')), /tenant/);
+});
