@@ -8,7 +8,7 @@ import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, part, stringLiteral, trimmed, type Written } from '../xml/source-text.ts';
 import { camunda7 } from './camunda7/registry.ts';
-import { type DialectContext, isCorrected, made, refuse } from './dialect-context.ts';
+import { type DialectContext, isCorrected, made, ofSetting, refuse } from './dialect-context.ts';
 import { feelOfValue } from './juel/written.ts';
 import { camundaAttribute, ownAttribute, zeebeElement } from './vendor-settings.ts';
 
@@ -55,7 +55,10 @@ export function camunda7Binding(
   }
   const value = setting(`${prefix}${binding.text === 'version' ? 'Version' : 'VersionTag'}`);
   // What has no translation was reported.
-  const feel = value === null ? null : (feelOfValue(context, trimmed(value)) ?? { ...value, text: 'null' });
+  const feel =
+    value === null
+      ? null
+      : (feelOfValue(ofSetting(context, task), trimmed(value)) ?? { ...value, text: 'null' });
   return { binding, [binding.text]: feel };
 }
 

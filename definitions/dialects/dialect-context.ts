@@ -114,6 +114,11 @@ export function quietly(context: DialectContext): DialectContext {
   return { ...context, report, site: null, unboundTasks: 'refuse', channelRequests: [] };
 }
 
+/** For a setting of the node, which a task before it may compute. */
+export function ofSetting(context: DialectContext, node: XmlElement): DialectContext {
+  return { ...context, site: { node, side: 'before', parameter: node } };
+}
+
 /**
  * Has a task compute the value, and gives the variable that then holds it. Null: the task sets an output parameter by
  * itself. Undefined: no task can compute it.

@@ -20,6 +20,7 @@ import {
   isCorrected,
   labelOf,
   made,
+  ofSetting,
   refuse,
   warnOfDifference,
 } from '../dialect-context.ts';
@@ -120,10 +121,7 @@ export function translateCalled(context: DialectContext, draft: ElementDraft): v
     place: () => context.document.placeOfAttribute(draft.base, called),
     inside: (index: number) => context.document.placeInAttribute(draft.base, called, index),
   };
-  const feel = feelOfJuel(
-    { ...context, site: { node: draft.base, side: 'before', parameter: draft.base } },
-    written,
-  );
+  const feel = feelOfJuel(ofSetting(context, draft.base), written);
   draft.set(
     context.make.attribute(
       'calledElement',

@@ -12,6 +12,7 @@ import {
   isCorrected,
   labelOf,
   made,
+  ofSetting,
   refuse,
   warnOfDifference,
 } from '../dialect-context.ts';
@@ -100,7 +101,12 @@ function bindExternal(
     return true;
   }
   const isComputed = isJuel(topic.text);
-  if (isComputed) makeComputedCall(context, draft, feelOfJuel(context, topic) ?? { ...topic, text: 'null' });
+  if (isComputed)
+    makeComputedCall(
+      context,
+      draft,
+      feelOfJuel(ofSetting(context, draft.base), topic) ?? { ...topic, text: 'null' },
+    );
   else makeCall(context, draft, trimmed(topic));
   addTaskPriority(context, draft, holder, isComputed ? { ...topic, text: ANY_JOB_TYPE } : trimmed(topic));
   addFields(context, draft, holder, false);
@@ -120,7 +126,7 @@ function addTaskPriority(
   const ofProcess = process === null ? null : camundaAttribute(context, process, 'taskPriority');
   const priority = camundaAttribute(context, holder, 'taskPriority') ?? ofProcess;
   if (priority === null) return;
-  const feel = isJuel(priority.text) ? feelOfJuel(context, priority) : null;
+  const feel = isJuel(priority.text) ? feelOfJuel(ofSetting(context, draft.base), priority) : null;
   if (feel !== null || !isJuel(priority.text)) addPriority(context, draft, topic, priority, feel);
 }
 
@@ -195,7 +201,9 @@ function addWorkerParameters(context: DialectContext, draft: ElementDraft, holde
 
 function bindDecision(context: DialectContext, draft: ElementDraft, decision: Written): boolean {
   const { make } = context;
-  const computed = isJuel(decision.text) ? ['=', feelOfJuel(context, decision) ?? 'null'] : [decision];
+  const computed = isJuel(decision.text)
+    ? ['=', feelOfJuel(ofSetting(context, draft.base), decision) ?? 'null']
+    : [decision];
   draft.set(make.attribute('implementation', joined(decision, ['decision:', ...computed])));
   const mapping = filled(camundaAttribute(context, draft.base, 'mapDecisionResult'));
   const hasRows = hasDecisionResult(context, draft);

@@ -39,7 +39,13 @@ export function siteOfExpression(element: XmlElement, around: readonly XmlElemen
   }
   if (node === undefined || parent === undefined || !/^(?:loopCardinality|time\w+)$/.test(element.localName))
     return null;
-  return { node: find(scope, attributeOf(node, 'attachedToRef')) ?? node, side: 'before' };
+  // The timers after an event-based gateway begin with the gateway.
+  const sources = (scope?.children ?? [])
+    .filter((flow) => attributeOf(flow, 'targetRef') === attributeOf(node, 'id'))
+    .map((flow) => find(scope, attributeOf(flow, 'sourceRef')));
+  const gateway =
+    sources.length === 1 && sources[0]?.localName === 'eventBasedGateway' ? sources[0] : undefined;
+  return { node: find(scope, attributeOf(node, 'attachedToRef')) ?? gateway ?? node, side: 'before' };
 }
 
 /** Adds the tasks for the values of the scope's elements. */

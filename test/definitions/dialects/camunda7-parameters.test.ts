@@ -186,6 +186,40 @@ describe('a worker computes', () => {
     assert.deepEqual(started(task, {}, UNBOUND).active, ['n']);
   });
 
+  test('a topic, a priority, a decision and a version', () => {
+    const work =
+      'camunda:type="external" camunda:topic="${routes.of(id)}" camunda:taskPriority="${ranks.of(id)}"';
+    const instance = started(node('serviceTask', work), { id: 'A' }, UNBOUND);
+    const sent = instance.answer('n.before.value.1', 'fast').answer('n.before.value.2', 7).sends.at(-1);
+    assert.match(JSON.stringify(sent), /"fast"/);
+    assert.equal(String(sent.headers.priority), '7');
+    const rule =
+      'camunda:decisionRef="${rules.of(id)}" camunda:decisionRefBinding="versionTag" camunda:decisionRefVersionTag="${tags.of(id)}"';
+    const decision = started(node('businessRuleTask', rule), { id: 'A' }, UNBOUND);
+    assert.equal(workOf(decision).bean, 'rules');
+    assert.equal(workOf(decision.answer('n.before.value.1', 'Risk')).bean, 'tags');
+  });
+
+  test('a timer before its event-based gateway', () => {
+    const timer = (id, text) =>
+      element(
+        'intermediateCatchEvent',
+        id,
+        '',
+        '',
+        `<bpmn:timerEventDefinition><bpmn:timeDuration>${text}</bpmn:timeDuration></bpmn:timerEventDefinition>`,
+      ) + chain('n', id);
+    const instance = started(
+      node('eventBasedGateway', '') + timer('a', '${waits.of(1)}') + timer('b', 'PT2H'),
+      {},
+      UNBOUND,
+    );
+    assert.equal(
+      instance.answer('n.before.value.1', 'PT1H').allWaits.filter(({ kind }) => kind === 'timer').length,
+      2,
+    );
+  });
+
   test('a getter of what the file shows to be a bean', () => {
     const delegate =
       element('serviceTask', 'later', 'camunda:delegateExpression="${stock}"') + chain('yes', 'later');
