@@ -130,9 +130,9 @@ export function checkConditionFilter(context: DialectContext, draft: ElementDraf
   refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', narrow, message);
 }
 
-function namesIn(condition: XmlElement | undefined): readonly string[] {
+export function namesIn(expression: XmlElement | undefined): readonly string[] {
   try {
-    return compileExpression(condition?.text ?? 'null', 'camunda').names;
+    return compileExpression(expression?.text ?? 'null', 'camunda').names;
   } catch {
     // The reader reports it.
     return [];

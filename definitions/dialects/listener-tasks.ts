@@ -20,7 +20,7 @@ import { camundaElements, ownAttribute, ownChildren, zeebeElement } from './vend
 import { bindJob } from './zeebe/jobs.ts';
 import { enclose, needsOwnScope, scopeObstacleOf } from './zeebe/listener-scope.ts';
 
-type Side = 'before' | 'after';
+export type Side = 'before' | 'after';
 
 /** Whether the element is a listener of Camunda 7 that `addListenerTasks` runs or reports. */
 export function becomesTask(context: DialectContext, listener: XmlElement): boolean {
@@ -272,14 +272,18 @@ export function insertTasks(
   const moved = flowsAt(scope, node, end).filter(
     (flow) => flowId === null || attributeOf(flow, 'id') === flowId,
   );
+  const defaultFlow = side === 'after' ? attributeOf(node, 'default') : null;
+  scope.addChildren(...tasks, ...links);
   scope.changeChildren((child) => {
     const draft = new ElementDraft(child, child.children);
     if (moved.includes(child)) draft.set(make.attribute(end, text(outerId ?? '')));
-    else if (attributeOf(child, 'id') === nodeId)
+    else if (attributeOf(child, 'id') === nodeId) {
       draft.dropChildren(({ localName }) => localName === listing);
+      if (defaultFlow !== null) draft.drop('default');
+    } else if (defaultFlow !== null && child === tasks.at(-1))
+      draft.set(make.attribute('default', text(defaultFlow)));
     return draft.build(make, text(''));
   });
-  scope.addChildren(...tasks, ...links);
 }
 
 function taskOf(

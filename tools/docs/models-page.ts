@@ -86,8 +86,9 @@ that has no such property is the result as a whole.
 
 With \`unbound-tasks\`, code may also stand in a flow's condition, a parameter, \`camunda:in\`, \`calledElement\`, a loop's collection or cardinality,
 or a timer. A task \`<element>.before.value.1\` then computes it into a variable; for an output, or a condition after an activity, the
-task follows the element. Unlike in Camunda, all such conditions of a gateway are computed. The code is refused where no task can stand, as before
-a join, or if it needs the element's own inputs or the item of its loop.
+task follows the element. Unlike in Camunda, all such conditions of a gateway are computed. For an input of an activity with a loop, the task runs
+for each item, in a sub-process \`<element>.scope\` that takes the loop. The code is refused where no task can stand, as before a join or at a start
+event, or if an output needs the element's own inputs.
 
 ### Scripts
 
@@ -136,6 +137,7 @@ A name may be an expression, except where a message is sent or starts a process.
 
 - In Camunda 7, an \`errorRef\` that matches no \`bpmn:error\` is the error code itself. Of two handlers for the same error, the first in the file
   takes it. An event sub-process may have boundary events, which wait while it runs. An activity whose loop marker has no condition runs once.
+  So does a timer whose duration is written as a cycle. A compensation boundary event without a handler is left out.
 - The code of a thrown error or escalation in Camunda 8, and the name of a signal that starts no process, may be an expression.
 - The condition of a default flow is ignored, with a warning. So is one after a parallel or event-based gateway in a Camunda file.
 - In Camunda 7, a flow without a condition is always taken out of an inclusive gateway. Out of an exclusive one without a default flow, it is the default.

@@ -18,12 +18,15 @@ import {
   type WorkerValue,
 } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
-import { insertTasks, obstacleOf } from '../listener-tasks.ts';
+import { insertTasks, obstacleOf, type Side } from '../listener-tasks.ts';
 import { addInputs, type VariableMapping } from '../task-drafts.ts';
 import { bindUnbound } from '../unbound-work.ts';
 import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from '../vendor-settings.ts';
+import { enclose, scopeObstacleOf } from '../zeebe/listener-scope.ts';
 import { codeOfExpression, codeOfResource, codeOfScript, type WrittenCode } from './code-work.ts';
 import { feelOfHolder } from './values.ts';
+
+const LOOP = 'multiInstanceLoopCharacteristics';
 
 /** The site of an expression element of BPMN. Null: it is evaluated where no task can come first. */
 export function siteOfExpression(element: XmlElement, around: readonly XmlElement[]): ValueSite | null {
@@ -51,54 +54,80 @@ export function siteOfExpression(element: XmlElement, around: readonly XmlElemen
 /** Adds the tasks for the values of the scope's elements. */
 export function addValueTasks(context: DialectContext, scope: ElementDraft): void {
   if (!hasBehaviour(context, 'code-as-work')) return;
-  for (const node of scope.base.children) {
-    for (const side of ['before', 'after'] as const) {
-      const id = attributeOf(node, 'id');
-      const values = context.workerValues.filter(
-        ({ site }) => site.side === side && attributeOf(site.node, 'id') === id,
-      );
-      const current =
-        values.length === 0 ? undefined : scope.children.find((child) => attributeOf(child, 'id') === id);
-      if (current === undefined) continue;
-      const tasks = values.flatMap((value, index) => {
-        const { code, format, variable, isOwn } = value;
-        const inputs = inputsFor(context, value);
-        const obstacle =
-          obstacleOf(scope, current, side === 'after' ? 'end' : 'start', side) ??
-          (typeof inputs === 'string' ? inputs : localObstacleOf(context, value));
-        if (obstacle !== null) {
-          const message = `${shown(code.text.trim())} is code that a worker would have to run, but ${obstacle}; compute it in a task of its own`;
-          refuse(context, 'SUTRA.DIALECT.EXPRESSION_REFUSED', code, message);
-          return [];
-        }
-        const plain = (text: string): Written => ({ ...code, text, inside: code.place });
-        const taskId = plain(`${id ?? ''}.${side}.value.${index + 1}`);
-        const task = new ElementDraft(context.make.bpmn('serviceTask', taskId, { id: taskId }), []);
-        if (typeof inputs !== 'string') addInputs(context, task, inputs);
-        const what =
-          format === null ? `expression ${shown(code.text.trim())}` : `the script in ${shown(format)}`;
-        bindUnbound(context, task, {
-          what,
-          at: code,
-          channel: null,
-          code: () => codeOf(context, value),
-          result: plain(variable),
-        });
-        const message = `a worker computes this value in the task ${shown(taskId.text)}, each time ${side} ${labelOf(node)} and even if the value is not needed`;
-        warnOfDifference(context, code, message);
-        // Runs of a sub-process must not share it.
-        if (isOwn && scope.localName !== 'process')
-          scope.addChildren(
-            context.make.bpmn('property', code, {
-              id: plain(`${taskId.text}.variable`),
-              name: plain(variable),
-            }),
-          );
-        return task.build(context.make, taskId);
-      });
-      if (tasks.length > 0) insertTasks(context, scope, current, side, tasks);
-    }
+  for (const id of new Set(scope.base.children.map((child) => attributeOf(child, 'id')))) {
+    const values = context.workerValues.filter(({ site }) => attributeOf(site.node, 'id') === id);
+    if (values.length === 0) continue;
+    const nodeIn = ({ children }: ElementDraft): XmlElement | undefined =>
+      children.find((child) => attributeOf(child, 'id') === id);
+    const add = (into: ElementDraft, side: Side, isTaken: (value: WorkerValue) => boolean): void => {
+      const current = nodeIn(into);
+      if (current === undefined) return;
+      const tasks = values
+        .filter(({ site }) => site.side === side)
+        .flatMap((value, index) => (isTaken(value) ? taskOf(context, into, current, value, index + 1) : []));
+      if (tasks.length > 0) insertTasks(context, into, current, side, tasks);
+    };
+    const isInner = (value: WorkerValue): boolean => isForEachItem(scope, value);
+    add(scope, 'before', (value) => !isInner(value));
+    add(scope, 'after', () => true);
+    const looped = values.some(isInner) ? nodeIn(scope) : undefined;
+    if (looped === undefined) continue;
+    const fill = (inside: ElementDraft): void => {
+      add(inside, 'before', isInner);
+    };
+    enclose(context, scope, looped, fill, [LOOP]);
   }
+}
+
+/** An input of an activity with a loop. A sub-process takes the loop, so that the value's task runs for each item. */
+function isForEachItem(scope: ElementDraft, { site: { node, side, parameter } }: WorkerValue): boolean {
+  const isLooped = bpmnChildren(node, LOOP).length > 0;
+  return isLooped && side === 'before' && parameter !== undefined && scopeObstacleOf(scope, node) === null;
+}
+
+/** None if the value is refused. `node` is the value's element as it now stands in `scope`. */
+function taskOf(
+  context: DialectContext,
+  scope: ElementDraft,
+  node: XmlElement,
+  value: WorkerValue,
+  number: number,
+): readonly XmlElement[] {
+  const { code, format, variable, isOwn, site } = value;
+  const inputs = inputsFor(context, value);
+  // `insertTasks` hands a default flow on to the last task.
+  const attributes = node.attributes.filter(({ localName }) => localName !== 'default');
+  const obstacle =
+    obstacleOf(scope, { ...node, attributes }, site.side === 'after' ? 'end' : 'start', site.side) ??
+    (site.parameter !== undefined && bpmnChildren(node, LOOP).length > 0
+      ? `${labelOf(site.node)} needs it for each instance of its loop`
+      : null) ??
+    (typeof inputs === 'string' ? inputs : localObstacleOf(context, value));
+  if (obstacle !== null) {
+    const message = `${shown(code.text.trim())} is code that a worker would have to run, but ${obstacle}; compute it in a task of its own`;
+    refuse(context, 'SUTRA.DIALECT.EXPRESSION_REFUSED', code, message);
+    return [];
+  }
+  const plain = (text: string): Written => ({ ...code, text, inside: code.place });
+  const taskId = plain(`${attributeOf(node, 'id') ?? ''}.${site.side}.value.${number}`);
+  const task = new ElementDraft(context.make.bpmn('serviceTask', taskId, { id: taskId }), []);
+  if (typeof inputs !== 'string') addInputs(context, task, inputs);
+  const what = format === null ? `expression ${shown(code.text.trim())}` : `the script in ${shown(format)}`;
+  bindUnbound(context, task, {
+    what,
+    at: code,
+    channel: null,
+    code: () => codeOf(context, value),
+    result: plain(variable),
+  });
+  const message = `a worker computes this value in the task ${shown(taskId.text)}, each time ${site.side} ${labelOf(site.node)} and even if the value is not needed`;
+  warnOfDifference(context, code, message);
+  // Runs of a sub-process must not share it.
+  if (isOwn && scope.localName !== 'process')
+    scope.addChildren(
+      context.make.bpmn('property', code, { id: plain(`${taskId.text}.variable`), name: plain(variable) }),
+    );
+  return [task.build(context.make, taskId)];
 }
 
 function codeOf(context: DialectContext, { code, format, isResource }: WorkerValue): WrittenCode {
@@ -146,9 +175,6 @@ function localObstacleOf(
   context: DialectContext,
   { site: { node, side, parameter }, code, isResource }: WorkerValue,
 ): string | null {
-  const loops = bpmnChildren(node, 'multiInstanceLoopCharacteristics');
-  if (parameter !== undefined && loops.length > 0)
-    return `${labelOf(node)} needs it for each instance of its loop`;
   const [io] = camundaElements(node, 'inputOutput');
   if (parameter === undefined || io === undefined) return null;
   const textOf = ({ text, children }: XmlElement): string => [text, ...children.map(textOf)].join(' ');

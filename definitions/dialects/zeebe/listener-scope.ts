@@ -43,12 +43,14 @@ export function scopeObstacleOf(scope: ElementDraft, node: XmlElement): string |
 /**
  * Puts the sub-process in the node's place.
  * @param fill adds to what is inside
+ * @param moved the children of the node that the sub-process takes
  */
 export function enclose(
   context: DialectContext,
   scope: ElementDraft,
   node: XmlElement,
   fill: (inside: ElementDraft) => void,
+  moved: readonly string[] = MOVED,
 ): XmlElement {
   const { make } = context;
   const nodeId = attributeOf(node, 'id') ?? '';
@@ -58,12 +60,12 @@ export function enclose(
     namespace === BPMN_NAMESPACE && names.includes(localName);
   const activity = new ElementDraft(node, node.children);
   activity.drop('default');
-  activity.dropChildren((child) => isOneOf([...MOVED, 'incoming', 'outgoing'], child));
+  activity.dropChildren((child) => isOneOf([...moved, 'incoming', 'outgoing'], child));
   const defaultFlow = attributeOf(node, 'default');
   const inside = new ElementDraft(
     make.bpmn('subProcess', id, { id, default: defaultFlow === null ? null : text(defaultFlow) }),
     [
-      ...node.children.filter((child) => isOneOf(MOVED, child)),
+      ...node.children.filter((child) => isOneOf(moved, child)),
       make.bpmn('startEvent', start, { id: start }),
       activity.build(make, id),
       make.bpmn('endEvent', end, { id: end }),

@@ -220,6 +220,40 @@ describe('a worker computes', () => {
     );
   });
 
+  test('an input for each item of a parallel loop, beside the collection and a condition after it', () => {
+    const loop =
+      '<bpmn:multiInstanceLoopCharacteristics camunda:collection="${orders.open()}" camunda:elementVariable="item"/>';
+    const task = node(
+      'serviceTask',
+      'camunda:type="external" camunda:topic="n"',
+      io(input('price', '${prices.of(item)}')),
+      loop,
+    );
+    const after = `${external('yes')}<bpmn:sequenceFlow id="if" sourceRef="n" targetRef="yes"><bpmn:conditionExpression>\${stock.has(1)}</bpmn:conditionExpression></bpmn:sequenceFlow>`;
+    const instance = started(task + after, {}, UNBOUND);
+    const [collection] = instance.active;
+    assert.equal(workOf(instance).method, 'open');
+    const [forItem] = instance.answer(collection, ['a', 'b']).active.filter((id) => id.includes('.value.'));
+    assert.equal(workOf(instance).arguments[0].value, 'b');
+    assert.equal(instance.answer(forItem, 'dear', 1).sends.at(-1).body.price, 'dear');
+    assert.equal(instance.answer(forItem, 'cheap').sends.at(-1).body.price, 'cheap');
+    assert.equal(workOf(instance.answer('n').answer('n')).method, 'has');
+    assert.deepEqual(instance.answer('n.after.value.1', true).active, ['yes']);
+    assert.deepEqual(
+      Object.values(instance.variables).filter((value) => value === 'dear' || value === 'cheap'),
+      [],
+    );
+  });
+
+  test('a condition after a task that has a default flow', () => {
+    const inside = choice('${stock.has(1)}').replace('<bpmn:exclusiveGateway', '<bpmn:task');
+    for (const [has, next] of [
+      [true, 'yes'],
+      [false, 'no'],
+    ])
+      assert.deepEqual(started(inside, {}, UNBOUND).answer('n.after.value.1', has).active, [next]);
+  });
+
   test('a getter of what the file shows to be a bean', () => {
     const delegate =
       element('serviceTask', 'later', 'camunda:delegateExpression="${stock}"') + chain('yes', 'later');
@@ -244,4 +278,34 @@ test('a call may name its own tenant, and no other', () => {
     node('callActivity', `calledElement="p" camunda:calledElementTenantId="${tenant}"`);
   assert.equal(errors(call('${execution.tenantId}')), '');
   assert.match(errors(call('other')), /tenant/);
+});
+
+describe('events as Camunda 7 reads them', () => {
+  const timer = (kind, text) =>
+    `<bpmn:timerEventDefinition><bpmn:${kind}>${text}</bpmn:${kind}></bpmn:timerEventDefinition>`;
+
+  test('a duration that is written as a cycle is its period', () => {
+    const waitOf = (text) =>
+      started(node('intermediateCatchEvent', '', '', timer('timeDuration', text))).wait('timer', 'n');
+    assert.deepEqual(waitOf('R3/PT5M'), waitOf('PT5M'));
+  });
+
+  test('a compensation boundary event needs no handler', () => {
+    const event = element(
+      'boundaryEvent',
+      'undo',
+      'attachedToRef="n"',
+      '',
+      '<bpmn:compensateEventDefinition/>',
+    );
+    assert.deepEqual(started(external('n') + event).active, ['n']);
+  });
+
+  test('a timer that starts instances is refused if it reads a bean, which its deployment could not do', () => {
+    const start = (kind, text) =>
+      external('n') + element('startEvent', 'nightly', '', '', timer(kind, text)) + chain('nightly', 'n');
+    assert.match(errors(start('timeCycle', '${settings.cron}')), /reads "settings"/);
+    assert.equal(errors(start('timeDate', '${dateTime().plusDays(1).toDate()}')), '');
+    assert.equal(errors(start('timeCycle', '0 0 2 * * ?')), '');
+  });
 });

@@ -1,0 +1,48 @@
+/** Timers and compensation events that Camunda 7 reads in a way of its own. */
+import { hasBehaviour } from '../../edition.ts';
+import { attributeOf, type XmlElement } from '../../xml/document.ts';
+import { shown } from '../../xml/shown.ts';
+import { type DialectContext, labelOf, made, refuse, warnOfDifference } from '../dialect-context.ts';
+import type { ElementDraft } from '../element-draft.ts';
+import { namesIn } from '../event-definitions.ts';
+
+/** `around`: the elements around the definition, from the outermost. */
+export function mapTimer(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {
+  if (!context.isCamunda7 || !hasBehaviour(context, 'camunda7-readings')) return;
+  draft.changeChildren((time) => {
+    const [, period] = /^\s*R\d*\/(P[\w.]+)\s*$/.exec(time.text) ?? [];
+    if (time.localName !== 'timeDuration' || period === undefined) return time;
+    const message = `this duration is written as a cycle; the timer fires once, after ${period}, as in Camunda 7`;
+    warnOfDifference(context, made(context, time, ''), message);
+    return { ...time, text: period };
+  });
+  const [scope, event] = around.slice(-2);
+  if (scope?.localName !== 'process' || event?.localName !== 'startEvent') return;
+  for (const time of draft.children.filter(({ localName }) => localName.startsWith('time'))) {
+    const isTranslated = !draft.base.children.includes(time) && attributeOf(time, 'language') === 'feel';
+    // No instance exists yet, so the name can only be that of a bean.
+    const [name] = isTranslated ? namesIn(time) : [];
+    if (name === undefined) continue;
+    const message = `the timer of ${labelOf(event)} reads ${shown(name)}, but a timer that starts instances has no variables or beans; write the time into the model`;
+    refuse(context, 'SUTRA.DIALECT.EXPRESSION_REFUSED', made(context, event, ''), message);
+  }
+}
+
+/** Camunda 7 accepts a compensation boundary event without a handler, and undoes nothing for it. */
+export function dropIdleCompensations(context: DialectContext, scope: ElementDraft): void {
+  if (!context.isCamunda7 || !hasBehaviour(context, 'camunda7-readings')) return;
+  const idle = scope
+    .bpmn('boundaryEvent')
+    .filter(({ children }) => children.some(({ localName }) => localName === 'compensateEventDefinition'))
+    .filter((event) => !isAssociated(context.document.root, attributeOf(event, 'id')));
+  for (const event of idle)
+    warnOfDifference(context, made(context, event, ''), `${labelOf(event)} has no handler, and is left out`);
+  scope.dropChildren((child) => idle.includes(child));
+}
+
+/** Modelers put an association into any scope around its ends, or into the collaboration. */
+function isAssociated(element: XmlElement, id: string | null): boolean {
+  return element.localName === 'association'
+    ? ['sourceRef', 'targetRef'].some((end) => attributeOf(element, end) === id)
+    : element.children.some((child) => isAssociated(child, id));
+}
