@@ -92,12 +92,17 @@ export interface InstanceKey {
   readonly value: string;
 }
 
-/** Of instances of one tenant. Reads the aliases of their modules, to leave out the values that another instance has. */
+/**
+ * Of instances of one tenant. Reads the aliases of their modules, to leave out the values that another instance has.
+ * `is_unique` is selected so that the planner cannot answer by reading all of the primary key.
+ */
 export const READ_INSTANCE_KEYS: Statement = {
   name: 'read_instance_keys',
   text: `
-WITH own AS MATERIALIZED (
-  SELECT tenant, module, name, value FROM alias WHERE instance_id = ANY ($1::uuid[]) AND ctid IS NOT NULL
+WITH held AS MATERIALIZED (
+  SELECT tenant, module, name, value, is_unique FROM alias WHERE instance_id = ANY ($1::uuid[])
+), own AS MATERIALIZED (
+  SELECT tenant, module, name, value FROM held
   UNION
   SELECT tenant, module, NULL, id::text FROM instance WHERE id = ANY ($1::uuid[])
   UNION
