@@ -17,7 +17,7 @@ import { editionsPage } from './editions-page.ts';
 import { feelPage } from './feel-page.ts';
 import { flowKeysPage } from './flow-keys-page.ts';
 import { flowSchemaText } from './flow-schema.ts';
-import { limitsPage } from './limits-page.ts';
+import { LIMITS_PAGE } from './limits-page.ts';
 import { lintPage } from './lint-page.ts';
 import { GENERATED, line } from './markdown.ts';
 import { modelsPage } from './models-page.ts';
@@ -41,7 +41,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['docs/reference/commands.md', await commandsPage()],
     ['docs/reference/routes.md', routesPage()],
     ['docs/reference/metrics.md', metricsPage()],
-    ['docs/reference/limits.md', limitsPage()],
+    ['docs/reference/limits.md', LIMITS_PAGE],
     ['docs/flow.schema.json', flowSchemaText()],
     ['docs/reference/lint.md', await lintPage()],
   ]);

@@ -2,8 +2,7 @@
 import { LIMITS, STRICT_LIMITS, VALUE_SIZES } from './limit-tables.ts';
 import { GENERATED, table } from './markdown.ts';
 
-export function limitsPage(): string {
-  return `# Limits
+export const LIMITS_PAGE = `# Limits
 
 ${GENERATED}
 
@@ -70,4 +69,3 @@ A ceiling that you lower also binds the deployed packages: a channel's \`lock-du
 
 Waiting tasks are lowered too, and stay so if you raise the ceiling again. Locks and retry times that are already set run to their end.
 `;
-}
