@@ -1,10 +1,14 @@
 /** Timers and compensation events that Camunda 7 reads in a way of its own. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { withoutPrefix } from '../../bpmn/read/context.ts';
 import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { type DialectContext, labelOf, made, refuse, warnOfDifference } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { namesIn } from '../event-definitions.ts';
+
+const associatedIdsOfFiles = new WeakMap<XmlElement, ReadonlySet<string>>();
 
 /** `around`: the elements around the definition, from the outermost. */
 export function mapTimer(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {
@@ -34,15 +38,19 @@ export function dropIdleCompensations(context: DialectContext, scope: ElementDra
   const idle = scope
     .bpmn('boundaryEvent')
     .filter(({ children }) => children.some(({ localName }) => localName === 'compensateEventDefinition'))
-    .filter((event) => !isAssociated(context.document.root, attributeOf(event, 'id')));
+    .filter((event) => !associatedIds(context.document.root).has(attributeOf(event, 'id') ?? ''));
   for (const event of idle)
     warnOfDifference(context, made(context, event, ''), `${labelOf(event)} has no handler, and is left out`);
   scope.dropChildren((child) => idle.includes(child));
 }
 
-/** Modelers put an association into any scope around its ends, or into the collaboration. */
-function isAssociated(element: XmlElement, id: string | null): boolean {
+/** Of the whole file: modelers put an association into any scope around its ends, or into the collaboration. */
+function associatedIds(root: XmlElement): ReadonlySet<string> {
+  return getOrAdd(associatedIdsOfFiles, root, () => new Set(associationEndsIn(root)));
+}
+
+function associationEndsIn(element: XmlElement): readonly string[] {
   return element.localName === 'association'
-    ? ['sourceRef', 'targetRef'].some((end) => attributeOf(element, end) === id)
-    : element.children.some((child) => isAssociated(child, id));
+    ? ['sourceRef', 'targetRef'].map((end) => withoutPrefix(attributeOf(element, end) ?? ''))
+    : element.children.flatMap(associationEndsIn);
 }

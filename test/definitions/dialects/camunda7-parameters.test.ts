@@ -301,6 +301,21 @@ describe('events as Camunda 7 reads them', () => {
     assert.deepEqual(started(external('n') + event).active, ['n']);
   });
 
+  test('one keeps a handler that its association names with a prefix', () => {
+    const inside =
+      external('n') +
+      element('boundaryEvent', 'undo', 'attachedToRef="n"', '', '<bpmn:compensateEventDefinition/>') +
+      element(
+        'serviceTask',
+        'refund',
+        'isForCompensation="true" camunda:type="external" camunda:topic="refund"',
+      ) +
+      element('intermediateThrowEvent', 'back', '', '', '<bpmn:compensateEventDefinition/>') +
+      chain('n', 'back') +
+      '<bpmn:association id="a" xmlns:tns="urn:shop" sourceRef="tns:undo" targetRef="tns:refund"/>';
+    assert.ok(started(inside).answer('n').active.includes('refund'));
+  });
+
   test('a timer that starts instances is refused if it reads a bean, which its deployment could not do', () => {
     const start = (kind, text) =>
       external('n') + element('startEvent', 'nightly', '', '', timer(kind, text)) + chain('nightly', 'n');
