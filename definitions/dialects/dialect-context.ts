@@ -139,6 +139,11 @@ export function leaveToWorker(
   return output === null ? { ...code, text: variable, inside: code.place } : null;
 }
 
+/** Whether a file is Camunda 7's, and its edition accepts what that engine accepts. */
+export function readsAsCamunda7(context: DialectContext): boolean {
+  return context.isCamunda7 && hasBehaviour(context, 'camunda7-readings');
+}
+
 /** A text that stands for `element`. */
 export function made({ document }: DialectContext, element: XmlElement, text: string): Written {
   return madeFor(document, element, text);

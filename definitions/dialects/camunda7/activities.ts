@@ -21,6 +21,7 @@ import {
   labelOf,
   made,
   ofSetting,
+  readsAsCamunda7,
   refuse,
   warnOfDifference,
 } from '../dialect-context.ts';
@@ -276,8 +277,7 @@ function variableOf(context: DialectContext, name: Written): Written | null {
     return feelOfJuel(context, { ...name, text: '${loopCounter}' });
   if (context.isCamunda7) noteRead(context, name, { kind: 'name', name: name.text, offset: 0 }, 'null');
   if (isFeelName(name.text) || (!context.isExactJuel && isVariableName(name.text))) return name;
-  const parts =
-    context.isCamunda7 && hasBehaviour(context, 'camunda7-readings') ? name.text.split('.') : [name.text];
+  const parts = readsAsCamunda7(context) ? name.text.split('.') : [name.text];
   if (context.isExactJuel && parts.every(isCamundaName)) return joined(name, ['`', name, '`']);
   const message = `${shown(name.text)} is no name of a variable: letters, digits and _`;
   return refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', name, message);
@@ -312,7 +312,7 @@ export function mapLoop(context: DialectContext, draft: ElementDraft, node: XmlE
 /** Camunda 7 does not read the loop marker, and its Modeler draws one without a condition. */
 export function dropLoopMarker(context: DialectContext, draft: ElementDraft): void {
   const [marker] = draft.bpmn('standardLoopCharacteristics');
-  if (marker === undefined || !context.isCamunda7 || !hasBehaviour(context, 'camunda7-readings')) return;
+  if (marker === undefined || !readsAsCamunda7(context)) return;
   if (bpmnChildren(marker, 'loopCondition').length > 0 || attributeOf(marker, 'loopMaximum') !== null) return;
   warnOfDifference(
     context,

@@ -1,17 +1,16 @@
 /** A business rule task whose output parameters read `decisionResult` keeps the rows in a local variable of that name. */
 import { RESULT_FORMS } from '../../dmn/result-rows.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { filled, type Written } from '../../xml/source-text.ts';
-import { type DialectContext, made, refuse } from '../dialect-context.ts';
+import { type DialectContext, made, readsAsCamunda7, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { DECISION_RESULT, FORMS_OF_ROWS } from '../juel/decision-result.ts';
 import { addInputs, addOutputs } from '../task-drafts.ts';
 import { camundaAttribute, camundaElements, ownChildren } from '../vendor-settings.ts';
 
 export function hasDecisionResult(context: DialectContext, { base }: ElementDraft): boolean {
-  const isRead = context.isCamunda7 && context.isExactJuel && hasBehaviour(context, 'camunda7-readings');
+  const isRead = readsAsCamunda7(context) && context.isExactJuel;
   if (!isRead || filled(camundaAttribute(context, base, 'decisionRef')) === null) return false;
   const reads = ({ text, children }: XmlElement): boolean =>
     /(?<![\w.])decisionResult\b/.test(text) || children.some(reads);

@@ -1,8 +1,7 @@
 /** Input parameters of events, which Camunda 7 makes local variables of the event. */
 import { bpmnChildren } from '../../bpmn/read/context.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
-import { type DialectContext, labelOf, made, warnOfDifference } from '../dialect-context.ts';
+import { type DialectContext, labelOf, made, readsAsCamunda7, warnOfDifference } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, type VariableMapping } from '../task-drafts.ts';
 import { enclose } from '../zeebe/listener-scope.ts';
@@ -15,7 +14,7 @@ export function takeEventInputs(
   { inputs, outputs }: Readonly<Record<'inputs' | 'outputs', readonly VariableMapping[]>>,
 ): readonly VariableMapping[] {
   const has = (kind: string): boolean => draft.bpmn(`${kind}EventDefinition`).length > 0;
-  const isRead = context.isCamunda7 && hasBehaviour(context, 'camunda7-readings');
+  const isRead = readsAsCamunda7(context);
   const isDefined = draft.children.some(({ localName }) => localName.endsWith('EventDefinition'));
   const isIntermediate = draft.localName.startsWith('intermediate');
   if (!isRead || !isDefined || inputs.length === 0 || !(isIntermediate || draft.localName === 'endEvent'))

@@ -1,10 +1,16 @@
 /** Timers and compensation events that Camunda 7 reads in a way of its own. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { withoutPrefix } from '../../bpmn/read/context.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
-import { type DialectContext, labelOf, made, refuse, warnOfDifference } from '../dialect-context.ts';
+import {
+  type DialectContext,
+  labelOf,
+  made,
+  readsAsCamunda7,
+  refuse,
+  warnOfDifference,
+} from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { namesIn } from '../event-definitions.ts';
 
@@ -12,7 +18,7 @@ const associatedIdsOfFiles = new WeakMap<XmlElement, ReadonlySet<string>>();
 
 /** `around`: the elements around the definition, from the outermost. */
 export function mapTimer(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {
-  if (!context.isCamunda7 || !hasBehaviour(context, 'camunda7-readings')) return;
+  if (!readsAsCamunda7(context)) return;
   draft.changeChildren((time) => {
     const [, period] = /^\s*R\d*\/(P[\w.]+)\s*$/.exec(time.text) ?? [];
     if (time.localName !== 'timeDuration' || period === undefined) return time;
@@ -34,7 +40,7 @@ export function mapTimer(context: DialectContext, draft: ElementDraft, around: r
 
 /** Camunda 7 accepts a compensation boundary event without a handler, and undoes nothing for it. */
 export function dropIdleCompensations(context: DialectContext, scope: ElementDraft): void {
-  if (!context.isCamunda7 || !hasBehaviour(context, 'camunda7-readings')) return;
+  if (!readsAsCamunda7(context)) return;
   const idle = scope
     .bpmn('boundaryEvent')
     .filter(({ children }) => children.some(({ localName }) => localName === 'compensateEventDefinition'))
