@@ -2,7 +2,7 @@
 import { formatGrant, ROLES } from '../../config/roles.ts';
 import { numberOf, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import type { Column } from './table.ts';
-import { ageOf } from './time.ts';
+import { ageOf, isAhead } from './time.ts';
 
 export type Columns = (nowMs: number) => readonly Column<Row>[];
 
@@ -122,7 +122,8 @@ export function taskState(task: Row, nowMs: number): string {
   if (textOf(task, 'state') === 'blocked') return 'blocked';
   if (textOf(task, 'lockOwner') !== null) return 'locked';
   if (task['isHeld'] === true) return 'held';
-  return Date.parse(textOf(task, 'visibleAt') ?? '') > nowMs ? 'waiting' : 'open';
+  // Engines before 0.3 do not say.
+  return (task['isDelayed'] ?? isAhead(textOf(task, 'visibleAt'), nowMs)) === true ? 'waiting' : 'open';
 }
 
 export function effectOf(task: Row): string | null {

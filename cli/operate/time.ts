@@ -9,13 +9,17 @@ const UNITS = [
   ['s', 1000],
 ] as const;
 
+/** The engine's time comes from the Date header, which has whole seconds: what just happened may seem to be ahead by less than one. */
+export function isAhead(instant: string | null, nowMs: number): boolean {
+  return Date.parse(instant ?? '') - nowMs >= 1000;
+}
+
 /** `3 h`; with a look ahead `in 3 h`. Empty for what is no instant. */
 export function ageOf(instant: string | null, nowMs: number): string {
   const atMs = Date.parse(instant ?? '');
   if (Number.isNaN(atMs)) return '';
   const passed = nowMs - atMs;
-  // The engine's time comes from the Date header, which has whole seconds: what just happened may seem to be ahead.
-  return passed <= -1000 ? `in ${lengthOfTime(-passed)}` : lengthOfTime(Math.max(passed, 0));
+  return isAhead(instant, nowMs) ? `in ${lengthOfTime(-passed)}` : lengthOfTime(Math.max(passed, 0));
 }
 
 /** `2026-03-01T10:00:00.000Z (3 h ago)`. */

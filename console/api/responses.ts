@@ -158,6 +158,7 @@ export interface Task extends Owned {
   attempts: number;
   retries: number;
   isHeld: boolean;
+  isDelayed: boolean;
   lockOwner: string | null;
   lockExpiresAt: string | null;
   visibleAt: string;

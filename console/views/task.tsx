@@ -17,8 +17,7 @@ function phaseOf(task: Task): readonly [phase: string, note: string | null] {
   if (task.lockOwner !== null)
     return ['locked', `by ${task.lockOwner}, expires ${formatRelative(task.visibleAt)}`];
   if (task.isHeld) return ['held', 'until its instance is repaired'];
-  const isDelayed = Date.parse(task.visibleAt) > Date.now();
-  return isDelayed
+  return task.isDelayed
     ? ['delayed', `next attempt ${formatRelative(task.visibleAt)}`]
     : ['ready', task.lastError];
 }

@@ -52,6 +52,15 @@ describe('the state of a task', () => {
       assert.equal(taskState(task, nowMs), state);
     });
   }
+
+  it('is what the engine says, whatever the clocks', () => {
+    assert.equal(taskState({ ...open, visibleAt: '2026-03-01T12:00:05Z', isDelayed: false }, nowMs), 'open');
+    assert.equal(taskState({ ...open, isDelayed: true }, nowMs), 'waiting');
+  });
+
+  it('is open if an older engine parked it within the second of its answer', () => {
+    assert.equal(taskState({ ...open, visibleAt: '2026-03-01T12:00:00.999Z' }, nowMs), 'open');
+  });
 });
 
 describe('a line of the timeline', () => {

@@ -67,9 +67,12 @@ for (const target of testDatabases()) {
         ...more,
       });
       assert.equal(status, 200, JSON.stringify(body));
-      const delayMs = Date.parse((await stage.task(task)).visibleAt) - Date.parse(body.receipt.acceptedAt);
+      const { visibleAt, isDelayed } = await stage.task(task);
+      const delayMs = Date.parse(visibleAt) - Date.parse(body.receipt.acceptedAt);
+      if (delayMs >= 10_000) assert.equal(isDelayed, true);
       const { knex } = stage.engine.engine.database;
       await knex('external_task').where({ id: task.id }).update({ visible_at: knex.fn.now() });
+      assert.equal((await stage.task(task)).isDelayed, false);
       return delayMs;
     }
 

@@ -31,6 +31,8 @@ export interface TaskSummary extends Sent {
   readonly lockExpiresAt: Date | null;
   /** When it can be fetched (again). */
   readonly visibleAt: Date;
+  /** By the database's clock: nobody holds it, and `visibleAt` is still ahead. */
+  readonly isDelayed: boolean;
   readonly retries: number;
   readonly isHeld: boolean;
   readonly priority: number;
@@ -66,6 +68,7 @@ const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, ve
   CASE WHEN visible_at > now() THEN ${WORKER_ID} END AS "lockOwner",
   CASE WHEN visible_at > now() AND lock_owner IS NOT NULL THEN locked_at END AS "lockedAt",
   CASE WHEN visible_at > now() AND lock_owner IS NOT NULL THEN visible_at END AS "lockExpiresAt",
+  state = 'open' AND lock_owner IS NULL AND visible_at > now() AS "isDelayed",
   visible_at AS "visibleAt", retries, held AS "isHeld", priority, deadline, state,
   policy -> 'contract' AS terms,  last_error AS "lastError", progress, progress_at AS "progressAt", failed_at AS "failedAt", created_at AS "createdAt"`;
 

@@ -374,6 +374,10 @@ const taskFields: Readonly<Record<string, Schema>> = {
   lockedAt: orNull(instant),
   lockExpiresAt: orNull(instant),
   visibleAt: instant,
+  isDelayed: {
+    ...flag,
+    description: "By the database's clock: it is open and unlocked, and `visibleAt` is ahead.",
+  },
   retries: count,
   isHeld: flag,
   priority: { type: 'integer' },
