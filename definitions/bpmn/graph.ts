@@ -13,6 +13,7 @@ import { associationsOf, type Links, linksOf } from './graph-joins.ts';
 import { BPMN_NAMESPACE } from './namespaces.ts';
 import { bpmnChildren, label, type ReadContext, withoutPrefix } from './read/context.ts';
 import { readAudit } from './read/q.ts';
+import { semanticsOf } from './vendor-semantics.ts';
 
 export interface NodeDraft {
   readonly element: XmlElement;
@@ -86,6 +87,8 @@ class GraphBuilder {
       bpmnChildren(collaboration, 'association').forEach((each) => this.#associationElements.push(each));
     }
     const children = this.#collect(process, processId);
+    const associated = associationsOf(this.#nodes, this.#associationElements);
+    this.#dropIdleCompensations(associated);
     this.#flowElements.forEach((element) => this.#join(element));
     for (const node of this.#nodes.values()) {
       this.#attach(node);
@@ -95,12 +98,24 @@ class GraphBuilder {
     return {
       processId,
       isAudited: readAudit(process),
-      children,
+      children: children.filter((id) => this.#nodes.has(id)),
       nodes: this.#nodes,
       flows: this.#flows,
-      associated: associationsOf(this.#nodes, this.#associationElements),
+      associated,
       ...linksOf(this.#context, this.#nodes),
     };
+  }
+
+  #dropIdleCompensations(associated: GraphDraft['associated']): void {
+    for (const { id, element, parentId } of this.#nodes.values()) {
+      if (associated.has(id) || semanticsOf(element, 'optionalHandler') === null) continue;
+      const message = `${label(element)} has no handler, and is left out`;
+      this.#context.report.warning('SUTRA.BPMN.COMPENSATION_HANDLER_MISSING', element, message);
+      this.#nodes.delete(id);
+      const parent = this.#nodes.get(parentId);
+      if (parent !== undefined)
+        this.#nodes.set(parentId, { ...parent, children: parent.children.filter((child) => child !== id) });
+    }
   }
 
   /** Takes in the flow nodes directly inside `container`, and through them all that are deeper. */

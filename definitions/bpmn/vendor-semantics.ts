@@ -32,6 +32,8 @@ export interface VendorSemantics {
   /** On a signal definition that throws. */
   readonly signalInInstance: never;
   readonly signalWithAllVariables: never;
+  /** On a compensation boundary event: it is left out if it has no handler. */
+  readonly optionalHandler: never;
   /** On a terminate definition. */
   readonly terminateAll: never;
   /** On a throwing event: holds output associations, which BPMN does not allow there. */

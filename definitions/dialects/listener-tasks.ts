@@ -210,7 +210,7 @@ export function obstacleOf(
   const throwsAtEnd =
     node.localName === 'endEvent' &&
     node.children.some(({ localName }) => localName.endsWith('EventDefinition'));
-  const cannotFollow = isDeadEnd || isOutsideFlow || throwsAtEnd || attributeOf(node, 'default') !== null;
+  const cannotFollow = isDeadEnd || isOutsideFlow || throwsAtEnd;
   return eventType === 'end' && cannotFollow ? 'no task can stand after the element' : null;
 }
 

@@ -16,7 +16,7 @@ import {
 } from './camunda7/activities.ts';
 import { mapDataObjects, setInitialValues } from './camunda7/data-object-values.ts';
 import { encloseEvents } from './camunda7/event-inputs.ts';
-import { dropIdleCompensations, mapTimer } from './camunda7/event-readings.ts';
+import { allowIdleCompensation, mapTimer } from './camunda7/event-readings.ts';
 import { declareError } from './camunda7/root-references.ts';
 import { bindScriptTask } from './camunda7/scripts.ts';
 import { bindCamundaWork, hasEventDefinition, isBound } from './camunda7/tasks.ts';
@@ -66,6 +66,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   },
   receiveTask: receive,
   startEvent: beginWithKey,
+  boundaryEvent: allowIdleCompensation,
   callActivity: (context, draft) => {
     translateCalled(context, draft);
     mapZeebeCall(context, draft);
@@ -114,7 +115,6 @@ export function translateNode(
 function mapScope(context: DialectContext, draft: ElementDraft): void {
   mapDataObjects(context, draft);
   checkFlowPriorities(context, draft);
-  dropIdleCompensations(context, draft);
   addListenerTasks(context, draft);
   addValueTasks(context, draft);
   encloseEvents(context, draft);

@@ -1,6 +1,4 @@
 /** Timers and compensation events that Camunda 7 reads in a way of its own. */
-import { getOrAdd } from '../../../base/get-or-add.ts';
-import { withoutPrefix } from '../../bpmn/read/context.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import {
@@ -13,8 +11,6 @@ import {
 } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { namesIn } from '../event-definitions.ts';
-
-const associatedIdsOfFiles = new WeakMap<XmlElement, ReadonlySet<string>>();
 
 /** `around`: the elements around the definition, from the outermost. */
 export function mapTimer(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {
@@ -39,24 +35,7 @@ export function mapTimer(context: DialectContext, draft: ElementDraft, around: r
 }
 
 /** Camunda 7 accepts a compensation boundary event without a handler, and undoes nothing for it. */
-export function dropIdleCompensations(context: DialectContext, scope: ElementDraft): void {
-  if (!readsAsCamunda7(context)) return;
-  const idle = scope
-    .bpmn('boundaryEvent')
-    .filter(({ children }) => children.some(({ localName }) => localName === 'compensateEventDefinition'))
-    .filter((event) => !associatedIds(context.document.root).has(attributeOf(event, 'id') ?? ''));
-  for (const event of idle)
-    warnOfDifference(context, made(context, event, ''), `${labelOf(event)} has no handler, and is left out`);
-  scope.dropChildren((child) => idle.includes(child));
-}
-
-/** Of the whole file: modelers put an association into any scope around its ends, or into the collaboration. */
-function associatedIds(root: XmlElement): ReadonlySet<string> {
-  return getOrAdd(associatedIdsOfFiles, root, () => new Set(associationEndsIn(root)));
-}
-
-function associationEndsIn(element: XmlElement): readonly string[] {
-  return element.localName === 'association'
-    ? ['sourceRef', 'targetRef'].map((end) => withoutPrefix(attributeOf(element, end) ?? ''))
-    : element.children.flatMap(associationEndsIn);
+export function allowIdleCompensation(context: DialectContext, event: ElementDraft): void {
+  if (readsAsCamunda7(context) && event.bpmn('compensateEventDefinition').length > 0)
+    event.addExtension(context.make.semantics('optionalHandler', made(context, event.base, '')));
 }

@@ -95,10 +95,8 @@ function taskOf(
 ): readonly XmlElement[] {
   const { code, format, variable, isOwn, site } = value;
   const inputs = inputsFor(context, value);
-  // `insertTasks` hands a default flow on to the last task.
-  const attributes = node.attributes.filter(({ localName }) => localName !== 'default');
   const obstacle =
-    obstacleOf(scope, { ...node, attributes }, site.side === 'after' ? 'end' : 'start', site.side) ??
+    obstacleOf(scope, node, site.side === 'after' ? 'end' : 'start', site.side) ??
     (site.parameter !== undefined && bpmnChildren(node, LOOP).length > 0
       ? `${labelOf(site.node)} needs it for each instance of its loop`
       : null) ??
