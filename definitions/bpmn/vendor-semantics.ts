@@ -44,6 +44,9 @@ export interface VendorSemantics {
   readonly taskListener: 'event';
   /** On a call activity. */
   readonly calledInstance: never;
+  /** On a call activity: all variables go in, or come out, beside those that it names. `after` is how many of those come first. */
+  readonly allInputs: 'after';
+  readonly allOutputs: 'after';
   /** On an ad hoc sub-process. */
   readonly activeElements: 'expression';
 }

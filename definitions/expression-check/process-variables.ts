@@ -117,7 +117,7 @@ function collect(node: FlowNode, writers: Writers, payloads: PayloadTypes, catch
       if (node.variant.kind === 'adHoc') writers.open();
       return;
     case 'callActivity':
-      if (node.results === null) writers.open();
+      if (node.results === null || node.resultsUnderAll !== undefined) writers.open();
       for (const { variable } of node.results ?? []) writers.write(variable);
       return;
     default:

@@ -44,7 +44,7 @@ export function readsAll(node: FlowNode): boolean {
       return isCall && node.params.length === 0;
     }
     case 'callActivity':
-      return node.params === null;
+      return node.params === null || node.paramsUnderAll !== undefined;
     case 'userTask':
       return true;
     case 'subProcess':

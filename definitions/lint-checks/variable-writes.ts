@@ -89,7 +89,9 @@ function workOf(node: FlowNode): readonly (string | null)[] {
     case 'scriptTask':
       return [node.outputVariable];
     case 'callActivity':
-      return node.results === null ? [null] : node.results.map(({ variable }) => variable);
+      return node.results === null || node.resultsUnderAll !== undefined
+        ? [null]
+        : node.results.map(({ variable }) => variable);
     case 'userTask':
       return [null];
     case 'subProcess':

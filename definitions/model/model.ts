@@ -408,6 +408,9 @@ export interface CallActivity extends ActivityBase {
   readonly params: readonly ParamDefinition[] | null;
   /** Evaluated over the variables of the called process; null: all of them become variables here. */
   readonly results: readonly CallResultDefinition[] | null;
+  /** All variables go in, or come out, as well. They override this many of the first `params`, or `results`. */
+  readonly paramsUnderAll?: number;
+  readonly resultsUnderAll?: number;
   /** The called process has an id of its own (engine/core/state/called-instance.ts). */
   readonly isInstance?: true;
   readonly reply: ReplyDefinition | null;

@@ -24,6 +24,7 @@ export function readCallActivity(
   const params = readParams(context, element);
   const results = readResults(context, element);
   const reply = readReply(context, element);
+  const [allInputs, allOutputs] = [semanticsOf(element, 'allInputs'), semanticsOf(element, 'allOutputs')];
   return called === null
     ? null
     : {
@@ -33,6 +34,8 @@ export function readCallActivity(
         binding: readBinding(context, call),
         params: params.length === 0 && !isNone(call, 'input') ? null : params,
         results: results.length === 0 && !isNone(call, 'output') ? null : results,
+        ...(allInputs && { paramsUnderAll: Number(attributeOf(allInputs, 'after')) }),
+        ...(allOutputs && { resultsUnderAll: Number(attributeOf(allOutputs, 'after')) }),
         reply,
         ...(semanticsOf(element, 'calledInstance') === null ? {} : { isInstance: true }),
       };

@@ -145,18 +145,55 @@ function mapDirection(
   });
   if (direction === 'out') keepLocalOutputs(context, draft, elements);
   else given.push(...inheritedKey(context, draft));
-  const mappings = lastOfEach(context, given, all.length > 0);
   const passesLocals =
     direction === 'in' && all.length > 0 && all.every((element) => isLocal(context, element));
-  const locals = passesLocals ? localNames(context, draft, mappings) : [];
-  passInputs(context, draft, locals);
   const inherits = direction === 'in' && isSet(context, draft, 'inheritVariables');
-  if ((all.length > 0 && !passesLocals) || inherits) {
-    if (direction === 'in') addInputs(context, draft, mappings);
-    else if (draft.hasQ('local') && mappings.length > 0) refuseLocal(context, draft);
-    else addOutputs(context, draft, mappings);
+  const hasAll = (all.length > 0 && !passesLocals) || inherits;
+  if (hasAll && given.length === 0) return 'all';
+  if (hasAll && direction === 'out' && draft.hasQ('local')) {
+    refuseLocal(context, draft);
     return 'all';
   }
+  const at = made(context, draft.base, '');
+  if (
+    hasAll &&
+    !isCorrected(
+      context,
+      'camunda7-readings',
+      at,
+      'the mappings beside variables="all" set variables of the call activity',
+    )
+  ) {
+    (direction === 'in' ? addInputs : addOutputs)(context, draft, given);
+    return 'all';
+  }
+  const mappings = lastOfEach(context, given);
+  const locals = passesLocals ? localNames(context, draft, mappings) : [];
+  passInputs(context, draft, locals);
+  if (hasAll) {
+    const position = elements.findLastIndex((element) => all.includes(element));
+    // A business key is no variable there, so nothing overrides it.
+    const isUnder = ({ element }: VariableMapping): boolean =>
+      elements.slice(0, Math.max(position, 0)).includes(element) &&
+      attributeOf(element, 'businessKey') === null;
+    const under = mappings.filter(isUnder);
+    const after = { ...at, text: String(under.length) };
+    draft.addExtension(
+      context.make.semantics(direction === 'in' ? 'allInputs' : 'allOutputs', at, { after }),
+    );
+    addNamed(context, draft, direction, [...under, ...mappings.filter((mapping) => !isUnder(mapping))]);
+    return 'all';
+  }
+  addNamed(context, draft, direction, mappings);
+  return mappings.length + locals.length === 0 ? 'none' : 'some';
+}
+
+function addNamed(
+  context: DialectContext,
+  draft: ElementDraft,
+  direction: 'in' | 'out',
+  mappings: readonly VariableMapping[],
+): void {
   for (const { target, source, element } of mappings) {
     const at = made(context, element, '');
     draft.addExtension(
@@ -165,19 +202,14 @@ function mapDirection(
         : context.make.q('output', at, { variable: target, expression: source }),
     );
   }
-  return mappings.length + locals.length === 0 ? 'none' : 'some';
 }
 
-/**
- * Camunda 7 puts the mappings into one map, so the last with a target counts.
- * @param isInOrder they run one after the other, which earlier releases accepted
- */
+/** Camunda 7 puts the mappings into one map, so the last with a target counts. */
 function lastOfEach(
   context: DialectContext,
   mappings: readonly VariableMapping[],
-  isInOrder: boolean,
 ): readonly VariableMapping[] {
-  if (isInOrder || !hasBehaviour(context, 'camunda7-readings')) return mappings;
+  if (!hasBehaviour(context, 'camunda7-readings')) return mappings;
   return [...new Map(mappings.map((mapping) => [mapping.target.text, mapping])).values()];
 }
 

@@ -5,13 +5,13 @@
  */
 import { firstNodesOf, type CallActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
-import { ownProperty, type Context } from '../../../definitions/values/value.ts';
+import { ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { aliasText } from '../data/aliases.ts';
 import { bindingAt, whichIsMissing } from '../data/call-binding.ts';
 import { returnedVariables } from '../data/camunda7-variables.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
-import { assign, assignAll, ownContext, visibleContext } from '../data/scope-variables.ts';
+import { assignAll, ownContext, visibleContext } from '../data/scope-variables.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { graphOf } from '../state/graph.ts';
@@ -30,12 +30,14 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
   if (processId === null) return 'done';
   const { deploymentId, process } = resolve(step, token, node, processId);
   checkDepth(token);
-  const given: Context =
+  const named = (node.params ?? []).map(({ name, expression }): Entry => [
+    name,
+    evaluateCopy(step, token, expression),
+  ]);
+  const given =
     node.params === null
       ? visibleContext(token.scope)
-      : Object.fromEntries(
-          node.params.map(({ name, expression }) => [name, evaluateCopy(step, token, expression)]),
-        );
+      : withAll(named, node.paramsUnderAll, () => visibleContext(token.scope));
   const declared = Object.fromEntries([...process.variables.keys()].map((name) => [name, null]));
   const graph = graphOf(process);
   const position = step.placement?.takeInside(token);
@@ -63,13 +65,23 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
   return 'waits';
 }
 
+type Entry = readonly [name: string, value: Value];
+
+/** @param under how many of the named values `all` overrides. Undefined: there are only the named ones. */
+function withAll(named: readonly Entry[], under: number | undefined, all: () => Context): Context {
+  return Object.fromEntries(
+    under === undefined ? named : [...named.slice(0, under), ...Object.entries(all()), ...named.slice(under)],
+  );
+}
+
 /** A call must name the key: one that only comes along with all variables is the caller's. A sensitive key is not listed. */
 function givenBusinessKey(
   token: LiveToken,
-  { params, data }: CallActivity,
+  { params, paramsUnderAll, data }: CallActivity,
   called: LiveScope,
 ): string | null {
-  if (params === null && !data.locals.includes(BUSINESS_KEY)) return null;
+  const names = [...data.locals, ...(params ?? []).map(({ name }) => name)];
+  if ((params === null || paramsUnderAll !== undefined) && !names.includes(BUSINESS_KEY)) return null;
   const isSensitive = [token.scope, called].some(({ graph: { process } }) =>
     [BUSINESS_KEY, ANYTHING].some((name) => process.sensitiveNames?.has(name) === true),
   );
@@ -85,12 +97,15 @@ export function takeResults(step: Step, token: LiveToken, node: CallActivity): v
   if (node.results === null) {
     assignAll(token.scope, returnedVariables(token.scope, node, called));
   } else {
-    const values = node.results.map(({ variable, expression }) => {
+    const values = node.results.map(({ variable, expression }): Entry => {
       const value =
         expression === null ? ownContext(called) : evaluateCopy(step, siteOf(called, node.id), expression);
-      return { variable, value };
+      return [variable, value];
     });
-    for (const { variable, value } of values) assign(token.scope, variable, value);
+    assignAll(
+      token.scope,
+      withAll(values, node.resultsUnderAll, () => returnedVariables(token.scope, node, called)),
+    );
   }
   step.removeScope(called, 'completed');
 }

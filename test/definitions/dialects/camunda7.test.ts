@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { mappingsOf, nodeOf } from '../bpmn/model-of.ts';
-import { assertCalls, compileVendor, node, vendorFile, vendorProcess } from './vendor-file.ts';
+import { assertCalls, compileVendor, instanceOf, node, vendorFile, vendorProcess } from './vendor-file.ts';
 
 const external = 'camunda:type="external" camunda:topic="pay"';
 
@@ -224,11 +224,36 @@ describe('a call of Camunda 7', () => {
     ]);
   });
 
-  test('gives everything, and what it maps besides', () => {
-    const all =
-      '<camunda:in variables="all"/><camunda:in source="a" target="b"/><camunda:out variables="all"/>';
-    const data = { locals: ['b'], inputs: ['a -> b'], outputs: [] };
-    assert.deepEqual(callOf(all, 'camunda:calledElementBinding="latest"'), [null, null, data, 'latest']);
+  test('gives and takes everything, and what it maps besides, of which the later counts', () => {
+    const called = '<bpmn:process id="q" isExecutable="true"><bpmn:startEvent id="qs"/></bpmn:process>';
+    const map = (direction, source, target) =>
+      `<camunda:${direction} source="${source}" target="${target}"/>`;
+    const [allIn, allOut] = ['in', 'out'].map((direction) => `<camunda:${direction} variables="all"/>`);
+    const resultOf = (mappings, options) =>
+      instanceOf(
+        vendorFile(node('callActivity', 'calledElement="q"', mappings.join(''))).replace(
+          '</bpmn:process>',
+          `$&${called}`,
+        ),
+        options,
+      ).start({ variables: { a: 1, b: 2 } }).variables;
+    const roundTrip = [allIn, map('in', 'a', 'c'), map('out', 'c', 'c')];
+    assert.deepEqual(resultOf(roundTrip), { a: 1, b: 2, c: 1 });
+    assert.deepEqual(resultOf(roundTrip, { edition: 2 }), { a: 1, b: 2 });
+    assert.deepEqual(resultOf([allIn, map('in', 'a', 'b'), map('in', 'b', 'a'), allOut]), { a: 2, b: 1 });
+    assert.deepEqual(resultOf([map('in', 'a', 'b'), map('in', 'a', 'c'), allIn, allOut]), {
+      a: 1,
+      b: 2,
+      c: 1,
+    });
+    assert.deepEqual(resultOf([map('in', 'a', 'c'), map('out', 'none', 'c'), allOut, map('out', 'a', 'b')]), {
+      a: 1,
+      b: null,
+      c: 1,
+    });
+    const input =
+      '<camunda:inputOutput><camunda:inputParameter name="x">y</camunda:inputParameter></camunda:inputOutput>';
+    assert.equal(resultOf([input, allIn, map('in', 'x', 'c'), map('out', 'c', 'c')]).c, 'y');
   });
 
   test('may name the process by an expression', () => {
