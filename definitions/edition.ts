@@ -261,7 +261,7 @@ export const behaviours = {
   },
   'camunda7-readings': {
     since: 3,
-    now: 'In a Camunda 7 file, a script without a language is JUEL, a blank `class` or `expression` says nothing, a value without a result variable is not kept, and every input parameter is local. Repeated mappings and error handlers, a loop marker without a condition, a duration written as a cycle, a compensation boundary event without a handler, `decisionResult`, input parameters of events, and boundary events of event sub-processes, are accepted.',
+    now: 'In a Camunda 7 file, a script without a language is JUEL, a blank `class` or `expression` says nothing, a value without a result variable is not kept, and every input parameter is local. The mappings of a call beside `variables="all"` count in their order and set nothing in the caller. Repeated mappings and error handlers, a loop marker without a condition, a duration written as a cycle, a compensation boundary event without a handler, `decisionResult`, input parameters of events, and boundary events of event sub-processes, are accepted.',
     before:
       'Such a script is FEEL, a blank attribute counts, a context becomes variables, and an input whose name FEEL must quote is a variable of the process. The rest is refused.',
   },
@@ -277,7 +277,7 @@ export const behaviours = {
   },
   'code-as-work': {
     since: 3,
-    now: 'The task for code of Camunda 7 describes that code, and a variable that its worker names is the result variable. Simple scripts and HTTP connectors are translated, and `package.yaml` may have `scripts`, `connectors` and `code-channel`.',
+    now: 'The task for code of Camunda 7 describes that code, and a variable that its worker names is the result variable. Task listeners, and execution listeners among mappings, in loops and on gateways, run. Simple scripts and HTTP connectors are translated, and `package.yaml` may have `scripts`, `connectors` and `code-channel`.',
     before: 'The whole answer is the result variable. The rest is refused.',
   },
   'kept-listeners': {

@@ -6,6 +6,7 @@ import { dialectCodes } from '../../definitions/dialects/codes.ts';
 import { lintFile } from '../../definitions/lint/file.ts';
 import { findingCodes } from '../../definitions/lint/finding-codes.ts';
 import { remedyOf } from '../../definitions/lint/format.ts';
+import type { FlowNode } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { CodeFacts, CodeWork } from '../../definitions/model/vendor-model.ts';
 import { callsOf } from '../../definitions/package/calls.ts';
@@ -213,18 +214,26 @@ function assessed(
   };
 }
 
+/** The code of a task, or that of a user task's listeners. */
+function codeOf(node: FlowNode): readonly { node: FlowNode; code: CodeWork }[] {
+  const calls = node.kind === 'userTask' ? (node.listeners ?? []).map(({ job }) => job) : [node];
+  return calls.flatMap((call) =>
+    'job' in call && call.job.code !== undefined ? { node, code: call.job.code } : [],
+  );
+}
+
 function handlersOf(packages: ReadonlyMap<string, PackageModel>): readonly Handler[] {
   const handlers = new Map<string, Handler>();
   for (const [file, { processes }] of packages) {
     for (const process of processes.values()) {
-      for (const node of process.nodes.values()) {
-        const code: CodeWork | undefined = 'job' in node ? node.job.code : undefined;
-        if (code === undefined) continue;
+      for (const { node, code } of [...process.nodes.values()].flatMap(codeOf)) {
         const { facts } = code;
         // The worker of worker-skeletons.ts finds a handler in the same way.
         const target = facts.class ?? facts.bean;
         const key =
-          target === undefined ? `${process.id}/${node.id}` : [target, facts.method ?? []].flat().join('#');
+          target === undefined
+            ? `${process.id}/${facts.listener ?? node.id}`
+            : [target, facts.method ?? []].flat().join('#');
         const operands = code.operands.map(({ group, name, text }) => ({ group, name, text }));
         const use = {
           file,

@@ -24,6 +24,20 @@ export interface Work {
   readonly fields?: Readonly<Record<string, Operand>>;
   readonly inputs?: Readonly<Record<string, Operand>>;
   readonly resultVariable?: string;
+  /** Of a listener. */
+  readonly event?: string;
+  readonly element?: string;
+  /** Of a task listener. To change the task, return \`{ '@result': { corrections: { assignee: 'ada' } } }\`. */
+  readonly listener?: string;
+  readonly task?: {
+    readonly id: string;
+    readonly assignee: string | null;
+    readonly candidateUsers: readonly string[];
+    readonly candidateGroups: readonly string[];
+    readonly dueDate: string | null;
+    readonly followUpDate: string | null;
+    readonly priority: number;
+  };
 }
 
 export type Variables = Record<string, unknown>;
@@ -83,7 +97,7 @@ const handlers = new Map([${paths.map((_, index) => `handlers${index}`).join(', 
 async function handle(task: Task): Promise<Variables> {
   const work = JSON.parse(task.headers['${CODE_HEADER}'] ?? '{}') as Work;
   const target = work.class ?? work.bean;
-  const key = target === undefined ? \`\${task.processId}/\${task.elementId}\` : [target, work.method ?? []].flat().join('#');
+  const key = target === undefined ? \`\${task.processId}/\${work.listener ?? task.elementId}\` : [target, work.method ?? []].flat().join('#');
   const handler = handlers.get(key);
   if (handler === undefined) throw new NonRetryableError(\`there is no handler for \${key}\`);
   const variables = await handler(task as Task<Variables>, work);

@@ -6,6 +6,7 @@ import { channelNameFault } from '../bpmn/q-values.ts';
 import { Report } from '../bpmn/report.ts';
 import type { RequiredVariables } from '../bpmn/required-variables.ts';
 import { type Edition, type Behaviour, hasBehaviour, keptMeaning } from '../edition.ts';
+import type { CodeFacts } from '../model/vendor-model.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { madeFor, type Written } from '../xml/source-text.ts';
@@ -77,7 +78,9 @@ export interface DialectContext {
   /** The value is an output parameter that can read `decisionResult`. */
   readonly hasDecisionResult?: boolean;
   /** Of the listener that is being translated. */
-  readonly listener?: { readonly event: string; readonly element: string };
+  readonly listener?: Pick<CodeFacts, 'event' | 'element' | 'listener'>;
+  /** What `execution.currentActivityId` means, where that is not the id of the element that evaluates it. */
+  readonly activityId?: string;
   readonly edition: Edition;
   /** The elements beside the processes, by id, as written. */
   readonly roots: ReadonlyMap<string, XmlElement>;

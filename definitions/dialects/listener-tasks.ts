@@ -4,6 +4,7 @@
  * A listener blocks its element, and so does such a task. What differs is told in a warning; where no
  * task can stand for the listener, it is refused.
  */
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { FLOW_NODES } from '../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { bpmnChildren } from '../bpmn/read/context.ts';
@@ -11,35 +12,69 @@ import { hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { trimmed, writtenText } from '../xml/source-text.ts';
+import {
+  flowsAt,
+  isJoin,
+  leavesEventGateway,
+  type ListenerPlace,
+  otherPlaceOf,
+  runsAllListeners,
+  type Side,
+} from './camunda7/listener-places.ts';
 import { camunda7 } from './camunda7/registry.ts';
 import { bindScript } from './camunda7/scripts.ts';
 import { bindCode } from './camunda7/tasks.ts';
-import { type DialectContext, labelOf, made, quietly, warnOfDifference } from './dialect-context.ts';
+import {
+  type DialectContext,
+  isCorrected,
+  labelOf,
+  made,
+  quietly,
+  readsAsCamunda7,
+  warnOfDifference,
+} from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
+import { silence } from './task-drafts.ts';
 import { camundaElements, ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
 import { bindJob } from './zeebe/jobs.ts';
-import { enclose, needsOwnScope, scopeObstacleOf } from './zeebe/listener-scope.ts';
+import { enclose, isScopeOf, needsOwnScope, scopeObstacleOf, writtenIdOf } from './zeebe/listener-scope.ts';
 
-export type Side = 'before' | 'after';
+/** The listeners of a gateway that run on one of its flows, each with that gateway. */
+type FlowListeners = Map<string | null, (readonly [XmlElement, XmlElement])[]>;
+type OnFlows = Readonly<Record<'incoming' | 'outgoing', FlowListeners>>;
 
-/** Whether the element is a listener of Camunda 7 that `addListenerTasks` runs or reports. */
+/** Whether the element is a listener of Camunda 7 that `addListenerTasks` or `mapCodeListeners` runs or reports. */
 export function becomesTask(context: DialectContext, listener: XmlElement): boolean {
+  const { listeners, unboundTasks } = context;
   const isRead =
-    hasBehaviour(context, 'listeners') &&
-    context.isCamunda7 &&
-    (context.listeners === 'refuse' || hasBehaviour(context, 'kept-listeners'));
+    listener.localName === 'taskListener'
+      ? runsAllListeners(context) && unboundTasks === 'external-task' && listeners !== 'ignore'
+      : listener.localName === 'executionListener' &&
+        hasBehaviour(context, 'listeners') &&
+        context.isCamunda7 &&
+        (listeners === 'refuse' || hasBehaviour(context, 'kept-listeners'));
   return (
     isRead &&
-    listener.localName === 'executionListener' &&
     isOfCamunda7(listener) &&
     (['class', 'delegateExpression', 'expression'].some((name) => attributeOf(listener, name) !== null) ||
       ownChildren(listener, 'script').length > 0)
   );
 }
 
+/** Camunda 7 refuses such a listener too. */
+export function refuseBlank(context: DialectContext, task: ElementDraft, listener: XmlElement): void {
+  silence(context, task);
+  const message = `this ${listener.name} names no class or bean; name one, or remove the listener`;
+  context.report.error('SUTRA.DIALECT.VALUE_INVALID', listener, message);
+}
+
 function bindListener(context: DialectContext, task: ElementDraft, listener: XmlElement): void {
   const [script] = ownChildren(listener, 'script');
-  if (bindCode(context, task, listener, ownAttribute) || script === undefined) return;
+  if (bindCode(context, task, listener, ownAttribute)) return;
+  if (script === undefined) {
+    refuseBlank(context, task, listener);
+    return;
+  }
   bindScript(context, task, {
     format: attributeOf(script, 'scriptFormat') ?? '',
     text: trimmed(writtenText(context.document, script)),
@@ -65,53 +100,98 @@ function isOfCamunda7({ namespace }: XmlElement): boolean {
   return camunda7.namespaces.includes(namespace);
 }
 
-/** Adds the tasks for the listeners of the scope's flow nodes, and for those of a process itself. */
+/** Adds the tasks for the listeners of the scope's flow nodes, and for those with which a process or event sub-process starts. */
 export function addListenerTasks(context: DialectContext, scope: ElementDraft): void {
   if (!(context.isCamunda7 || context.isCamunda8)) return;
-  const nodes = scope.children.filter(({ namespace }) => namespace === BPMN_NAMESPACE);
-  const ofProcess = scope.localName === 'process' ? listenersOf(context, scope.base) : [];
-  const atStart = ofProcess.filter((listener) => {
+  const children = scope.children.filter(({ namespace }) => namespace === BPMN_NAMESPACE);
+  const isProcess = scope.localName === 'process';
+  const own = listenersOf(context, scope.base, (each) => isProcess || runsInside(context, scope.base, each));
+  const atStart = own.filter((listener) => {
     const isStart = eventTypeOf(context, listener) === 'start';
     if (!isStart) refuseListener(context, scope.base, listener, 'a process has only start listeners here');
     return isStart;
   });
-  for (const node of nodes) {
-    if (node.localName === 'sequenceFlow') addTasksOnFlow(context, scope, node);
-    else addTasksOf(context, scope, node, node.localName === 'startEvent' ? atStart : []);
-  }
+  const onFlows: OnFlows = { incoming: new Map(), outgoing: new Map() };
+  const isFlow = ({ localName }: XmlElement): boolean => localName === 'sequenceFlow';
+  for (const node of children.filter((child) => !isFlow(child)))
+    addTasksOf(context, scope, node, node.localName === 'startEvent' ? atStart : [], onFlows);
+  for (const flow of children.filter(isFlow)) addTasksOnFlow(context, scope, flow, onFlows);
 }
 
-/** @param ofProcess listeners that run after the node, before its own */
+/** No flow leads to an event sub-process, so its start listeners follow its start event. */
+function runsInside(context: DialectContext, node: XmlElement, listener: XmlElement): boolean {
+  return (
+    attributeOf(node, 'triggeredByEvent') === 'true' &&
+    runsAllListeners(context) &&
+    isOfCamunda7(listener) &&
+    eventTypeOf(context, listener) === 'start'
+  );
+}
+
+/** `inner`: inside of a sub-process around the node. A text in `obstacle`: why the listener cannot run. */
+type Placing = { readonly place: ListenerPlace; readonly isInner: boolean } | { readonly obstacle: string };
+
+function placingOf(
+  context: DialectContext,
+  scope: ElementDraft,
+  node: XmlElement,
+  listener: XmlElement,
+): Placing {
+  const eventType = eventTypeOf(context, listener);
+  if (!isOfCamunda7(listener)) {
+    const place = sideOf(node, eventType);
+    const isInner = eventType !== 'beforeAll' && needsOwnScope(node);
+    // The sub-process must stand where a task before the element could.
+    const obstacle = isInner
+      ? (obstacleOf(scope, node, eventType, 'before') ?? scopeObstacleOf(scope, node))
+      : obstacleOf(scope, node, eventType, place);
+    return obstacle === null ? { place, isInner } : { obstacle };
+  }
+  if (isAmongMappings(context, scope, node, eventType) && !isApartFromMappings(node, listener))
+    return { obstacle: 'the element has mappings or a loop' };
+  const side = /^(?:start|boundary)Event$/.test(node.localName) ? 'after' : sideOf(node, eventType);
+  const obstacle = obstacleOf(scope, node, eventType, side);
+  if (obstacle === null) return { place: side, isInner: false };
+  const place = runsAllListeners(context) ? otherPlaceOf(scope, node, eventType) : null;
+  return place === null ? { obstacle } : { place, isInner: false };
+}
+
+/** @param ofScope listeners that run after the node, before its own */
 function addTasksOf(
   context: DialectContext,
   scope: ElementDraft,
   node: XmlElement,
-  ofProcess: readonly XmlElement[],
+  ofScope: readonly XmlElement[],
+  onFlows: OnFlows,
 ): void {
-  const outer: Record<Side, XmlElement[]> = { before: [], after: [...ofProcess] };
+  const outer: Record<Side, XmlElement[]> = { before: [], after: [...ofScope] };
   const inner: Record<Side, XmlElement[]> = { before: [], after: [] };
-  for (const listener of listenersOf(context, node)) {
-    const eventType = eventTypeOf(context, listener);
-    const side =
-      isOfCamunda7(listener) && /^(?:start|boundary)Event$/.test(node.localName)
-        ? 'after'
-        : sideOf(node, eventType);
-    const isApart = isApartFromMappings(node, listener);
-    const isInner = eventType !== 'beforeAll' && needsOwnScope(node) && !isApart;
-    // The sub-process must stand where a task before the element could.
-    const obstacle =
-      (isApart ? null : mappingObstacleOf(node, listener, eventType)) ??
-      (isInner
-        ? (obstacleOf(scope, node, eventType, 'before') ?? scopeObstacleOf(scope, node))
-        : obstacleOf(scope, node, eventType, side));
-    if (obstacle === null) (isInner ? inner : outer)[side].push(listener);
-    else refuseListener(context, node, listener, obstacle);
+  // Both kinds may stand on one side of the node, where those for its start come first.
+  const rankOf = (listener: XmlElement): number =>
+    Number(readsAsCamunda7(context) && eventTypeOf(context, listener) === 'end');
+  const listeners = listenersOf(context, node, (listener) => !runsInside(context, node, listener));
+  for (const listener of listeners.toSorted((one, other) => rankOf(one) - rankOf(other))) {
+    const placing = placingOf(context, scope, node, listener);
+    if ('obstacle' in placing) refuseListener(context, node, listener, placing.obstacle);
+    else if (placing.place === 'before' || placing.place === 'after')
+      (placing.isInner ? inner : outer)[placing.place].push(listener);
+    else {
+      for (const flow of flowsAt(scope, node, placing.place === 'incoming' ? 'targetRef' : 'sourceRef'))
+        getOrAdd(onFlows[placing.place], attributeOf(flow, 'id'), () => []).push([node, listener]);
+    }
   }
   const insert = (into: ElementDraft, at: XmlElement, sides: typeof outer): void => {
     for (const side of ['before', 'after'] as const) {
       const tasks = sides[side].map((listener, index) => {
         const id = `${attributeOf(at, 'id') ?? ''}.${side}.${index + 1}`;
-        return taskOf(context, node, listener, id, sides === inner);
+        const isOfEventScope = scope.localName !== 'process' && ofScope.includes(listener);
+        return taskOf(
+          context,
+          isOfEventScope ? scope.base : node,
+          listener,
+          id,
+          sides === inner || isScopeOf(scope, node),
+        );
       });
       if (tasks.length > 0) insertTasks(context, into, at, side, tasks);
     }
@@ -123,30 +203,59 @@ function addTasksOf(
   insert(scope, isEnclosed ? enclose(context, scope, node, fill) : node, outer);
 }
 
-/** The flow keeps its id and its condition, and leads to the first task. */
-function addTasksOnFlow(context: DialectContext, scope: ElementDraft, flow: XmlElement): void {
+/** The flow keeps its id and its condition, and leads to the first task. The tasks beside its ends are in place by now. */
+function addTasksOnFlow(
+  context: DialectContext,
+  scope: ElementDraft,
+  flow: XmlElement,
+  onFlows: OnFlows,
+): void {
   const id = attributeOf(flow, 'id');
-  const target = attributeOf(flow, 'targetRef') ?? '';
-  const tasks = listenersOf(context, flow).flatMap((listener, index) => {
-    const sourceId = attributeOf(flow, 'sourceRef');
-    const isRace = scope.bpmn('eventBasedGateway').some((gateway) => attributeOf(gateway, 'id') === sourceId);
-    if (isOfCamunda7(listener) && id !== null && !isRace)
-      return [taskOf(context, flow, listener, `${id}.take.${index + 1}`, false)];
+  const all = [
+    ...(onFlows.outgoing.get(id) ?? []),
+    ...listenersOf(context, flow).map((listener) => [flow, listener] as const),
+    ...(onFlows.incoming.get(id) ?? []),
+  ];
+  const tasks = all.flatMap(([holder, listener], index) => {
+    if (isOfCamunda7(listener) && id !== null && !leavesEventGateway(scope, flow))
+      return [taskOf(context, holder, listener, `${id}.take.${index + 1}`, false)];
     refuseListener(context, flow, listener, 'no task can stand on this flow');
     return [];
   });
-  const node = scope.children.find((child) => tasks.length > 0 && attributeOf(child, 'id') === target);
+  if (tasks.length === 0) return;
+  const byId = (wanted: string | null): XmlElement | undefined =>
+    scope.children.find((child) => attributeOf(child, 'id') === wanted);
+  const [written, current] = [flow, byId(id) ?? flow].map((each) => attributeOf(each, 'targetRef'));
+  const writtenAt = (wanted: string | null | undefined): number =>
+    scope.base.children.findIndex((child) => attributeOf(child, 'id') === wanted);
+  // Release 0.2.0 lost the flow if its target came first in the file and had a start listener.
+  const isLost =
+    written !== current &&
+    writtenAt(written) < writtenAt(id) &&
+    !isCorrected(
+      context,
+      'camunda7-readings',
+      made(context, flow, ''),
+      'the listeners of this flow do not run',
+    );
+  const node = byId((isLost ? written : current) ?? '');
   if (node !== undefined) insertTasks(context, scope, node, 'before', tasks, id);
 }
 
-function listenersOf(context: DialectContext, element: XmlElement): readonly XmlElement[] {
+/** Those that run. One that the package leaves out is reported, unless it is not wanted here. */
+export function listenersOf(
+  context: DialectContext,
+  element: XmlElement,
+  isWanted: (listener: XmlElement) => boolean = () => true,
+): readonly XmlElement[] {
   const listeners = context.listeners === 'ignore' ? null : zeebeElement(element, 'executionListeners');
   // Camunda 7 ignores the listeners of other elements, such as data objects.
   const isRun = [...FLOW_NODES, 'process', 'sequenceFlow'].includes(element.localName);
   return [
-    ...(listeners === null ? [] : ownChildren(listeners, 'executionListener')),
+    ...(listeners === null ? [] : ownChildren(listeners, 'executionListener')).filter(isWanted),
     ...(isRun ? camundaElements(element, 'executionListener') : []).filter(
-      (listener) => becomesTask(context, listener) && isKept(context, element, listener),
+      (listener) =>
+        isWanted(listener) && becomesTask(context, listener) && isKept(context, element, listener),
     ),
   ];
 }
@@ -155,16 +264,27 @@ function eventTypeOf(context: DialectContext, listener: XmlElement): string {
   return ownAttribute(context, listener, isOfCamunda7(listener) ? 'event' : 'eventType')?.text ?? '';
 }
 
-/** Camunda 7 runs listeners between the input and output mappings, and for each instance of a loop. */
-function mappingObstacleOf(node: XmlElement, listener: XmlElement, eventType: string): string | null {
-  const hasOutputs = eventType === 'end' && bpmnChildren(node, 'dataOutputAssociation').length > 0;
-  return isOfCamunda7(listener) && (hasOutputs || needsOwnScope(node))
-    ? 'the element has mappings or a loop'
-    : null;
+/** Whether the node has mappings or a loop that belong around the listener, and that camunda7/listener-scopes.ts could not move. */
+function isAmongMappings(
+  context: DialectContext,
+  scope: ElementDraft,
+  node: XmlElement,
+  eventType: string,
+): boolean {
+  if (!runsAllListeners(context))
+    return (
+      needsOwnScope(node) || (eventType === 'end' && bpmnChildren(node, 'dataOutputAssociation').length > 0)
+    );
+  if (isScopeOf(scope, node)) return false;
+  const parameters = camundaElements(node, 'inputOutput').flatMap(({ children }) => children);
+  return (
+    bpmnChildren(node, 'multiInstanceLoopCharacteristics').length > 0 ||
+    parameters.some(({ localName }) => localName === 'inputParameter' || eventType === 'end')
+  );
 }
 
 /** A listener that only sets variables may run outside of the mappings if neither names a variable that the other sets. */
-function isApartFromMappings(node: XmlElement, listener: XmlElement): boolean {
+export function isApartFromMappings(node: XmlElement, listener: XmlElement): boolean {
   const code = attributeOf(listener, 'expression') ?? listener.children[0]?.text ?? '';
   const set = [...code.matchAll(/\bexecution\.setVariable\(\s*['"](\w+)['"]/g)].map(([, name = '']) => name);
   const isLoop = bpmnChildren(node, 'multiInstanceLoopCharacteristics').length > 0;
@@ -192,18 +312,14 @@ export function obstacleOf(
 ): string | null {
   const has = (localName: string): boolean => bpmnChildren(node, localName).length > 0;
   const incoming = flowsAt(scope, node, 'targetRef');
-  const sourceIds = incoming.map((flow) => attributeOf(flow, 'sourceRef'));
-  const isJoin = /^(?:parallel|inclusive)Gateway$/.test(node.localName) && incoming.length > 1;
-  const followsEventGateway = scope
-    .bpmn('eventBasedGateway')
-    .some((gateway) => sourceIds.includes(attributeOf(gateway, 'id')));
+  const followsEventGateway = incoming.some((flow) => leavesEventGateway(scope, flow));
   const isOutsideFlow = ['triggeredByEvent', 'isForCompensation'].some(
     (name) => attributeOf(node, name) === 'true',
   );
   if (!FLOW_NODES.some((kind) => kind === node.localName))
     return 'only activities, events and gateways have listeners';
   if (!['start', 'end', 'beforeAll'].includes(eventType)) return `its event is ${shown(eventType)}`;
-  if (side === 'before' && (incoming.length === 0 || isJoin || followsEventGateway))
+  if (side === 'before' && (incoming.length === 0 || isJoin(scope, node) || followsEventGateway))
     return 'no task can stand before the element';
   const isDeadEnd =
     node.localName.endsWith('Gateway') || has('compensateEventDefinition') || has('linkEventDefinition');
@@ -211,7 +327,9 @@ export function obstacleOf(
     node.localName === 'endEvent' &&
     node.children.some(({ localName }) => localName.endsWith('EventDefinition'));
   const cannotFollow = isDeadEnd || isOutsideFlow || throwsAtEnd;
-  return eventType === 'end' && cannotFollow ? 'no task can stand after the element' : null;
+  return (eventType === 'end' || side === 'after') && cannotFollow
+    ? 'no task can stand after the element'
+    : null;
 }
 
 /** Refuses the listener, or leaves it out if the package says so. */
@@ -234,14 +352,6 @@ export function refuseListener(
       listener,
       `${what}; make it a service task, or say listeners: ignore-unsupported in package.yaml`,
     );
-}
-
-function flowsAt(
-  scope: ElementDraft,
-  node: XmlElement,
-  end: 'sourceRef' | 'targetRef',
-): readonly XmlElement[] {
-  return scope.bpmn('sequenceFlow').filter((flow) => attributeOf(flow, end) === attributeOf(node, 'id'));
 }
 
 /** @param flowId the only flow that gets them. Default: all on that side of the node. */
@@ -297,11 +407,13 @@ function taskOf(
   const task = new ElementDraft(context.make.bpmn('serviceTask', at, { id: at }), []);
   if (isOfCamunda7(listener)) {
     const told = { event: eventTypeOf(context, listener) || 'take', element: attributeOf(node, 'id') ?? '' };
-    bindListener({ ...context, listener: told }, task, listener);
+    const activityId = attributeOf(node, 'sourceRef') ?? told.element;
+    bindListener({ ...context, listener: told, activityId: writtenIdOf(activityId) }, task, listener);
     // It was refused, as code.
     if (task.localName === 'serviceTask' && context.unboundTasks === 'refuse')
       return task.build(context.make, at);
-    const message = `this listener of ${labelOf(node)} runs as the task ${shown(id)}; it does not run when the element is cancelled, and the element's boundary events do not cover it`;
+    const uncovered = isEnclosed ? '' : ", and the element's boundary events do not cover it";
+    const message = `this listener of ${labelOf(node)} runs as the task ${shown(id)}; it does not run when the element is cancelled${uncovered}`;
     warnOfDifference(context, at, message);
     return task.build(context.make, at);
   }

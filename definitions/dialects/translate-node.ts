@@ -19,6 +19,7 @@ import { encloseEvents } from './camunda7/event-inputs.ts';
 import { allowIdleCompensation, mapTimer } from './camunda7/event-readings.ts';
 import { declareError } from './camunda7/root-references.ts';
 import { bindScriptTask } from './camunda7/scripts.ts';
+import { mapCodeListeners } from './camunda7/task-listeners.ts';
 import { bindCamundaWork, hasEventDefinition, isBound } from './camunda7/tasks.ts';
 import { addValueTasks } from './camunda7/worker-values.ts';
 import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from './dialect-context.ts';
@@ -63,6 +64,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   userTask: (context, draft, around) => {
     mapUserTask(context, draft);
     mapTaskListeners(context, draft, around);
+    mapCodeListeners(context, draft, around);
   },
   receiveTask: receive,
   startEvent: beginWithKey,

@@ -15,6 +15,7 @@ import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { Origins, TranslatedDocument } from '../xml/translated-document.ts';
 import { AddedErrors } from './added-errors.ts';
+import { withListenerScopes } from './camunda7/listener-scopes.ts';
 import { siteOfExpression } from './camunda7/worker-values.ts';
 import { checkNames } from './check-names.ts';
 import type { DialectCode } from './codes.ts';
@@ -187,10 +188,11 @@ function translateRoot(context: DialectContext, root: XmlElement): XmlElement {
   return draft.build(context.make, made(context, root, ''));
 }
 
-function translated(context: DialectContext, base: XmlElement, around: readonly XmlElement[]): XmlElement {
-  if (base.namespace !== BPMN_NAMESPACE || base.localName === 'extensionElements') return base;
-  const expression = translateExpression(context, base, () => siteOfExpression(base, around));
+function translated(context: DialectContext, element: XmlElement, around: readonly XmlElement[]): XmlElement {
+  if (element.namespace !== BPMN_NAMESPACE || element.localName === 'extensionElements') return element;
+  const expression = translateExpression(context, element, () => siteOfExpression(element, around));
   if (expression !== null) return expression;
+  const base = withListenerScopes(context, element);
   const draft = new ElementDraft(
     base,
     withFlowRules(context, base).map((child) => translated(context, child, [...around, base])),

@@ -10,7 +10,7 @@ import { isSettingExpression, settingFault, type UserTaskSetting } from '../mode
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, joined, part, trimmed, type Written, writtenText } from '../xml/source-text.ts';
-import { BEAN_CALL, readsBean } from './camunda7/beans.ts';
+import { readsBean } from './camunda7/beans.ts';
 import { type DialectContext, labelOf, leaveToWorker, made, warnOfDifference } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { inlineFormOf } from './inline-forms.ts';
@@ -164,15 +164,17 @@ function readSetting(
   return fault === null ? read : leaveOut(fault);
 }
 
-/** As `tryJuel`, but the worker of a `code-channel` computes what needs a bean. Its task cannot stand inside a loop. */
+/** A method, or a function other than those that ask who is logged in, which no worker can know. */
+const OWN_CALL = /(?<!\w)(?!currentUser(?:Groups)?\()\w+\(/;
+
+/** As `tryJuel`, but the worker of a `code-channel` computes what needs the application's code. */
 function feelOfSetting(context: DialectContext, task: XmlElement, juel: Written): Written | string {
-  const hasSite =
-    context.codeChannel !== null && bpmnChildren(task, 'multiInstanceLoopCharacteristics').length === 0;
-  const site = hasSite ? ({ node: task, side: 'before', parameter: task } as const) : null;
+  const site =
+    context.codeChannel === null ? null : ({ node: task, side: 'before', parameter: task } as const);
   const byWorker = (): Written | null | undefined => leaveToWorker({ ...context, site }, juel, null);
   if (readsBean(context, juel.text)) return byWorker() ?? tryJuel(context, juel);
   const feel = tryJuel(context, juel);
-  return typeof feel === 'string' && BEAN_CALL.test(juel.text) ? (byWorker() ?? feel) : feel;
+  return typeof feel === 'string' && OWN_CALL.test(juel.text) ? (byWorker() ?? feel) : feel;
 }
 
 function syntaxFault({ text }: Written): string | null {

@@ -55,9 +55,12 @@ export interface CodeFacts {
   readonly connector?: string;
   readonly outputs?: Readonly<Record<string, string>>;
   readonly resultVariable?: string;
-  /** Of a listener: `start`, `end` or `take`, and the id of its element. */
+  /** Of a listener: its event as the model names it, and the id of its element. */
   readonly event?: string;
   readonly element?: string;
+  /** Of a task listener: an id that tells it from the others of its user task, and that task as it will be. */
+  readonly listener?: string;
+  readonly task?: Readonly<Record<string, unknown>>;
 }
 
 /** An argument of a method, an injected field or an input of a connector. */

@@ -12,8 +12,10 @@ import {
 import { withUserTaskFacts } from './data/user-task-facts.ts';
 import { attempt } from './execute.ts';
 import { changeTask } from './semantics/task-changes.ts';
-import { listenersAt, type TaskWait } from './semantics/task-listener-jobs.ts';
+import { listenersAt, listenersFor, type TaskWait } from './semantics/task-listener-jobs.ts';
 import type { AdvanceResult } from './state/effect.ts';
+import type { LiveToken } from './state/live-state.ts';
+import type { TaskChange } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { UserTaskCommand } from './state/stimulus.ts';
 
@@ -40,13 +42,8 @@ export function assignUserTask(step: Step, command: StimulusOf<'assignUserTask'>
   const { assignee, user = null } = command;
   const { assignee: _, ...others } = settingsOf(step, wait);
   const token = tokenOf(step, wait);
-  if (step.before.status === 'failed' && listenersAt(token, 'assigning').length > 0)
-    return failedRefusal(step.before);
   const task = assignee === null ? others : { assignee, ...others };
-  attempt(step, token, () => {
-    changeTask(step, token, wait, { event: 'assigning', index: 0, task, user });
-  });
-  return step.finish();
+  return changeSettings(step, token, wait, { event: 'assigning', index: 0, task, user });
 }
 
 /** Changes a task's settings. As an assignment, it also works while the instance has failed. */
@@ -55,8 +52,6 @@ export function updateUserTask(step: Step, command: StimulusOf<'updateUserTask'>
   if (wait.kind !== 'user-task') return wait;
   const { settings, candidate, user = null } = command;
   const token = tokenOf(step, wait);
-  if (step.before.status === 'failed' && listenersAt(token, 'updating').length > 0)
-    return failedRefusal(step.before);
   const facts = { ...settingsOf(step, wait), ...settings };
   if (candidate !== undefined) {
     const { setting, name, isAdded } = candidate;
@@ -66,8 +61,14 @@ export function updateUserTask(step: Step, command: StimulusOf<'updateUserTask'>
     facts[setting] = isAdded ? [...others, name] : others;
   }
   const task = Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== null));
+  return changeSettings(step, token, wait, { event: 'updating', index: 0, task, user });
+}
+
+function changeSettings(step: Step, token: LiveToken, wait: TaskWait, change: TaskChange): AdvanceResult {
+  if (step.before.status === 'failed' && listenersFor(token, wait, change).length > 0)
+    return failedRefusal(step.before);
   attempt(step, token, () => {
-    changeTask(step, token, wait, { event: 'updating', index: 0, task, user });
+    changeTask(step, token, wait, change);
   });
   return step.finish();
 }

@@ -8,7 +8,15 @@ import { assess } from '../../cli/assess/assessment.ts';
 import { modelPaths } from '../../cli/assess/project-files.ts';
 import { reportPage, reportText } from '../../cli/assess/report.ts';
 import { workerFiles } from '../../cli/assess/worker-skeletons.ts';
-import { escaped, external, file, input, io, scriptTask } from '../definitions/dialects/camunda7-file.ts';
+import {
+  escaped,
+  external,
+  file,
+  input,
+  io,
+  script,
+  scriptTask,
+} from '../definitions/dialects/camunda7-file.ts';
 import { node } from '../definitions/dialects/vendor-file.ts';
 import { decisionModel, literal } from '../support/decisions.ts';
 
@@ -31,7 +39,12 @@ describe('an assessment', () => {
     ),
     'script.bpmn': file(scriptTask('groovy', `println "a"\n${HOSTILE}`, `name="${escaped(HOSTILE)}"`)),
     'listens.bpmn': file(
-      node('userTask', '', '<camunda:taskListener event="create" class="com.acme.Notify"/>'),
+      node(
+        'userTask',
+        '',
+        '<camunda:taskListener event="timeout" class="com.acme.Notify"/>' +
+          `<camunda:taskListener event="create">${script('groovy', 'a()')}</camunda:taskListener>`,
+      ),
     ),
     'case.bpmn': file(node('callActivity', 'camunda:caseRef="claim"')),
     '<b>broken.bpmn': '<definitions',
@@ -48,7 +61,8 @@ describe('an assessment', () => {
     );
     const text = reportText(assessment);
     assert.match(text, /case\.bpmn\n +line \d+: .*call a process/s);
-    assert.match(text, /leave out\n +listens\.bpmn\n +line \d+: .*com\.acme\.Notify/);
+    assert.match(text, /leave out\n +listens\.bpmn\n +line \d+: .*"timeout"/);
+    assert.match(text, /p\/n\.create\.1\n +listens\.bpmn:\d+ n \(create listener\)\n +a\(\)/);
     assert.match(text, /com\.acme\.Pay\n.*\n.*\n +field mode = fast/);
     assert.deepEqual(
       [assessment.topics, assessment.hosts, assessment.missing],

@@ -77,6 +77,7 @@ The header \`sutra-work\` of a task for Camunda 7 code is a JSON object. A Camun
 | \`connector\`, \`inputs\`, \`outputs\` | The connector's id and input parameters, and the texts of the output parameters, which the worker sets |
 | \`resultVariable\` | The variable for the result |
 | \`event\`, \`element\` | Of a listener |
+| \`listener\`, \`task\` | Of a task listener: its id, and the user task's \`id\`, \`assignee\`, candidates, dates and \`priority\` |
 
 An argument, field or input has its \`text\`, its \`value\`, and \`variable\` if it is only a variable. It has \`error\` in place of \`value\` if the
 engine cannot evaluate it, as for \`execution\` or a bean, or if the task's values would exceed 32,000 characters.
@@ -87,8 +88,8 @@ that has no such property is the result as a whole.
 With \`unbound-tasks\`, code may also stand in a flow's condition, a parameter, \`camunda:in\`, \`calledElement\`, a loop's collection or cardinality,
 or a timer. A task \`<element>.before.value.1\` then computes it into a variable; for an output, or a condition after an activity, the
 task follows the element. Unlike in Camunda, all such conditions of a gateway are computed. For an input of an activity with a loop, the task runs
-for each item, in a sub-process \`<element>.scope\` that takes the loop. The code is refused where no task can stand, as before a join or at a start
-event, or if an output needs the element's own inputs.
+for each item, in a sub-process \`<element>.scope\` that takes the loop. A user task's settings need a \`code-channel\` for this.
+The code is refused where no task can stand, as before a join, at a start event, or in \`camunda:out\`.
 
 ### Scripts
 
@@ -113,11 +114,15 @@ computed content type or a parameter without a translation is code for a worker.
 ### Listeners
 
 An execution listener runs as a task beside its element, with the id \`<element>.before.1\`, \`<element>.after.1\` or \`<flow>.take.1\`. The
-variables that it sets are not local, and the element's boundary events do not interrupt it. It cannot run at the end of a process, or
-where no task can stand ([camunda8.md](camunda8.md#differences-in-models) lists the cases).
+variables that it sets are not local. An activity with mappings or a loop runs with its listeners in a sub-process \`<element>.scope\`.
+A listener cannot run at the end of a process, or where no task can stand ([camunda8.md](camunda8.md#differences-in-models) lists the cases).
+In Camunda 7, those of a join or an exclusive gateway run on its flows.
 
-In Camunda 8, an activity with input mappings or a loop runs with its listeners in a sub-process \`<element>.scope\`. In Camunda 7 a listener cannot run
-on an activity with a loop, or with mappings unless it only sets variables that they do not use. Nor can a task listener of Camunda 7.
+A task listener of Camunda 7 is always a worker's task, and \`timeout\` is refused. It runs [like one of Camunda 8](camunda8.md#task-listeners), so its user task takes no
+request meanwhile. It may set variables, except on \`delete\`. To change the user task, return the JSON variable \`@result\`, such as
+\`{"corrections": {"assignee": "ada"}}\`. A denied completion keeps its variables.
+
+\`ignore-unsupported\` without a \`code-channel\` leaves out these task listeners, and Camunda 7's listeners in a \`.scope\` or on a gateway's flows.
 
 ## Messages
 
@@ -140,7 +145,7 @@ A name may be an expression, except where a message is sent or starts a process.
   So does a timer whose duration is written as a cycle. A compensation boundary event without a handler is left out.
 - The code of a thrown error or escalation in Camunda 8, and the name of a signal that starts no process, may be an expression.
 - The condition of a default flow is ignored, with a warning. So is one after a parallel or event-based gateway in a Camunda file.
-- In Camunda 7, a flow without a condition is always taken out of an inclusive gateway. Out of an exclusive one without a default flow, it is the default.
+- In Camunda 7, a flow without a condition is always taken out of an inclusive gateway. Out of an exclusive one without a default flow, it is taken last.
 - In a Camunda file, a condition that gives null is an incident.
 
 ## Expressions
@@ -153,7 +158,7 @@ even if FEEL has a function of that name. A variable that does not exist is an i
 ## Data
 
 Input mappings create local variables of the activity. Output mappings write to the scope around it. In Camunda 7 every variable of the result
-leaves the activity as well, except a worker's \`localVariables\`. Of several \`camunda:in\` or \`camunda:out\` with one target, the last counts. A loop's
+leaves the activity as well, except a worker's \`localVariables\`. Of several \`camunda:in\` or \`camunda:out\` that set one variable, the last counts. A loop's
 cardinality beside a collection counts the instances. In jBPM, an input without a source is the text that is written, with \`#{…}\` as JUEL.
 
 A file that uses Zeebe's extensions follows Camunda 8's rules:

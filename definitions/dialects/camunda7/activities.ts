@@ -38,6 +38,7 @@ import {
   type VariableMapping,
 } from '../task-drafts.ts';
 import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from '../vendor-settings.ts';
+import { writtenIdOf } from '../zeebe/listener-scope.ts';
 import { hasDecisionResult } from './decision-rows.ts';
 import { takeEventInputs } from './event-inputs.ts';
 import { feelOfHolder } from './values.ts';
@@ -46,8 +47,10 @@ import { feelOfHolder } from './values.ts';
 export function mapInputOutput(context: DialectContext, draft: ElementDraft, scope?: XmlElement): void {
   const [inputOutput] = camundaElements(draft.base, 'inputOutput');
   if (inputOutput === undefined) return;
-  const inputs = parameters(context, inputOutput, 'inputParameter', draft.base);
-  const after = { ...context, hasDecisionResult: hasDecisionResult(context, draft) };
+  const activityId = writtenIdOf(draft.id);
+  const before = activityId === draft.id ? context : { ...context, activityId };
+  const inputs = parameters(before, inputOutput, 'inputParameter', draft.base);
+  const after = { ...before, hasDecisionResult: hasDecisionResult(context, draft) };
   const outputs = parameters(after, inputOutput, 'outputParameter', draft.base);
   for (const { target } of inputs) {
     if (context.isCamunda7 && !isVariableName(target.text.trim().split('.')[0] ?? ''))

@@ -7,6 +7,7 @@ import type { ElementDraft } from '../element-draft.ts';
 import { JuelFault } from '../juel/fault.ts';
 import { tokensOf } from '../juel/tokens.ts';
 import type { JuelNode } from '../juel/tree.ts';
+import { readsUnprovided } from '../juel/variables.ts';
 import { feelOfValue } from '../juel/written.ts';
 import { parseScript, type Script } from '../script/parse.ts';
 import { scriptLanguageOf } from '../script/tokens.ts';
@@ -34,17 +35,26 @@ export function describeCode(
   code: WrittenCode,
 ): void {
   const plain = (text: string): Written => ({ ...at, text, inside: at.place });
-  const operands = code.operands.map(({ group, name, text, feel }) =>
+  const operands = code.operands.map((operand) =>
     context.make.semantics('codeOperand', at, {
-      group: plain(group),
-      name: plain(name),
-      text: plain(text),
-      expression: feel,
+      group: plain(operand.group),
+      name: plain(operand.name),
+      text: plain(operand.text),
+      expression: isLeftToWorker(context, operand) ? null : operand.feel,
     }),
   );
   draft.addExtension(
     context.make.semantics('codeWork', at, { facts: plain(JSON.stringify(code.facts)) }, operands),
   );
+}
+
+/** Whether the operand's translation would give a wrong value, or would have to be computed during a cancellation, which must not fail. */
+function isLeftToWorker({ listener }: DialectContext, { group, text }: WrittenOperand): boolean {
+  const expressions = group === 'arguments' ? [text] : (text.match(/(?<=[$#]\{)[^}]*/g) ?? []);
+  const code = expressions.join(' ').replaceAll(/'[^']*'|"[^"]*"/g, '');
+  if (readsUnprovided(code)) return true;
+  if (listener?.listener === undefined) return false;
+  return /(?<![\w.])task\b/.test(code) || (listener.event === 'delete' && !/^\s*[\w.]*\s*$/.test(code));
 }
 
 /** `${target.method(…)}` and nothing else. Null: the text is something else. */

@@ -29,7 +29,8 @@ export function mapTimer(context: DialectContext, draft: ElementDraft, around: r
     // No instance exists yet, so the name can only be that of a bean.
     const [name] = isTranslated ? namesIn(time) : [];
     if (name === undefined) continue;
-    const message = `the timer of ${labelOf(event)} reads ${shown(name)}, but a timer that starts instances has no variables or beans; write the time into the model`;
+    const code = context.workerValues.find(({ variable }) => variable === name)?.code.text.trim();
+    const message = `the timer of ${labelOf(event)} reads ${shown(code ?? name)}, but a timer that starts instances has no variables or beans; write the time into the model`;
     refuse(context, 'SUTRA.DIALECT.EXPRESSION_REFUSED', made(context, event, ''), message);
   }
 }

@@ -18,12 +18,13 @@ import {
   type WorkerValue,
 } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
-import { insertTasks, obstacleOf, type Side } from '../listener-tasks.ts';
+import { insertTasks, obstacleOf } from '../listener-tasks.ts';
 import { addInputs, type VariableMapping } from '../task-drafts.ts';
 import { bindUnbound } from '../unbound-work.ts';
 import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from '../vendor-settings.ts';
-import { enclose, scopeObstacleOf } from '../zeebe/listener-scope.ts';
+import { enclose, scopeObstacleOf, writtenIdOf } from '../zeebe/listener-scope.ts';
 import { codeOfExpression, codeOfResource, codeOfScript, type WrittenCode } from './code-work.ts';
+import type { Side } from './listener-places.ts';
 import { feelOfHolder } from './values.ts';
 
 const LOOP = 'multiInstanceLoopCharacteristics';
@@ -94,6 +95,8 @@ function taskOf(
   number: number,
 ): readonly XmlElement[] {
   const { code, format, variable, isOwn, site } = value;
+  // `mapTimer` has refused the timer of such an event.
+  if (node.localName === 'startEvent' && scope.localName === 'process' && site.side === 'before') return [];
   const inputs = inputsFor(context, value);
   const obstacle =
     obstacleOf(scope, node, site.side === 'after' ? 'end' : 'start', site.side) ??
@@ -115,7 +118,7 @@ function taskOf(
     what,
     at: code,
     channel: null,
-    code: () => codeOf(context, value),
+    code: () => codeOf({ ...context, activityId: writtenIdOf(attributeOf(node, 'id') ?? '') }, value),
     result: plain(variable),
   });
   const message = `a worker computes this value in the task ${shown(taskId.text)}, each time ${site.side} ${labelOf(site.node)} and even if the value is not needed`;
@@ -133,7 +136,11 @@ function codeOf(context: DialectContext, { code, format, isResource }: WorkerVal
   return isResource ? codeOfResource(format, code) : codeOfScript(context, format, code);
 }
 
-function mentions(text: string, name: string | null): boolean {
+export function textOf({ text, children }: XmlElement): string {
+  return [text, ...children.map(textOf)].join(' ');
+}
+
+export function mentions(text: string, name: string | null): boolean {
   return text.split(/[^\p{L}\p{N}_]+/u).includes(name ?? ' ');
 }
 
@@ -175,7 +182,6 @@ function localObstacleOf(
 ): string | null {
   const [io] = camundaElements(node, 'inputOutput');
   if (parameter === undefined || io === undefined) return null;
-  const textOf = ({ text, children }: XmlElement): string => [text, ...children.map(textOf)].join(' ');
   const outputs = side === 'after' ? ownChildren(io, 'outputParameter') : [];
   const isRead = outputs
     .slice(outputs.indexOf(parameter) + 1)

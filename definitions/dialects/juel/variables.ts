@@ -34,6 +34,17 @@ const OF_EXECUTION = [
   'hasvariable',
 ];
 
+/** Whether code, without its texts in quotes, reads something of Camunda 7 that is null here. */
+export function readsUnprovided(code: string): boolean {
+  return [...code.matchAll(/(?<![\w.])(\w+)(?:\.(\w+))?/g)].some(([, name = '', member]) =>
+    name === 'execution' ? member !== undefined && !isOfExecution(member) : NOT_PROVIDED.includes(name),
+  );
+}
+
+function isOfExecution(member: string): boolean {
+  return OF_EXECUTION.includes(member.replace(/^get/, '').toLowerCase());
+}
+
 /** @param juel a text that has a translation */
 export function noteVariables(context: DialectContext, juel: Written, whenMissing: WhenMissing): void {
   if (!hasBehaviour(context, 'exact-juel') || !context.isCamunda7) return;
@@ -50,8 +61,7 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
     tell(node.offset, differenceOf(node));
     const member = node.kind === 'property' ? node.name : node.kind === 'method' ? node.method : null;
     if (member !== null && 'base' in node && node.base.kind === 'name' && node.base.name === 'execution') {
-      if (!OF_EXECUTION.includes(member.replace(/^get/, '').toLowerCase()))
-        warn(node.offset, `execution.${member}`);
+      if (!isOfExecution(member)) warn(node.offset, `execution.${member}`);
       if (node.kind === 'method') node.args.forEach(visit);
       noteRead(context, juel, node, whenMissing);
     } else if (node.kind === 'function' && node.name.includes(':')) {

@@ -7,6 +7,7 @@ import { rewritten, stringLiteral, type Written } from '../../xml/source-text.ts
 import { readsBean } from '../camunda7/beans.ts';
 import { type DialectContext, leaveToWorker } from '../dialect-context.ts';
 import { DECISION_RESULT } from './decision-result.ts';
+import { quoted } from './feel-text.ts';
 import type { Replacements } from './paths.ts';
 import { type JuelOptions, translateJuel } from './translate.ts';
 import { noteVariables } from './variables.ts';
@@ -35,7 +36,9 @@ const AFTER_DECISION: Replacements = new Map([...OF_CAMUNDA7, [DECISION_RESULT, 
 
 export function replacementsOf(context: DialectContext): Replacements {
   if (context.hasDecisionResult === true) return AFTER_DECISION;
-  return context.isCamunda7 && hasBehaviour(context, 'variable-names') ? OF_CAMUNDA7 : WITH_BPMN_COUNTS;
+  if (!context.isCamunda7 || !hasBehaviour(context, 'variable-names')) return WITH_BPMN_COUNTS;
+  if (context.activityId === undefined) return OF_CAMUNDA7;
+  return new Map([...OF_CAMUNDA7, ['execution.currentActivityId', quoted(context.activityId)]]);
 }
 
 function optionsOf(context: DialectContext): JuelOptions {

@@ -12,12 +12,23 @@ import { type DialectContext, made } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
 import { ownChildren, zeebeElement } from '../vendor-settings.ts';
 
+export const SCOPE_SUFFIX = '.scope';
+
 const MOVED = ['ioSpecification', 'property', 'dataInputAssociation', 'multiInstanceLoopCharacteristics'];
 
 export function needsOwnScope(node: XmlElement): boolean {
   return ['dataInputAssociation', 'multiInstanceLoopCharacteristics'].some(
     (name) => bpmnChildren(node, name).length > 0,
   );
+}
+
+export function isScopeOf(scope: ElementDraft, node: XmlElement): boolean {
+  return scope.id === `${attributeOf(node, 'id') ?? ''}${SCOPE_SUFFIX}`;
+}
+
+/** The id of the element that the author wrote, for that of its sub-process. */
+export function writtenIdOf(id: string): string {
+  return id.endsWith(SCOPE_SUFFIX) ? writtenIdOf(id.slice(0, -SCOPE_SUFFIX.length)) : id;
 }
 
 /** Why the sub-process would change what the activity does; null: it would not. */
@@ -55,7 +66,7 @@ export function enclose(
   const { make } = context;
   const nodeId = attributeOf(node, 'id') ?? '';
   const text = (value: string): Written => made(context, node, value);
-  const [id, start, end] = [text(`${nodeId}.scope`), text(`${nodeId}.start`), text(`${nodeId}.end`)];
+  const [id, start, end] = [text(nodeId + SCOPE_SUFFIX), text(`${nodeId}.start`), text(`${nodeId}.end`)];
   const isOneOf = (names: readonly string[], { namespace, localName }: XmlElement): boolean =>
     namespace === BPMN_NAMESPACE && names.includes(localName);
   const activity = new ElementDraft(node, node.children);
@@ -82,7 +93,8 @@ export function enclose(
     ],
   );
   fill(inside);
-  const subProcess = inside.build(make, id);
+  // Copies of it, which have no origin, stand at the node too.
+  const subProcess = { ...inside.build(make, id), offset: node.offset };
   scope.changeChildren((child) => {
     if (attributeOf(child, 'id') === nodeId) return subProcess;
     if (!isOneOf(['sequenceFlow', 'boundaryEvent'], child)) return child;

@@ -3,6 +3,7 @@ import { bpmnChildren } from '../../bpmn/read/context.ts';
 import { TASK_LISTENER_EVENTS, type TaskListenerEvent } from '../../model/user-task.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
+import type { Written } from '../../xml/source-text.ts';
 import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
 import { refuseListener } from '../listener-tasks.ts';
@@ -49,19 +50,27 @@ export function mapTaskListeners(
     }
     const job = new ElementDraft(context.make.bpmn('serviceTask', at), []);
     bindJob(context, job, listener, draft.base);
-    draft.addExtension(
-      context.make.semantics('taskListener', at, { event: { ...at, text: event } }, [
-        job.build(context.make, at),
-      ]),
-    );
+    addTaskListener(context, draft, event, job, at);
     const difference = DIFFERENCES[event];
     if (difference !== null)
       warnOfDifference(context, at, `this listener of ${labelOf(draft.base)} ${difference}`);
   }
 }
 
+export function addTaskListener(
+  { make }: DialectContext,
+  task: ElementDraft,
+  event: TaskListenerEvent,
+  job: ElementDraft,
+  at: Written,
+): void {
+  task.addExtension(
+    make.semantics('taskListener', at, { event: { ...at, text: event } }, [job.build(make, at)]),
+  );
+}
+
 /** A cancellation must not fail, and does not read the instances of a parallel loop. */
-function cancelObstacleOf(
+export function cancelObstacleOf(
   context: DialectContext,
   listener: XmlElement,
   holders: readonly XmlElement[],
@@ -70,6 +79,6 @@ function cancelObstacleOf(
   if (type !== null && constantText(type) === null) return 'a canceling listener needs a fixed type';
   const loops = holders.flatMap((holder) => bpmnChildren(holder, 'multiInstanceLoopCharacteristics'));
   return loops.some((loop) => attributeOf(loop, 'isSequential') !== 'true')
-    ? 'a task in a parallel multi-instance activity cannot have a canceling listener'
+    ? 'a task in a parallel multi-instance activity cannot have a listener for its cancellation'
     : null;
 }

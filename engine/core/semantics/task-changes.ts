@@ -1,9 +1,12 @@
 /**
- * The creation, assignment, update and completion of a user task, each after the listeners that Camunda 8 models have for it.
+ * The creation, assignment, update and completion of a user task, each after its listeners.
  *
  * L1 The listeners of an event run one after the other, each as a call of the task's token. The task takes no command meanwhile.
  * L2 Corrections count once the last listener is done. A listener that denies the change leaves the task as it was.
  * L3 The assignee in the model gets the task after its creation, which is an assignment like any other.
+ * L4 A listener that stands for code sets the variables that it returns. Those of a completion are set before it runs.
+ * L5 Such code sees the model's assignee from the start, and takes an assignment for an update. Its `assigning` listeners
+ *    follow those of any change that gives the task another assignee.
  */
 import {
   CORRECTED_SETTINGS,
@@ -19,29 +22,40 @@ import type { LiveToken } from '../state/live-state.ts';
 import type { TaskChange } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { callTarget, startCall } from './call.ts';
-import { listenerHeaders, listenersAt, taskIdAt, type TaskWait } from './task-listener-jobs.ts';
+import {
+  hasCodeListeners,
+  listenerJob,
+  listenersFor,
+  taskIdAt,
+  type TaskWait,
+} from './task-listener-jobs.ts';
 
 /** Runs the listeners of a task that has just got its wait. @throws ElementFailure */
 export function createWithListeners(step: Step, token: LiveToken): void {
   const wait = token.waits.find(({ kind }) => kind === 'user-task');
   if (wait?.kind !== 'user-task') return;
   const { assignee, ...task } = wait.task ?? {};
-  const change = { event: 'creating', index: 0, task, ...(assignee !== undefined && { assignee }) } as const;
+  const facts = hasCodeListeners(token)
+    ? { task: wait.task ?? {} }
+    : { task, ...(assignee !== undefined && { assignee }) };
+  const change = { event: 'creating', index: 0, ...facts } as const;
   changeTask(step, token, { ...wait, task, taskId: taskIdAt(step, token) }, change);
 }
 
 /** Starts the job of the listener at the change's index, or makes the change if there is none. @throws ElementFailure */
 export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change: TaskChange): void {
-  const listener = listenersAt(token, change.event)[change.index];
+  const listener = listenersFor(token, wait, change)[change.index];
   const target = listener === undefined ? null : callTarget(listener);
   if (listener === undefined || target === null) {
     makeChange(step, token, settled(wait), change);
     return;
   }
-  step.replaceWait({ ...wait, change });
-  const headers = { ...listener.job?.headers, ...listenerHeaders(wait, change) };
-  const job = { type: null, retries: null, ...listener.job, headers };
-  startCall(step, token, { ...listener, job }, target, null, change.variables);
+  const job = listenerJob(listener, wait, change);
+  const { variables = {}, ...others } = change;
+  if (job.code !== undefined) assignAll(token.scope, variables);
+  const pending: TaskChange = job.code === undefined ? change : others;
+  step.replaceWait({ ...wait, change: pending });
+  startCall(step, token, { ...listener, job }, target, null, pending.variables);
 }
 
 function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: TaskChange): void {
@@ -72,6 +86,11 @@ export function takeListenerResult(step: Step, token: LiveToken, payload: Value)
   if (wait?.kind !== 'user-task' || wait.change === undefined) return;
   const { change } = wait;
   const result = contextAt(payload, LISTENER_RESULT);
+  if (hasCodeListeners(token) && isContext(payload)) {
+    checkResult(ownProperty(payload, LISTENER_RESULT) ?? {});
+    const variables = Object.entries(payload).filter(([name]) => !name.startsWith(LISTENER_RESULT));
+    assignAll(token.scope, Object.fromEntries(variables));
+  }
   if (result['denied'] !== true) {
     const task = corrected(change.task, contextAt(result, 'corrections'));
     changeTask(step, token, wait, { ...change, index: change.index + 1, task });
@@ -83,6 +102,17 @@ export function takeListenerResult(step: Step, token: LiveToken, payload: Value)
   } else {
     step.replaceWait(settled(wait));
   }
+}
+
+/** No API has checked a result that arrives as a variable. @throws ElementFailure */
+function checkResult(result: Value): void {
+  const hasOnly = (value: Value, keys: readonly string[]): boolean =>
+    isContext(value) && Object.keys(value).every((key) => keys.includes(key));
+  const settings = Object.keys(CORRECTED_SETTINGS);
+  const corrections = isContext(result) ? (ownProperty(result, 'corrections') ?? {}) : null;
+  if (hasOnly(result, ['denied', 'corrections']) && hasOnly(corrections, settings)) return;
+  const message = `${LISTENER_RESULT} must be a JSON object with denied, or with corrections of ${settings.join(', ')}`;
+  throw new ElementFailure('SUTRA.USER_TASK.SETTING_INVALID', message);
 }
 
 /** Null keeps a setting, and an empty string clears it. @throws ElementFailure */

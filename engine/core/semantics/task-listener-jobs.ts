@@ -6,6 +6,8 @@ import {
   LISTENER_HEADER,
   type TaskListenerEvent,
 } from '../../../definitions/model/user-task.ts';
+import type { JobDefinition } from '../../../definitions/model/vendor-model.ts';
+import { codeHeaders } from '../data/code-work.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import type { LiveToken } from '../state/live-state.ts';
@@ -24,6 +26,55 @@ export function listenersAt(
   return all.filter((listener) => listener.event === event).map(({ job }) => job);
 }
 
+/** Whether the task's listeners stand for code that ran inside another engine. */
+export function hasCodeListeners({ scope, elementId }: LiveToken): boolean {
+  const node = scope.graph.node(elementId);
+  return node.kind === 'userTask' && (node.listeners ?? []).some(({ job }) => job.job?.code !== undefined);
+}
+
+/** The listeners of a change, in order. See L5 of task-changes.ts. */
+export function listenersFor(
+  token: LiveToken,
+  wait: TaskWait,
+  { event, task }: Pick<TaskChange, 'event' | 'task'>,
+): readonly ServiceTask[] {
+  if (event === 'completing' || !hasCodeListeners(token)) return listenersAt(token, event);
+  return [
+    ...listenersAt(token, event === 'creating' ? event : 'updating'),
+    ...(task.assignee === wait.task?.assignee ? [] : listenersAt(token, 'assigning')),
+  ];
+}
+
+/** The listener's job with what it is told of the task: in the description of its code, or else in headers. */
+export function listenerJob(
+  { job }: ServiceTask,
+  wait: TaskWait,
+  change: Pick<TaskChange, 'event' | 'task'>,
+): JobDefinition {
+  if (job?.code === undefined)
+    return {
+      type: null,
+      retries: null,
+      ...job,
+      headers: { ...job?.headers, ...listenerHeaders(wait, change) },
+    };
+  const { assignee = null, candidateUsers = [], candidateGroups = [], due, followUp, priority } = change.task;
+  const task = {
+    id: wait.taskId ?? null,
+    assignee,
+    candidateUsers,
+    candidateGroups,
+    dueDate: timeOf(due) ?? null,
+    followUpDate: timeOf(followUp) ?? null,
+    priority: priority ?? DEFAULT_PRIORITY,
+  };
+  return { ...job, code: { ...job.code, facts: { ...job.code.facts, task } } };
+}
+
+function timeOf(atMs?: number): string | undefined {
+  return atMs === undefined ? atMs : new Date(atMs).toISOString();
+}
+
 /** A version 7 UUID, as other tasks have, from what the core knows: the time, the instance's id and the token. */
 export function taskIdAt({ context }: Step, token: LiveToken): string {
   const time = Math.floor(context.nowMs).toString(16).padStart(12, '0');
@@ -33,12 +84,10 @@ export function taskIdAt({ context }: Step, token: LiveToken): string {
 }
 
 /** Source: Camunda 8 manual, "User task listeners". Lists are JSON, and what the task lacks is left out. */
-export function listenerHeaders(
+function listenerHeaders(
   wait: TaskWait,
   { event, task }: Pick<TaskChange, 'event' | 'task'>,
 ): Record<string, string> {
-  const time = (atMs?: number): string | undefined =>
-    atMs === undefined ? atMs : new Date(atMs).toISOString();
   const changed = Object.entries(CORRECTED_SETTINGS).filter(
     ([, setting]) => JSON.stringify(task[setting]) !== JSON.stringify(wait.task?.[setting]),
   );
@@ -58,8 +107,8 @@ export function listenerHeaders(
     candidateUsers: JSON.stringify(task.candidateUsers ?? []),
     candidateGroups: JSON.stringify(task.candidateGroups ?? []),
     changedAttributes: JSON.stringify(changed.map(([name]) => name)),
-    dueDate: time(task.due),
-    followUpDate: time(task.followUp),
+    dueDate: timeOf(task.due),
+    followUpDate: timeOf(task.followUp),
     priority: String(task.priority ?? DEFAULT_PRIORITY),
   };
   return Object.fromEntries(
@@ -69,14 +118,16 @@ export function listenerHeaders(
   );
 }
 
-/** Called before a token's waits are withdrawn. The job's type and headers are constants, so this cannot fail. */
+/** Called before a token's waits are withdrawn. The job has only constants and plain variables, so this cannot fail. */
 export function sendCancelingJobs(step: Step, token: LiveToken): void {
   const wait = token.waits.find(({ kind }) => kind === 'user-task');
   if (wait?.kind !== 'user-task' || wait.taskId === undefined) return;
   const { scope, elementId } = token;
-  const told = listenerHeaders(wait, { event: 'canceling', task: wait.task ?? {} });
-  for (const { implementation, headers, job } of listenersAt(token, 'canceling')) {
+  for (const listener of listenersAt(token, 'canceling')) {
+    const { implementation, headers } = listener;
     if (implementation.kind !== 'channel') continue;
+    const job = listenerJob(listener, wait, { event: 'canceling', task: wait.task ?? {} });
+    const ofCode = job.code && codeHeaders(step, token, job.code, true);
     const own = headers.filter(({ name }) => name !== 'priority');
     const effect = {
       kind: 'send',
@@ -85,7 +136,7 @@ export function sendCancelingJobs(step: Step, token: LiveToken): void {
       elementId,
       channel: implementation.channel,
       idempotencyKey: newIdempotencyKey(step, scope, 'canceling'),
-      headers: { ...evaluateHeaders(step, token, own), ...job?.headers, ...told },
+      headers: { ...evaluateHeaders(step, token, own), ...job.headers, ...ofCode },
       contentType: 'application/json',
       body: visibleContext(scope),
       expectsAnswer: false,

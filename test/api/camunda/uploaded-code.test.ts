@@ -119,6 +119,57 @@ for (const target of testDatabases()) {
       has: null,
       other: 1,
     });
+
+    const on = (kind, event) => `<camunda:${kind}Listener event="${event}" class="a.${event}"/>`;
+    const review = element(
+      'userTask',
+      'review',
+      '',
+      ['create', 'complete', 'delete'].map((event) => on('task', event)).join(''),
+    );
+    const mapped = element(
+      'serviceTask',
+      'mapped',
+      'camunda:type="external" camunda:topic="mapped"',
+      on('execution', 'end') + io(input('own', '${seen}')),
+    );
+    await rest.deploy({ 'desk.bpmn': seven('desk', 'review', review + mapped + chain('review', 'mapped')) });
+    const run = async (event, variables = {}) => {
+      const job = await next('java');
+      const work = JSON.parse(job.extensionProperties['sutra-work']);
+      assert.equal(work.class, `a.${event}`);
+      await api.rest('POST', `external-task/${job.id}/complete`, { workerId: 'w', variables });
+      return work;
+    };
+    const own = async () => {
+      const topics = [{ topicName: 'mapped', lockDuration: 60_000, localVariables: true }];
+      const [{ variables }] = await api.rest('POST', 'external-task/fetchAndLock', {
+        workerId: 'w',
+        maxTasks: 1,
+        topics,
+      });
+      return Object.entries(variables).map(([name, { value }]) => [name, value]);
+    };
+    await api.start('desk');
+    const assigning = { type: 'Json', value: '{"corrections": {"assignee": "ada"}}' };
+    const created = await run('create', { '@result': assigning });
+    assert.deepEqual(await api.ids('task?assignee=ada'), [created.task.id]);
+    await api.rest('POST', `task/${created.task.id}/complete`, {});
+    assert.equal((await run('complete', typed({ seen: 'x' }))).task.assignee, 'ada');
+    assert.deepEqual(await own(), [['own', 'x']]);
+
+    // An element in a sub-process of its listeners can still be started by its id.
+    await api.start(
+      'desk',
+      { seen: 'y' },
+      { startInstructions: [{ type: 'startBeforeActivity', activityId: 'mapped' }] },
+    );
+    assert.deepEqual(await own(), [['own', 'y']]);
+
+    const cancelled = await api.start('desk');
+    await run('create');
+    await api.rest('DELETE', `process-instance/${cancelled}`);
+    await run('delete');
   });
 
   test(`a delegate of an upload is a task for workers, with a warning, on ${target.name}`, async (t) => {
@@ -127,6 +178,7 @@ for (const target of testDatabases()) {
       SUTRA_COMPAT_CAMUNDA7: 'true',
       SUTRA_COMPAT_CAMUNDA8: 'true',
       SUTRA_COMPAT_CODE_AS_TASKS: 'true',
+      SUTRA_COMPAT_IGNORE_LISTENERS: 'true',
     };
     const engine = await TestEngine.start({ database, env });
     t.after(async () => {
@@ -154,6 +206,8 @@ for (const target of testDatabases()) {
     const adding = await rest.post('process-definition/key/add/start', {});
     assert.equal((await rest.fetchTask('add.sum')).processInstanceId, adding.id);
 
-    await assert.rejects(rest.deploy({ 'ask.bpmn': camundaModel({ ask: listening }) }), /taskListener/);
+    // Without a topic for code, these settings leave a task listener out, as in release 0.2.0.
+    const asking = await rest.deploy({ 'ask.bpmn': camundaModel({ asking: listening }) });
+    assert.match(JSON.stringify(asking.warnings), /taskListener .* is left out/);
   });
 }

@@ -151,7 +151,7 @@ describe('a value that only code can compute', () => {
 
   test('is refused where the task would not see what the code reads', () => {
     assert.ok(
-      codes(external('n', io(input('a', '1') + output('b', '${x.of(a)}'))), UNBOUND).includes(
+      codes(external('n', io(input('a', '1') + output('a', '${x.of(a)}'))), UNBOUND).includes(
         'EXPRESSION_REFUSED',
       ),
     );

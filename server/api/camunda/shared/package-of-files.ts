@@ -180,9 +180,13 @@ function allowedOptions(compat: Settings['compat']): readonly TranslateOptions[]
     connectors: compat.translatesConnectors === true ? 'translate' : undefined,
     codeChannel: compat.codeTopic ?? undefined,
   };
+  const ignoring: TranslateOptions =
+    compat.ignoresListeners === true ? { listeners: 'ignore-unsupported' } : {};
+  // Without a topic the two go together, so that the listeners that release 0.2.0 left out stay out.
+  const first = codeAsTasks.codeChannel === undefined ? { ...codeAsTasks, ...ignoring } : codeAsTasks;
   return [
-    ...(compat.runsCodeAsTasks === true ? [codeAsTasks] : []),
-    ...(compat.ignoresListeners === true ? [{ listeners: 'ignore-unsupported' } as const] : []),
+    ...(compat.runsCodeAsTasks === true ? [first] : []),
+    ...(compat.ignoresListeners === true ? [ignoring] : []),
   ];
 }
 

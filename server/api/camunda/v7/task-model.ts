@@ -1,4 +1,5 @@
 /** What the model of an external task tells a Camunda 7 client, beyond the task's row. */
+import { SCOPE_SUFFIX } from '../../../../definitions/dialects/zeebe/listener-scope.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { isActivity, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
@@ -43,7 +44,10 @@ export function localVariablesOf({ process }: TaskModel, elementId: string, vari
   const node = process?.isCamunda7 === true ? process.nodes.get(elementId) : undefined;
   if (node === undefined || !isActivity(node) || !hasBehaviour(process, 'camunda7-local-variables'))
     return variables;
-  const names = new Set(node.data.locals.flatMap((name) => [name, noteOf(name)]));
+  // With listeners, a sub-process around the task has its inputs.
+  const around = process?.nodes.get(elementId + SCOPE_SUFFIX);
+  const inputs = around !== undefined && isActivity(around) ? around.data.locals : [];
+  const names = new Set([...node.data.locals, ...inputs].flatMap((name) => [name, noteOf(name)]));
   return Object.fromEntries(Object.entries(variables).filter(([name]) => names.has(name)));
 }
 
