@@ -80,7 +80,7 @@ for (const target of testDatabases()) {
     async function run(names: readonly string[], plan: readonly Step[]): Promise<void> {
       const { database } = engine.engine;
       await clearTasks(database);
-      for (let count = 0; count < TASK_COUNT; count += 1) await engine.post('/channels/orders', {});
+      await Promise.all(Array.from({ length: TASK_COUNT }, () => engine.post('/channels/orders', {})));
       const ids = (await engine.get('/sutra/external-tasks')).body.tasks.map(({ id }) => id);
       assert.equal(ids.length, TASK_COUNT);
       const model = new Map<string, Modelled>(

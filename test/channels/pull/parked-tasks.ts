@@ -88,9 +88,10 @@ export function query<Row>(
 
 /** Row by row: a TRUNCATE of a few small tables takes half a second on the embedded database. */
 export async function clearTasks(database: Database): Promise<void> {
-  for (const table of ['external_task', 'outbox', 'receipt', 'incident', 'timer']) {
-    await query(database, `DELETE FROM ${table}`);
-  }
+  const others = ['outbox', 'receipt', 'incident', 'timer'].map(
+    (name) => `${name}s AS (DELETE FROM ${name})`,
+  );
+  await query(database, `WITH ${others.join(', ')} DELETE FROM external_task`);
 }
 
 export interface CountedDatabase {

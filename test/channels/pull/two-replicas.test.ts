@@ -16,6 +16,7 @@ import type { TestDatabase } from '../../support/database.ts';
 import { nativeCalls } from '../../support/native-calls.ts';
 import { taskCalls, settlingLostLocks } from '../../support/task-calls.ts';
 import { noWrites } from '../../support/turn-writes.ts';
+import { keptDatabase } from '../kept-database.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 
 const LONG_MS = 60_000;
@@ -38,7 +39,7 @@ for (const target of testDatabases()) {
     let dispatchers: readonly TaskDispatcher[];
 
     before(async () => {
-      created = await target.create();
+      created = await keptDatabase(target);
       const first = await created.open();
       databases = [first, target.name === 'postgresql' ? await created.open() : first];
     });
@@ -122,7 +123,8 @@ for (const target of testDatabases()) {
       );
     });
 
-    const taskCount = 600;
+    // The embedded database has one connection, so there only the fetches race, and not their claims.
+    const taskCount = target.name === 'postgresql' ? 600 : 120;
     for (const seed of [1, 2, 3]) {
       test(`no task goes to two fetches and none is lost, seed ${seed}`, async () => {
         await openDispatchers(200);
