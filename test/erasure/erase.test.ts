@@ -5,6 +5,7 @@ import { mentionOfPerson } from '../../engine/intake/mentions.ts';
 import { rekey } from '../../engine/store/encryption/rekey.ts';
 import { INSTANCE_TABLES, KEPT_TABLES, MESSAGE_TABLES } from '../../engine/store/erasure/tables.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
+import { sutra } from '../e2e/command.ts';
 import { Canary, columnsWithCanary } from '../store/encryption/canary.ts';
 import { anyDatabase, postgresqlOnly, testDatabases } from '../support/database.ts';
 import { keyList, keysEnv } from '../support/encryption.ts';
@@ -196,7 +197,7 @@ for (const target of anyDatabase()) {
       assert.deepEqual(await rows(engine, 'instance_subject'), []);
     });
 
-    it("erases the messages and operations that name the person, and only reports those that may be another's", async () => {
+    it("erases the messages and operations that name the person, and only reports those that may be another's, also by the command", async () => {
       const engine = await open(keysEnv('k1'));
       await engine.deploy(shop('acme'));
       const letter = async (body) => (await engine.post('/acme/strict', body)).body.attributes.deadLetterId;
@@ -206,7 +207,8 @@ for (const target of anyDatabase()) {
         await letter({ amount: 42 }),
       ];
       await letter({ customerId: 421 });
-      await start(engine, 'plain', { customerId: 42 });
+      const own = await start(engine, 'plain', { customerId: 42 });
+      const other = await start(engine, 'plain', { customerId: 7 });
       const { id } = await ok(engine, 'POST', '/sutra/operations', {
         action: 'cancel',
         filter: { variable: 'customerId', value: '42' },
@@ -215,7 +217,27 @@ for (const target of anyDatabase()) {
         async () => (await ok(engine, 'GET', `/sutra/operations/${id}`)).state === 'done',
         'the operation ends',
       );
-      const { messages, mentions } = await eraseSubject(engine, '42');
+      const erase = (...args) => sutra(['instance', 'erase', ...args, '--url', engine.url]);
+      const person = ['--subject', 'customerId=42', '--tenant', 'acme'];
+      const [dry, byId, both] = await Promise.all([
+        erase(...person, '--dry-run'),
+        erase(other),
+        erase(own, ...person),
+      ]);
+      assert.deepEqual(dry.stdout.trimEnd().split('\n'), [
+        `would erase instance ${own}`,
+        `would erase dead-letter ${named}`,
+        `would erase dead-letter ${broken}`,
+        `would erase operation ${id}`,
+        `kept dead-letter ${amount}: it has the same text, but may be somebody else's`,
+      ]);
+      assert.deepEqual([byId.code, byId.stdout], [0, `erased instance ${other}\n`]);
+      assert.deepEqual(
+        [both.code, /give an id, or --subject and --tenant; not both/.test(both.stderr)],
+        [2, true],
+      );
+      const { messages, mentions } = JSON.parse((await erase(...person, '--json')).stdout);
+      assert.deepEqual(await rows(engine, 'instance'), []);
       assert.deepEqual(
         [messages.map((row) => row.id), mentions],
         [[named, broken, id], [{ kind: 'dead-letter', id: amount }]],

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
 import { loadSettings } from '../../config/load.ts';
 import { setRowsAside } from '../../server/database-admin.ts';
+import { sutra } from '../e2e/command.ts';
 import { Canary } from '../store/encryption/canary.ts';
 import { testDatabases } from '../support/database.ts';
 import { keysEnv, rekey } from '../support/encryption.ts';
@@ -69,7 +70,13 @@ for (const target of testDatabases()) {
       await assert.rejects(setAside(['k2'], ['k9']), /needs no key k9/);
       await assert.rejects(setAside(['k3'], ['k1']), /lacks the key k2; add it, or name it as lost too/);
       const counts = await setAside(['k2'], ['k1'], true);
-      assert.deepEqual(await setAside(['k2'], ['k1']), counts);
+      const { stdout } = await sutra(['db', 'set-aside', 'k1'], { ...created.env, ...keysEnv('k2') });
+      const lines = stdout.trimEnd().split('\n');
+      assert.equal(lines.pop(), 'These rows are set aside. Replicas no longer need k1.');
+      assert.deepEqual(
+        lines.map((line) => line.split(/ +/)),
+        Object.entries(counts).map(([table, count]) => [table, String(count)]),
+      );
       // It would fail for a row that is left under k1.
       assert.equal((await rekey(created.env, 'k3', 'k2')).key, 'k3');
 
