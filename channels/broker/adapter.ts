@@ -52,6 +52,8 @@ export interface IncomingMessage {
   readonly storedId?: string;
   /** Messages with the same key are taken one after another, as those with the same alias value are. */
   readonly orderKey?: string;
+  /** Messages of one partition are taken in their order, whatever their keys. */
+  readonly partition?: number;
   readonly contentType: string | undefined;
   /** A later entry replaces an earlier one. Undefined values are left out. */
   readonly headers: readonly (readonly [name: string, value: unknown])[];
@@ -71,6 +73,9 @@ export type Receive = (message: IncomingMessage) => Promise<void>;
 /** Resolves when the broker has stored the message. @throws UnsendableError; after any other error it is sent again. */
 export type Publish = (message: OutgoingMessage) => Promise<void>;
 
+/** Tells the broker to send no more messages, or to go on. The unsettled ones stay with this consumer. */
+export type Flow = (isOpen: boolean) => Promise<unknown>;
+
 export interface BrokerAdapter {
   readonly name: string;
   /** The optional packages that it imports. */
@@ -85,8 +90,9 @@ export interface BrokerAdapter {
    * Resolves when messages flow. At most `address.prefetch` of them are unsettled at a time.
    * @param isOrdered messages have keys and, unless `keepsOrder`, no other replica consumes. Those that the last one
    *   left unsettled must come before newer ones.
+   * @returns a `Flow` if the broker takes back the messages that a consumer holds for too long
    */
-  consume(connection: Connection, source: string, receive: Receive, isOrdered: boolean): Promise<void>;
+  consume(connection: Connection, source: string, receive: Receive, isOrdered: boolean): Promise<Flow | void>;
   produce(connection: Connection, target: string): Promise<Publish>;
   /**
    * Removes what `consume` made for an address that is no longer declared, and reports what stays with `differs`. It removes

@@ -9,9 +9,12 @@
  * C4 `stop` lets commits under way finish and acknowledges them. Every other message is left to the broker.
  * C5 A message is tried only when the earlier ones that have one of its keys are committed or stored. So that this holds across
  *    replicas, one of them at a time consumes a channel that has keys.
+ * C6 The messages of a partition are committed or stored in their order (`partition-order.ts`).
+ * C7 While the database is down, a consumer does not take the messages that a broker has taken back from another replica.
  */
 import { setMaxListeners } from 'node:events';
 import { backoffDelayMs } from '../../base/backoff.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
 import type { MemoryGate } from '../../base/memory-gate.ts';
 import { newId } from '../../base/new-id.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
@@ -22,18 +25,21 @@ import type {
   InboundDelivery,
   InboundOutcome,
   Obstacle,
+  PlaceInSequence,
   QueuedMessage,
   QueuePort,
 } from '../../engine/ports/transport.ts';
 import { asRefusal, errorLabel, refusalKind } from '../../engine/scheduler/refusal.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
-import type { BrokerAdapter, IncomingMessage, Settlement } from './adapter.ts';
+import type { BrokerAdapter, Flow, IncomingMessage, Settlement } from './adapter.ts';
 import { ExclusiveSession } from './exclusive-session.ts';
 import { KeyOrder, type PlaceInOrder } from './key-order.ts';
 import { Link, pause, reasonOf, unlessAborted, type BrokerEndpoint } from './link.ts';
 import { contentOf, outgoing } from './messages.ts';
+import { PartitionOrder, type PlaceInPartition } from './partition-order.ts';
 
 const RETRY_BACKOFF = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as const;
+const PROBE_INTERVAL_MS = 1_000;
 export const MAX_MESSAGE_ATTEMPTS = 5;
 /** The largest body that is kept as a dead letter although it is over the engine's limit. A guess. */
 export const MAX_KEPT_BYTES = 32 * 2 ** 20;
@@ -58,11 +64,14 @@ interface Arrival {
   readonly delivery: InboundDelivery;
   readonly halt: AbortSignal;
   readonly arrivedAt: number;
+  readonly inPartition: PlaceInPartition | null;
   /** Null until it is decoded. */
   place: PlaceInOrder | null;
   keys: readonly string[];
   failures: number;
 }
+
+type Outcome = Awaited<ReturnType<QueuedMessage['deliver']>>;
 
 /** `again`: it is held, and tried again. `left`: it is left to the broker. */
 type Attempt = Settlement | 'again' | 'left';
@@ -75,10 +84,13 @@ export class Consumer {
   readonly #link: Link<void>;
   readonly #session: ExclusiveSession | null;
   readonly #order = new KeyOrder();
+  readonly #partitions = new Map<number, PartitionOrder>();
   readonly #draining = new AbortController();
   readonly #underWay = new Set<Promise<void>>();
   /** Why each held message is held. */
   readonly #held = new Map<Arrival, string>();
+  /** Why the broker is told to send nothing. */
+  #outage: string | null = null;
   #hasSubscribed = false;
 
   /** @param isOrdered the channel's messages have keys, and are to keep their order */
@@ -109,7 +121,14 @@ export class Consumer {
         const subscribe = async (): Promise<void> => {
           if (!(await options.inbound.hasRoom(this.#channel))) throw new Error(NO_ROOM);
           connection.ended.throwIfAborted();
-          await adapter.consume(connection, source, (message) => this.#receive(message, halt), isOrdered);
+          const flow = await adapter.consume(
+            connection,
+            source,
+            (message) => this.#receive(message, halt),
+            isOrdered,
+          );
+          // A replica that receives alone stays subscribed: that tells the next one to wait for its messages.
+          if (flow && this.#session === null) this.#closeInOutages(flow, halt).catch(connection.lost);
         };
         await (this.#session?.open(connection, subscribe) ?? subscribe());
         this.#hasSubscribed = true;
@@ -119,16 +138,13 @@ export class Consumer {
 
   /** @param notesOf how the broker differs from the channel */
   status(notesOf: (channel: ChannelName) => readonly (string | undefined)[]): ConnectionStatus {
-    const status = this.#link.status();
+    const stored = this.#options.inbound.waitingOn(this.#channel);
+    const waiting = stored && { count: stored.count, oldestAt: new Date(Date.now() - stored.oldestAgeMs) };
+    const status = { ...this.#link.status(), ...(waiting && { waiting }) };
     if (status.state !== 'up') return status;
-    const [held] = this.#held.values();
-    if (held !== undefined) return { ...status, state: 'paused', detail: held };
-    const count = this.#options.inbound.waitingCount(this.#channel);
-    const all = [
-      status.detail,
-      ...notesOf(this.#channel),
-      count > 0 && `messages that wait for room: ${count}`,
-    ];
+    const [held = this.#outage] = this.#held.values();
+    if (held !== null) return { ...status, state: 'paused', detail: held };
+    const all = [status.detail, ...notesOf(this.#channel)];
     return { ...status, detail: all.filter(Boolean).join('; ') || null };
   }
 
@@ -139,6 +155,7 @@ export class Consumer {
   }
 
   start(): void {
+    this.#options.inbound.watch();
     this.#link.start();
   }
 
@@ -146,6 +163,18 @@ export class Consumer {
     this.#draining.abort();
     await Promise.all(this.#underWay);
     await this.#link.stop();
+  }
+
+  async #closeInOutages(flow: Flow, halt: AbortSignal): Promise<void> {
+    this.#outage = null;
+    for (await pause(PROBE_INTERVAL_MS, halt); !halt.aborted; await pause(PROBE_INTERVAL_MS, halt)) {
+      const outage = await unlessAborted(this.#options.inbound.outage(), halt).catch(() => this.#outage);
+      // A new subscription brings `prefetch` more messages, so the held ones go first.
+      const isChange = this.#outage === null ? outage !== null : outage === null && this.#held.size === 0;
+      if (!isChange) continue;
+      await flow(outage === null);
+      this.#outage = outage;
+    }
   }
 
   #receive(message: IncomingMessage, halt: AbortSignal): Promise<void> {
@@ -161,7 +190,20 @@ export class Consumer {
     const content = contentOf(message, this.#adapter.name, this.#endpoint.broker);
     const delivery = { tenant, module, channel, ...content };
     const arrivedAt = performance.now();
-    const arrival: Arrival = { message, delivery, halt, arrivedAt, place: null, keys: [], failures: 0 };
+    const inPartition =
+      message.partition === undefined || !this.#endpoint.broker.isOrdered
+        ? null
+        : getOrAdd(this.#partitions, message.partition, () => new PartitionOrder()).join();
+    const arrival: Arrival = {
+      message,
+      delivery,
+      halt,
+      arrivedAt,
+      inPartition,
+      place: null,
+      keys: [],
+      failures: 0,
+    };
     try {
       for (let tries = 1; !halt.aborted; tries += 1) {
         const attempt = await this.#deliver(arrival).catch((error: unknown) => this.#fail(arrival, error));
@@ -170,19 +212,21 @@ export class Consumer {
         await pause(backoffDelayMs(RETRY_BACKOFF, tries, Math.random), halt);
       }
     } finally {
-      arrival.place?.leave();
-      this.#held.delete(arrival);
+      this.#leave(arrival);
     }
+  }
+
+  #leave(arrival: Arrival): void {
+    arrival.place?.leave();
+    arrival.inPartition?.leave();
+    this.#held.delete(arrival);
   }
 
   /** @throws the engine's refusal */
   async #deliver(arrival: Arrival): Promise<Attempt> {
     const { message, delivery, halt } = arrival;
-    const outcome = await this.#submit(arrival);
-    if (outcome === null) {
-      await arrival.place?.ahead;
-      return halt.aborted ? 'left' : this.#deliver(arrival);
-    }
+    const outcome = await this.#submitInOrder(arrival);
+    if (outcome === null) return 'left';
     if ('obstacle' in outcome) {
       // A stored message gets no reply, so a request is held for as long as its sender may expect one.
       const isRequest = this.#endpoint.ackMode === 'on-complete' && 'reply-to' in delivery.headers;
@@ -190,8 +234,7 @@ export class Consumer {
       return isAwaited ? this.#hold(arrival, outcome.obstacle) : this.#store(arrival, outcome);
     }
     // Before the wait for a reply, which may need the next message.
-    arrival.place?.leave();
-    this.#held.delete(arrival);
+    this.#leave(arrival);
     this.#count(outcome.isDuplicate ? 'duplicate' : 'accepted');
     const isLeft =
       outcome.instanceId !== null &&
@@ -200,8 +243,23 @@ export class Consumer {
     return isLeft ? 'left' : { kind: 'accepted' };
   }
 
+  /** Only the first message of a partition is refused or made to wait. The others try again. Null: the consumer has halted. */
+  async #submitInOrder(arrival: Arrival): Promise<Outcome | null> {
+    const { inPartition, halt } = arrival;
+    for (;;) {
+      const sequence = inPartition === null ? undefined : await inPartition.turn();
+      if (halt.aborted) return null;
+      const isFirst = (sequence?.index ?? 0) === 0;
+      const submitted = this.#submit(arrival, sequence);
+      const outcome = await (isFirst ? submitted : submitted.catch(() => null));
+      if (outcome !== null && (isFirst || !('obstacle' in outcome))) return outcome;
+      inPartition?.pass();
+      await arrival.place?.ahead;
+    }
+  }
+
   /** Null: an earlier message has one of its keys. It is decoded again later, so that it holds no memory while it waits. */
-  async #submit(arrival: Arrival): Promise<Awaited<ReturnType<QueuedMessage['deliver']>> | null> {
+  async #submit(arrival: Arrival, sequence: PlaceInSequence | undefined): Promise<Outcome | null> {
     const { inbound, memory } = this.#options;
     const { message, delivery } = arrival;
     // The gate lets messages through in their order.
@@ -213,7 +271,7 @@ export class Consumer {
         arrival.place = this.#order.join(opened.keys);
         if (arrival.place.ahead !== null) return null;
       }
-      return await opened.deliver();
+      return await opened.deliver(sequence);
     } finally {
       leave();
     }

@@ -81,6 +81,7 @@ function incoming(topic: string, partition: number, record: KafkaMessage): Omit<
     id: undefined,
     // The time tells apart two topics that had the same name.
     storedId: `${topic}:${partition}:${offset}:${timestamp}`,
+    partition,
     ...(keyText !== undefined && { orderKey: keyText }),
     contentType: undefined,
     headers: [

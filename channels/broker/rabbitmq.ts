@@ -32,10 +32,15 @@ export const rabbitmq: BrokerAdapter = {
     }
     if (isOrdered) await untilUnused(connection, channel, queue);
     await channel.prefetch(prefetch);
-    await channel.consume(queue, (message) => {
-      if (message === null) connection.lost(new Error(`the broker cancelled the consumer of queue ${queue}`));
-      else void receive(incoming(channel, message));
-    });
+    const subscribe = () =>
+      channel.consume(queue, (message) => {
+        if (message === null)
+          connection.lost(new Error(`the broker cancelled the consumer of queue ${queue}`));
+        else void receive(incoming(channel, message));
+      });
+    let subscription = await subscribe();
+    return async (isOpen) =>
+      isOpen ? (subscription = await subscribe()) : channel.cancel(subscription.consumerTag);
   },
 
   async produce(connection, place) {

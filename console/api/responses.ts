@@ -60,6 +60,7 @@ export interface ConnectionList {
     state: 'connecting' | 'up' | 'paused' | 'standby' | 'down';
     detail: string | null;
     since: string;
+    waiting?: { count: number; oldestAt: string };
   })[];
 }
 

@@ -3,7 +3,7 @@ import type { ConnectionList } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
 import { Card } from '../components/layout.tsx';
 import { Table } from '../components/table.tsx';
-import { Status, Time, TwoLines } from '../components/values.tsx';
+import { Count, Status, Time, TwoLines } from '../components/values.tsx';
 
 /** The worst comes first. */
 const TONES = { down: 'bad', paused: 'warn', connecting: 'neutral', standby: 'neutral', up: 'good' } as const;
@@ -31,6 +31,8 @@ export function Connections() {
             ),
           ],
           ['Since', (row) => <Time at={row.since} />],
+          ['Waiting for room', ({ waiting }) => waiting && <Count value={waiting.count} />],
+          ['Oldest', ({ waiting }) => waiting && <Time at={waiting.oldestAt} />],
         ]}
       />
     </Card>

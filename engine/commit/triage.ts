@@ -101,6 +101,7 @@ export class Triage {
       cause: turn.cause ?? null,
       isDry: turn.isDry === true,
       buffer: turn.buffer ?? null,
+      sequence: turn.sequence,
     };
     if (settles === null) return plain;
     const { key, holds } = this.#rowOf(settles);

@@ -49,6 +49,7 @@ import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
 import { TurnQueue } from '../turns/turn-queue.ts';
 import {
+  isFollower,
   turnFor,
   type BufferedAnswer,
   type CallFailure,
@@ -317,6 +318,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   async #take({ request, ackMode }: PreparedMessage): Promise<InboundOutcome | BufferedOutcome> {
     const answer = await this.#submit(request);
+    if (isFollower(request) && (answer.kind === 'busy' || answer.kind === 'refused')) throw busyError('');
     return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, ackMode);
   }
 

@@ -15,6 +15,7 @@ import type {
   InboundDelivery,
   InboundOutcome,
   Obstacle,
+  PlaceInSequence,
   QueuedMessage,
   QueuePort,
 } from '../ports/transport.ts';
@@ -28,10 +29,14 @@ import {
   type WaitingWrite,
 } from '../store/buffer/waiting.ts';
 import { withFormat } from '../store/format/format.ts';
+import { probeDatabase } from '../store/queries/deployments.ts';
 import { hasOrderKeys, orderKeysOf } from '../turns/order-keys.ts';
 import type { TurnRequest } from '../turns/turn.ts';
 import type { MessageRate } from './tenants/message-rate.ts';
 import { channelText, needsPlace, WaitingLoop, type WaitingLoopOptions } from './waiting-loop.ts';
+
+/** All channels share one probe of the database for this long. */
+const PROBE_REUSE_MS = 900;
 
 export interface PreparedMessage {
   readonly request: TurnRequest;
@@ -59,6 +64,10 @@ export class QueuedMessages implements QueuePort {
   /** What this replica has stored since the last count began. */
   #added = new Map<string, WaitingCount>();
   #counting: Promise<void> | null = null;
+  /** The ages in `#counts` are as of this time. */
+  #countedAt = 0;
+  #probe: Promise<string | null> = Promise.resolve(null);
+  #probeAt = 0;
 
   constructor(options: QueuedMessagesOptions) {
     const { database, meter } = options;
@@ -80,11 +89,18 @@ export class QueuedMessages implements QueuePort {
         return [...this.#counts.values()];
       },
     });
-    meter.gauge('sutra_broker_waiting_messages', () =>
-      [...this.#counts.values()].map(({ tenant, module, channel, count }) => ({
-        labels: { tenant, module, channel },
-        value: count,
-      })),
+    const series = (valueOf: (row: WaitingCount) => number) => () =>
+      [...this.#counts.values()].map((row) => ({
+        labels: { tenant: row.tenant, module: row.module, channel: row.channel },
+        value: valueOf(row),
+      }));
+    meter.gauge(
+      'sutra_broker_waiting_messages',
+      series(({ count }) => count),
+    );
+    meter.gauge(
+      'sutra_broker_waiting_oldest_age_seconds',
+      series((row) => this.#ageMs(row) / 1000),
     );
   }
 
@@ -93,16 +109,29 @@ export class QueuedMessages implements QueuePort {
     return route !== undefined && hasOrderKeys(route);
   }
 
-  waitingCount(channel: ChannelName): number {
-    return this.#countOf(channel)?.count ?? 0;
+  watch(): void {
+    this.loop.watch();
+  }
+
+  waitingOn(channel: ChannelName): ReturnType<QueuePort['waitingOn']> {
+    const row = this.#countOf(channel);
+    return row === undefined ? null : { count: row.count, oldestAgeMs: this.#ageMs(row) };
   }
 
   async hasRoom(channel: ChannelName): Promise<boolean> {
+    await probeDatabase(this.#options.database);
     // A count that is under way may miss the last messages of the replica that had the channel before.
     await this.#counting;
     await this.#count();
-    this.loop.watch();
-    return this.waitingCount(channel) < this.#options.maxCount;
+    return !this.#isFull(channel);
+  }
+
+  outage(): Promise<string | null> {
+    if (performance.now() < this.#probeAt) return this.#probe;
+    this.#probeAt = Infinity;
+    return (this.#probe = probeDatabase(this.#options.database)
+      .then(() => null, errorLabel)
+      .finally(() => (this.#probeAt = performance.now() + PROBE_REUSE_MS)));
   }
 
   open(delivery: InboundDelivery, isOrdered: boolean, orderKey?: string): QueuedMessage {
@@ -119,16 +148,18 @@ export class QueuedMessages implements QueuePort {
     }
     const keys = values.length === 0 ? [] : orderKeysOf(delivery, values);
     const { rate } = this.#options;
-    const deliver: QueuedMessage['deliver'] = () => this.#deliver(delivery, keys, prepared);
-    return { keys, deliver: rate === null ? deliver : () => rate.around(delivery.tenant, deliver) };
+    const deliver: QueuedMessage['deliver'] = (sequence) => this.#deliver(delivery, keys, prepared, sequence);
+    if (rate === null) return { keys, deliver };
+    return { keys, deliver: (sequence) => rate.around(delivery.tenant, () => deliver(sequence)) };
   }
 
   async store(delivery: InboundDelivery, keys: readonly string[], obstacle: Obstacle): Promise<boolean> {
     const { tenant, module, channel } = delivery;
-    if (this.waitingCount(delivery) >= this.#options.maxCount) return false;
+    if (this.#isFull(delivery)) return false;
     await this.#writes.submit({ id: newId(), keys, needsPlace: obstacle.needsPlace, ...delivery });
     const own = { tenant, module, channel, count: 1, startCount: Number(obstacle.needsPlace) };
-    for (const counts of [this.#counts, this.#added]) add(counts, own);
+    add(this.#counts, { ...own, oldestAgeMs: this.#countedAt - performance.now() });
+    add(this.#added, { ...own, oldestAgeMs: 0 });
     this.loop.stored(obstacle.needsPlace ? [] : keys);
     return true;
   }
@@ -145,9 +176,10 @@ export class QueuedMessages implements QueuePort {
     delivery: InboundDelivery,
     keys: readonly string[],
     prepared: () => PreparedMessage,
+    sequence: PlaceInSequence | undefined,
   ): ReturnType<QueuedMessage['deliver']> {
     const { database, take } = this.#options;
-    const message = prepared();
+    const message = sequence === undefined ? prepared() : inSequence(prepared(), sequence);
     const { request } = message;
     const waiting = this.#countOf(delivery);
     if (waiting !== undefined && keys.length > 0 && (await hasWaitingKey(database, keys)).isWaiting)
@@ -176,10 +208,19 @@ export class QueuedMessages implements QueuePort {
     return this.#counts.size === 0 ? undefined : this.#counts.get(channelText(channel));
   }
 
+  #isFull(channel: ChannelName): boolean {
+    return (this.#countOf(channel)?.count ?? 0) >= this.#options.maxCount;
+  }
+
+  #ageMs({ oldestAgeMs }: WaitingCount): number {
+    return oldestAgeMs + performance.now() - this.#countedAt;
+  }
+
   #count(): Promise<void> {
     const count = async (): Promise<void> => {
       this.#added = new Map();
       const rows = await countWaiting(this.#options.database);
+      this.#countedAt = performance.now();
       this.#counts = new Map(this.#added);
       for (const row of rows) add(this.#counts, row);
     };
@@ -188,12 +229,17 @@ export class QueuedMessages implements QueuePort {
 }
 
 function add(counts: Map<string, WaitingCount>, more: WaitingCount): void {
-  const { count = 0, startCount = 0 } = counts.get(channelText(more)) ?? {};
+  const { count = 0, startCount = 0, oldestAgeMs = -Infinity } = counts.get(channelText(more)) ?? {};
   counts.set(channelText(more), {
     ...more,
     count: count + more.count,
     startCount: startCount + more.startCount,
+    oldestAgeMs: Math.max(oldestAgeMs, more.oldestAgeMs),
   });
+}
+
+function inSequence(message: PreparedMessage, { id, index }: PlaceInSequence): PreparedMessage {
+  return { ...message, request: { ...message.request, shardKey: id, sequence: { id, index } } };
 }
 
 function withoutPlace(request: TurnRequest): TurnRequest {

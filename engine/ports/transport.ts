@@ -244,7 +244,16 @@ export interface QueuedMessage {
   /** It is to be delivered after the earlier messages that have one of these. */
   readonly keys: readonly string[];
   /** @throws EngineError with the code of the refusal; nothing was kept then. */
-  deliver(): Promise<InboundOutcome | BufferedOutcome | Obstacle>;
+  deliver(sequence?: PlaceInSequence): Promise<InboundOutcome | BufferedOutcome | Obstacle>;
+}
+
+/**
+ * Lets messages share a commit and keep their order. One with an index above 0 is taken only in the commit that takes all
+ * those before it. Otherwise it is refused as busy, whatever the reason.
+ */
+export interface PlaceInSequence {
+  readonly id: string;
+  readonly index: number;
 }
 
 /** For the messages of brokers and folders, which come in an order and have no sender to refuse them to. */
@@ -257,10 +266,14 @@ export interface QueuePort {
   store(delivery: InboundDelivery, keys: readonly string[], obstacle: Obstacle): Promise<boolean>;
   /** Stores a refused message as a dead letter. False: that is not possible now. */
   keepRefused(delivery: InboundDelivery, error: unknown): Promise<boolean>;
-  /** How many messages are stored, as last counted. */
-  waitingCount(channel: ChannelName): number;
-  /** Whether one more could be stored. To be asked before each subscription. @throws when the database is down */
+  /** From now on, the messages that other replicas store are counted and delivered too. */
+  watch(): void;
+  /** The stored messages, as last counted. Null: there is none. */
+  waitingOn(channel: ChannelName): { readonly count: number; readonly oldestAgeMs: number } | null;
+  /** Whether one more could be stored. To be asked before each subscription. @throws when the database takes no writes */
   hasRoom(channel: ChannelName): Promise<boolean>;
+  /** The code of the error, if the database has taken no writes within the last second. */
+  outage(): Promise<string | null>;
 }
 
 export interface AddressedInboundPort extends InboundPort {
@@ -332,10 +345,12 @@ export interface ConnectionStatus {
   readonly bind: string;
   /** `paused`: connected, and holding messages that the engine cannot take now. `standby`: another replica is connected. */
   readonly state: 'connecting' | 'up' | 'paused' | 'standby' | 'down';
-  /** Why it is not up, or else how the broker differs from the channel and how many messages wait. Without secrets. */
+  /** Why it is not up, or else how the broker differs from the channel. Without secrets. */
   readonly detail: string | null;
   /** When it last connected or lost its connection. */
   readonly since: Date;
+  /** The channel's stored messages that wait for room, of all replicas. Absent: there is none. */
+  readonly waiting?: { readonly count: number; readonly oldestAt: Date };
 }
 
 /** The life cycle of a transport that holds no connection of its own. */

@@ -68,6 +68,11 @@ export const metricTable = {
     help: 'Messages from brokers and folders that wait for room, in the whole database.',
     labels: ['tenant', 'module', 'channel'],
   },
+  sutra_broker_waiting_oldest_age_seconds: {
+    kind: 'gauge',
+    help: 'How long the oldest of those messages has waited.',
+    labels: ['tenant', 'module', 'channel'],
+  },
   sutra_messages_total: {
     kind: 'counter',
     help: 'Incoming messages, by outcome.',

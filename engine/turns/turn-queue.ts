@@ -23,7 +23,7 @@ import { equalJitter, growingDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Service } from '../ports/service.ts';
 import { eventLoopShare, Pacing } from './pacing.ts';
-import { isQueued, type TurnAnswer, type TurnRequest } from './turn.ts';
+import { isFollower, isQueued, type TurnAnswer, type TurnRequest } from './turn.ts';
 import { WaitingTurns, type Batch } from './waiting-turns.ts';
 
 export interface TurnQueueOptions {
@@ -317,7 +317,13 @@ export class TurnQueue implements Service {
       turn.fail(new Error('a batch answered fewer turns than it was given'));
       return;
     }
-    if (answer.kind !== 'busy' || turn.busyCount >= maxBusy || isQueued(turn.request.settles)) {
+    const { request } = turn;
+    if (
+      answer.kind !== 'busy' ||
+      turn.busyCount >= maxBusy ||
+      isQueued(request.settles) ||
+      isFollower(request)
+    ) {
       turn.answer(answer);
       return;
     }

@@ -8,6 +8,7 @@
 import type { EngineError } from '../../base/engine-error.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { TaskCall, TaskFacts } from '../ports/task-completion.ts';
+import type { PlaceInSequence } from '../ports/transport.ts';
 import type { BufferedMessage } from '../store/buffer/messages.ts';
 import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
@@ -187,6 +188,12 @@ export interface TurnRequest {
   readonly cause?: JournalEntry;
   /** Its message may be buffered, comes out of the buffer, or is a publication. */
   readonly buffer?: BufferPlan;
+  readonly sequence?: PlaceInSequence;
+}
+
+/** It follows others in a sequence. If it is not taken, its sender tries it again when those are. */
+export function isFollower({ sequence }: Pick<TurnRequest, 'sequence'>): boolean {
+  return sequence !== undefined && sequence.index > 0;
 }
 
 /** As `TurnQueue.submit`. */

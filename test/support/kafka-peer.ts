@@ -9,7 +9,8 @@ const heard = new Set<string>();
 /** Their tests expect one order over all keys, which only a single partition has. */
 const IN_ONE_PARTITION = new Set(['queue-in', 'early-in']);
 
-export async function kafkaPeer(url: string, { user, password }) {
+/** @param mockPort `kcat` polls all the time, so it goes past the proxy, which runs in the test's process */
+export async function kafkaPeer(url: string, { user, password }, mockPort: number) {
   const { host } = new URL(url);
   const kafka = new library.Kafka({
     brokers: [host],
@@ -20,21 +21,9 @@ export async function kafkaPeer(url: string, { user, password }) {
   });
   const producer = kafka.producer({ createPartitioner: library.Partitioners.DefaultPartitioner });
   await producer.connect();
-  const settings = {
-    'security.protocol': 'sasl_plaintext',
-    'sasl.mechanism': 'PLAIN',
-    'sasl.username': user,
-    'sasl.password': password,
-    'fetch.wait.max.ms': 100,
-  };
   const children: ChildProcess[] = [];
   const kcat = (...args: string[]) => {
-    const all = [
-      '-b',
-      host,
-      ...Object.entries(settings).flatMap((entry) => ['-X', entry.join('=')]),
-      ...args,
-    ];
+    const all = ['-b', `127.0.0.1:${mockPort}`, '-X', 'fetch.wait.max.ms=100', ...args];
     children.push(spawn('kcat', all, { stdio: ['pipe', 'pipe', 'ignore'] }));
     return children.at(-1);
   };

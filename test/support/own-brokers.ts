@@ -4,7 +4,16 @@
  */
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -23,6 +32,9 @@ export type BrokerName = keyof typeof PROGRAMS;
 // Debian's `rabbitmq-server` on the path is for the machine's service. RabbitMQ's own script is in the first folder.
 const folders = ['/usr/lib/rabbitmq/bin', ...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin'];
 const pathOf = (program: string) => folders.map((folder) => join(folder, program)).find(existsSync);
+
+const RABBITMQ_PLUGIN =
+  /^(?:rabbitmq_(?!prelaunch)|(?:accept|amqp10_client|cowboy|eetcd|gun|jose|prometheus)-)/;
 
 export const hasBroker = (name: BrokerName) => pathOf(PROGRAMS[name]) !== undefined;
 
@@ -54,12 +66,19 @@ export class OwnBroker {
       else if (this.#name === 'mqtt') this.#prepareMosquitto(tls);
       else await this.#prepareRabbitMq(tls);
     }
-    this.#server = await this.#launch();
+    if (this.#server?.exitCode === null && this.#name === 'rabbitmq') await this.erlang('rabbit:start()');
+    else this.#server = await this.#launch();
     recordEvidence(this.#name);
   }
 
-  /** Kills it. Only Mosquitto is asked to stop, because it saves its messages only then. */
+  /**
+   * Kills it. Mosquitto is asked to stop, because it saves its messages only then. RabbitMQ's connections are killed, and it
+   * stops within its Erlang VM, which takes six seconds of the processor to start.
+   */
   halt(): Promise<void> {
+    if (this.#name === 'rabbitmq')
+      return this.erlang(`rabbit_maintenance:suspend_all_client_listeners(),
+        [exit(Each, kill) || Each <- rabbit_networking:local_connections()], rabbit:stop()`);
     return end(this.#server, this.#name === 'mqtt' ? 'SIGINT' : 'SIGKILL');
   }
 
@@ -69,10 +88,15 @@ export class OwnBroker {
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 3 });
   }
 
-  /** Calls a function in the running RabbitMQ, as `rabbitmqctl eval` does with far more work. */
-  async callErlang(application: string): Promise<void> {
-    const args = ['-sname', this.#erlang.RABBITMQ_NODENAME, '-a', application];
-    await promisify(execFile)('erl_call', args, { env: { PATH: process.env['PATH'], ...this.#erlang } });
+  /** Evaluates expressions in the running RabbitMQ, as `rabbitmqctl eval` does with far more work. */
+  async erlang(expressions: string): Promise<void> {
+    const args = ['-sname', this.#erlang.RABBITMQ_NODENAME, '-e'];
+    const call = promisify(execFile)('erl_call', args, {
+      env: { PATH: process.env['PATH'], ...this.#erlang },
+    });
+    call.child.stdin.end(`${expressions}.\n`);
+    const { stdout } = await call;
+    if (!stdout.startsWith('{ok,')) throw new Error(`${expressions}: ${stdout}`);
   }
 
   /** It shares no file, port or name with a RabbitMQ that the machine may run. */
@@ -99,6 +123,7 @@ export class OwnBroker {
       RABBITMQ_ADVANCED_CONFIG_FILE: join(this.#directory, 'none.config'),
       RABBITMQ_CONF_ENV_FILE: join(this.#directory, 'none.conf'),
       RABBITMQ_ENABLED_PLUGINS_FILE: this.#write('plugins', '[].'),
+      ...this.#withoutPlugins(),
       RABBITMQ_MNESIA_BASE: this.#directory,
       RABBITMQ_LOG_BASE: this.#directory,
       RABBITMQ_LOGS: '-',
@@ -108,6 +133,17 @@ export class OwnBroker {
     // Otherwise Erlang starts one that outlives the test.
     this.#portMapper = await this.#run('epmd', ['-d'], /epmd running/, env);
     this.#launch = () => this.#run(PROGRAMS.rabbitmq, [], /started TLS \(SSL\) listener/, env);
+  }
+
+  /** RabbitMQ loads every plugin that it finds, enabled or not. This gives it a folder with only what it needs itself. */
+  #withoutPlugins(): object {
+    const all = join(realpathSync(pathOf(PROGRAMS.rabbitmq)), '../../plugins');
+    if (!existsSync(all)) return {};
+    const own = join(this.#directory, 'libraries');
+    mkdirSync(own);
+    for (const name of readdirSync(all).filter((each) => !RABBITMQ_PLUGIN.test(each)))
+      symlinkSync(join(all, name), join(own, name));
+    return { RABBITMQ_PLUGINS_DIR: own };
   }
 
   #prepareNats({ ca, cert, key }): void {

@@ -7,6 +7,7 @@
  * A3 Missing rows (an instance to lock, a unique value to look up, parts, records) are listed in `needs`. The caller
  *    reads them and applies the whole batch again.
  * A4 A dry run sees the results of earlier turns, and changes nothing itself.
+ * A5 A turn of a sequence is applied only after all those before it, in this batch. Otherwise it is `busy`.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
@@ -82,10 +83,17 @@ export function applyTurns(turns: readonly ReadyTurn[], state: LockedState): App
   const pass = new ApplyPass(state, new BatchSize(turns.length));
   const answers = new Map<number, AppliedTurn>();
   const lacking = new Set<number>();
+  const nextIndexes = new Map<string, number>();
   for (const turn of turns) {
+    const { sequence } = turn;
     const needCount = pass.needs.count;
-    answers.set(turn.index, pass.apply(turn));
+    const isNext = sequence === undefined || sequence.index === (nextIndexes.get(sequence.id) ?? 0);
+    const answer: AppliedTurn = isNext ? pass.apply(turn) : { kind: 'busy' };
+    answers.set(turn.index, answer);
     if (pass.needs.count > needCount) lacking.add(turn.index);
+    // After a turn that lacks rows the batch is applied again, so the next turns may say now what they lack.
+    const goesOn = answer.kind === 'busy' ? lacking.has(turn.index) : answer.kind !== 'refused';
+    if (sequence !== undefined && goesOn) nextIndexes.set(sequence.id, sequence.index + 1);
   }
   const { works, records, buffer, needs } = pass;
   return { answers, works, recordWrites: records.writes(), buffer, needs, lacking };

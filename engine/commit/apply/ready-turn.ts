@@ -2,6 +2,7 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
+import type { PlaceInSequence } from '../../ports/transport.ts';
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { PartChoice } from '../../turns/instance-parts.ts';
@@ -26,6 +27,7 @@ export interface ReadyTurn {
   readonly isDry: boolean;
   /** Null: its message is never buffered. */
   readonly buffer: BufferPlan | null;
+  readonly sequence?: PlaceInSequence | undefined;
 }
 
 export type AppliedTurn =

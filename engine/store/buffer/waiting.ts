@@ -51,14 +51,16 @@ export interface WaitingCount extends ChannelName {
   readonly count: number;
   /** Of those that need a place. */
   readonly startCount: number;
+  readonly oldestAgeMs: number;
 }
 
-/** Uses `waiting_message_channel`. */
+/** Uses `waiting_message_channel` and `waiting_message_position_key`. */
 export const COUNT_WAITING: Statement = {
   name: 'count_waiting',
   text: `
-SELECT tenant, module, channel, count(*)::integer AS count, (count(*) FILTER (WHERE needs_place))::integer AS "startCount"
-FROM waiting_message
+SELECT tenant, module, channel, count(*)::integer AS count, (count(*) FILTER (WHERE needs_place))::integer AS "startCount",
+  (SELECT extract(epoch FROM now() - created_at)::float8 * 1000 FROM waiting_message WHERE position = min(m.position)) AS "oldestAgeMs"
+FROM waiting_message AS m
 GROUP BY tenant, module, channel`,
 };
 

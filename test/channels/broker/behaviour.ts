@@ -2,31 +2,34 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { anyDatabase } from '../../support/database.ts';
-import { EngineProcess } from '../../support/engine-process.ts';
-import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { sql } from '../../support/own-servers.ts';
 import type { FarEnd } from './far-ends.ts';
-import { filesOf, Stage } from './stage.ts';
-import { waitingAndOrder } from './waiting-and-order.ts';
+import { filesOf, numbers, numbersIn, Stage, type OverRestarts } from './stage.ts';
+import { keyOrder, waitingAndOrder, waitingStarts } from './waiting-and-order.ts';
 
-const numbers = (count: number) => Array.from({ length: count }, (_, index) => index);
-const numbersIn = (messages) =>
-  [...new Set(messages.map(({ body }) => body.payload.n))].sort((a, b) => a - b);
 const TRACE_ID = '4bf92f3577b34da6a3ce929d0e0e4736';
 
-/** @param ownRules adds the tests of what only this transport does */
-export function describeTransport(end: FarEnd, ownRules?: (stage: Stage) => void): void {
+/** `ownRules` and `ownRestarts` add the tests of what only this transport does. */
+export function describeTransport(
+  end: FarEnd,
+  ownRules?: (stage: Stage) => void,
+  ownRestarts = (_: Stage): OverRestarts[] => [],
+): void {
   const [target] = anyDatabase();
   describe(`the ${end.name} transport on ${target.name}`, () => {
     const stage = new Stage(end);
     before(() => stage.open(target));
     after(() => stage.close());
     // First, while the engine has few channels to connect at each start.
+    const ofQueues = end.name === 'http' ? [] : [keyOrder(stage), waitingStarts(stage)];
+    overRestarts(stage, [draining(stage), ...ofQueues, ...ownRestarts(stage)]);
     underLoad(stage, target);
-    messages(stage);
     if (end.name !== 'http') waitingAndOrder(stage, target);
-    if (end.secureBind) brokerRules(stage);
+    describe('side by side', { concurrency: true }, () => {
+      messages(stage);
+      if (end.secureBind) brokerRules(stage);
+    });
     ownRules?.(stage);
   });
 }
@@ -136,7 +139,7 @@ function messages(stage: Stage): void {
     await stage.engine.deploy(filesOf('full', channels, [{ start: 'in' }, { call: 'slow' }]));
     await stage.until('full', 'up');
     for (const n of numbers(8)) await stage.send('full', { n });
-    if (end.name !== 'http') await stage.untilDetail('full', /^messages that wait for room: 5$/);
+    if (end.name !== 'http') await stage.untilWaiting('full', 5);
     await eventually(async () => (await stage.instanceCount('full')) === 3);
     const done = [];
     while (done.length < 8) {
@@ -160,53 +163,48 @@ function messages(stage: Stage): void {
   });
 }
 
+function overRestarts(stage: Stage, tests: readonly OverRestarts[]): void {
+  describe('over restarts', () => {
+    let prepared;
+    before(async () => {
+      prepared = await Promise.all(tests.map((test) => test.prepare()));
+      await stage.engine.stop();
+      await Promise.all(tests.flatMap((test) => test.whileStopped?.() ?? []));
+      await stage.startEngine();
+      for (const module of tests.flatMap((test) => test.module ?? []))
+        await eventually(async () => (await stage.instanceCount(module)) > 0);
+      await stage.engine.stop();
+      await stage.startEngine();
+    });
+    for (const [index, test] of tests.entries()) it(test.title, () => test.check(prepared[index]));
+  });
+}
+
+function draining(stage: Stage): OverRestarts {
+  const COUNT = 50;
+  return {
+    title: 'drains: what was committed is acknowledged, so even messages without an id are applied once',
+    module: 'drain',
+    prepare: () => stage.relay('drain', stage.end.name === 'http' ? {} : { prefetch: 4 }),
+    whileStopped: () => Promise.all(numbers(COUNT).map((n) => stage.send('drain', { n }))),
+    check: async (out) => {
+      await eventually(
+        () => numbersIn(out).length === COUNT,
+        () => `${numbersIn(out).length} arrived`,
+      );
+      assert.equal(await stage.instanceCount('drain'), COUNT);
+    },
+  };
+}
+
 function underLoad(stage: Stage, target): void {
   const { end } = stage;
   const hasQueue = end.name !== 'http';
   const slowly = hasQueue ? { prefetch: 4 } : {};
-  const COUNT = 50;
 
-  it('drains: what was committed is acknowledged, so even messages without an id are applied once', async () => {
-    const out = await stage.relay('drain', slowly);
-    await stage.engine.stop();
-    await Promise.all(numbers(COUNT).map((n) => stage.send('drain', { n })));
-    await stage.startEngine();
-    await eventually(async () => (await stage.instanceCount('drain')) > 0);
-    await stage.engine.stop();
-    await stage.startEngine();
-    await eventually(
-      () => numbersIn(out).length === COUNT,
-      () => `${numbersIn(out).length} arrived`,
-    );
-    assert.equal(await stage.instanceCount('drain'), COUNT);
-  });
-
-  it('loses nothing and applies nothing twice when the engine is killed and the far end restarts', async () => {
-    const out = await stage.relay('restart', slowly);
-    await stage.engine.stop();
-    await Promise.all(numbers(2 * COUNT).map((n) => stage.send('restart', { n }, `R-${n}`)));
-    const doomed = new EngineProcess(Number(stage.env.SUTRA_HTTP_PORT), {
-      ...stage.env,
-      ...stage.database.env,
-    });
-    await doomed.start();
-    await eventually(() => out.length > 5).finally(() => doomed.kill());
-    await stage.startEngine();
-    // Deliveries that the dead engine had claimed would be hidden for most of a minute.
-    await stage.rows('UPDATE outbox SET visible_at = now()');
-    await stage.rows('UPDATE broker_session SET expires_at = now()');
-    await stage.until('restart', 'up');
-    // The sender does not let up, so messages are on their way in both directions when the far end goes.
-    const unconfirmed = new Set<number>();
-    let total = 2 * COUNT;
-    const send = (n) => stage.send('restart', { n }, `R-${n}`).then(() => unconfirmed.delete(n));
-    await eventually(() => {
-      for (; unconfirmed.size < 8 && total < out.length + 2 * COUNT; total += 1) {
-        unconfirmed.add(total);
-        send(total).catch(() => {});
-      }
-      return out.length > COUNT;
-    });
+  it('loses nothing and applies nothing twice when the far end restarts', async () => {
+    const stream = stage.stream('restart', await stage.relay('restart', slowly));
+    await eventually(() => stream.more() > 5);
     await end.halt();
     if (hasQueue) {
       const [{ detail }] = await stage.until('restart', 'down', 'inbound');
@@ -220,14 +218,7 @@ function underLoad(stage: Stage, target): void {
     await end.start();
     await stage.connect();
     await stage.until('restart', 'up');
-    await Promise.all([...unconfirmed, total].map(send));
-    await eventually(
-      () => numbersIn(out).length > total,
-      () => `${numbersIn(out).length} arrived`,
-      120_000,
-    );
-    assert.equal(await stage.instanceCount('restart'), total + 1);
-    assert.equal(new Set(out.map(({ id }) => id)).size, total + 1);
+    await stream.finish();
     await eventually(async () => (await stage.engine.get('/sutra/health/ready')).body.degraded === undefined);
   });
 
@@ -354,7 +345,7 @@ function brokerRules(stage: Stage): void {
     assert.deepEqual((await eventually(() => out[0])).body.payload, { n: 1 });
   });
 
-  // The broker's certificate names only its address, and the test above connects by that.
+  // The broker's certificate names only its address, and another test connects by that.
   it('refuses a certificate for another host than the one in bind', async (test) => {
     const { replicas } = await stage.replicas(test, { SUTRA_OUTBOUND_ALLOW: 'localhost' });
     const bind = end.secureBind().replace('127.0.0.1', 'localhost');

@@ -1,7 +1,5 @@
 /** RabbitMQ, NATS and MQTT: the rules of every transport, and their own. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { connect, createServer, type Socket } from 'node:net';
 import { it } from 'node:test';
 import { exampleFiles } from '../../console/shop.ts';
 import { anyDatabase } from '../../support/database.ts';
@@ -9,11 +7,12 @@ import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { eventually } from '../../support/eventually.ts';
 import { sql } from '../../support/own-servers.ts';
 import { describeTransport } from './behaviour.ts';
+import { deliveryLimit } from './delivery-limit.ts';
 import { farEnds } from './far-ends.ts';
-import { filesOf, versionOf, type Stage } from './stage.ts';
+import { describeKill } from './killed-engine.ts';
+import { filesOf, STARTS, versionOf, type Stage } from './stage.ts';
 import { ORDER_STEPS, sendOrder, untilCompleted } from './waiting-and-order.ts';
 
-const STARTS = [{ start: 'in' }, { set: { seen: '=true' } }];
 const QUICK = { SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.1S' };
 
 /** Deploys versions of a module on an engine that retires the earlier ones soon. */
@@ -94,7 +93,13 @@ it('names the command that installs a missing client library, and deploys withou
   assert.deepEqual((await (await fetch(`${engine.url}/sutra/health/ready`)).json()).degraded, ['kafka']);
 });
 
-for (const end of farEnds.rabbitmq())
+const rabbitMq = farEnds.rabbitmq();
+describeKill(
+  ['http', 'file', 'nats', 'mqtt', 'kafka'].flatMap((name) => farEnds[name]()),
+  rabbitMq,
+);
+
+for (const end of rabbitMq)
   describeTransport(end, (stage) => {
     it('binds a queue to an exchange, and retries a message that no queue takes', async () => {
       const keyed = (key) => ({ exchange: 'shop', 'routing-key': key });
@@ -154,46 +159,22 @@ for (const end of farEnds.rabbitmq())
       await channel.assertQueue(JSON.parse(endpoint).broker.source, { durable: true, maxLength: 1 });
     });
 
-    if (anyDatabase()[0].name === 'postgresql')
-      it("uses one of a quorum queue's deliveries while the database is down, however often it loses its connection", async (test) => {
-        const { replicas, url } = await stage.replicas(test, {});
-        const [engine] = replicas;
+    deliveryLimit(stage, {
+      declare: async (queue, test) => {
         const limited = { 'x-queue-type': 'quorum', 'x-delivery-limit': 1 };
-        await stage.peer.channel.assertQueue('quorum-in', { durable: true, arguments: limited });
-        const sockets = new Set<Socket>();
-        const relay = createServer((near) => {
-          const far = connect(end.server.port, '127.0.0.1');
-          sockets.add(near);
-          for (const [from, to] of [
-            [near, far],
-            [far, near],
-          ])
-            from
-              .on('error', () => {})
-              .on('close', () => to.destroy())
-              .pipe(to);
-        }).listen(0, '127.0.0.1');
-        test.after(() => relay.close());
-        await once(relay, 'listening');
-        const bind = `amqp://127.0.0.1:${relay.address().port}`;
-        await engine.deploy(
-          filesOf('quorum', { in: { ...end.channel('quorum-in', 'inbound'), bind } }, STARTS),
-        );
-        await stage.until('quorum', 'up', 'inbound', engine);
-        const name = new URL(url).pathname.slice(1);
-        await stage.rows(`ALTER DATABASE "${name}" ALLOW_CONNECTIONS false`);
-        await stage.rows(
-          'SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE datname = ?',
-          name,
-        );
-        await stage.send('quorum', {});
-        await stage.until('quorum', 'paused', 'inbound', engine);
-        for (const socket of sockets) socket.destroy();
-        await stage.untilDetail('quorum', /database|PostgreSQL/i, engine);
-        assert.equal(sockets.size, 1);
-        await stage.rows(`ALTER DATABASE "${name}" ALLOW_CONNECTIONS true`);
-        await untilCompleted((text) => sql(url, text), 'quorum', 1);
-      });
+        await stage.peer.channel.assertQueue(queue, { durable: true, arguments: limited });
+        const timeout = (ms) => end.server.erlang(`application:set_env(rabbit, consumer_timeout, ${ms})`);
+        test.after(() => timeout(1_800_000));
+        await timeout(1);
+        return {};
+      },
+      // A channel looks for its overdue messages once a minute, at this signal.
+      expire: () =>
+        end.server.erlang(
+          '[begin Each ! tick, catch rabbit_channel:flush(Each) end || Each <- rabbit_channel:list_local()]',
+        ),
+      closing: /PRECONDITION.FAILED - delivery acknowledgement on channel \d+ timed out/,
+    });
 
     it("waits for the operator's queue with create: false, and leaves its arguments alone", async () => {
       await stage.engine.deploy(stage.relayFiles('given', { create: false }));
@@ -244,7 +225,7 @@ for (const end of farEnds.rabbitmq())
     });
 
     it("leaves a message that is too large to be kept to the queue's dead-letter exchange", async () => {
-      await end.server.callErlang(`application set_env [rabbit, max_message_size, ${2 ** 26}]`);
+      await end.server.erlang(`application:set_env(rabbit, max_message_size, ${2 ** 26})`);
       await stage.connect();
       const { channel } = stage.peer;
       await channel.assertQueue('giant-refused', { durable: true });
@@ -267,7 +248,7 @@ for (const end of farEnds.rabbitmq())
       );
       await stage.until('alarm', 'up');
       const out = await stage.listen('alarm-out');
-      const needFree = (bytes) => end.server.callErlang(`rabbit_disk_monitor set_disk_free_limit [${bytes}]`);
+      const needFree = (bytes) => end.server.erlang(`rabbit_disk_monitor:set_disk_free_limit(${bytes})`);
       test.after(() => needFree(1));
       await needFree('"100000GB"');
       let sent = 0;
@@ -296,6 +277,22 @@ for (const end of farEnds.rabbitmq())
 
 for (const end of farEnds.nats())
   describeTransport(end, (stage) => {
+    deliveryLimit(stage, {
+      declare: async (subject) => {
+        const { manager } = stage.peer;
+        await manager.streams.add({ name: subject, subjects: [subject] });
+        const limited = { ack_policy: 'explicit', ack_wait: 1e9, max_deliver: 3 };
+        for (const name of ['ours', 'idle'])
+          await manager.consumers.add(subject, { durable_name: name, ...limited });
+        return { stream: subject, consumer: 'ours' };
+      },
+      // A consumer with the same limits that acknowledges nothing shows when the deliveries would be used up.
+      expire: async (subject) => {
+        const idle = await stage.peer.manager.jetstream().consumers.get(subject, 'idle');
+        while ((await idle.next()).info.deliveryCount < 3);
+      },
+    });
+
     it('takes a wildcard, and retries a message that no stream stores', async () => {
       await stage.engine.deploy(stage.relayFiles('wild', { subject: 'wild.>' }, { stream: undefined }));
       await stage.until('wild', 'up');

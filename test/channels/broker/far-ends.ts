@@ -33,6 +33,7 @@ function broker(name: BrokerName | 'kafka', [plain, secure], placeKeys, connect)
   const server = name === 'kafka' ? new OwnKafka() : new OwnBroker(name);
   const bind = () => `${plain}://127.0.0.1:${server.port}`;
   const auth = { kind: 'basic', name: LOGIN.user, reference: 'env:BROKER_PASSWORD' };
+  let isUp = false;
   const end: FarEnd = {
     name,
     server,
@@ -45,9 +46,15 @@ function broker(name: BrokerName | 'kafka', [plain, secure], placeKeys, connect)
     }),
     allowed: () => '127.0.0.1',
     secureBind: () => `${secure}://127.0.0.1:${server.tlsPort}`,
-    connect: () => connect(bind(), LOGIN),
-    start: () => server.start(),
-    halt: () => server.halt(),
+    connect: () => connect(bind(), LOGIN, server.mockPort),
+    start: async () => {
+      if (!isUp) await server.start();
+      isUp = true;
+    },
+    halt: () => {
+      isUp = false;
+      return server.halt();
+    },
     remove: () => server.remove(),
   };
   return [end];

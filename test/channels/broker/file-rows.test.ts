@@ -1,17 +1,9 @@
 /** A CSV file as one message for each row. */
 import assert from 'node:assert/strict';
-import * as fs from 'node:fs';
-import { join } from 'node:path';
-import { after, before, describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { describe, it } from 'node:test';
 import { defaultCsvOptions } from '../../../definitions/formats/read-csv.ts';
 import { MAX_ROW_BYTES, splitCsv } from '../../../definitions/formats/split-csv.ts';
 import { decodeBody } from '../../../engine/codec/codec.ts';
-import { anyDatabase } from '../../support/database.ts';
-import { EngineProcess } from '../../support/engine-process.ts';
-import { eventually } from '../../support/eventually.ts';
-import { farEnds } from './far-ends.ts';
-import { filesOf, Stage } from './stage.ts';
 
 describe('splitting a CSV file', () => {
   const channel = {
@@ -102,67 +94,3 @@ describe('splitting a CSV file', () => {
     for (const [index, pattern] of expected.entries()) assert.match(JSON.stringify(rows[index][1]), pattern);
   });
 });
-
-for (const target of anyDatabase())
-  describe('a channel with csv.per-row', () => {
-    const [end] = farEnds.file();
-    const stage = new Stage(end);
-    before(() => stage.open(target));
-    after(() => stage.close());
-
-    async function deploy(module) {
-      const csv = { 'per-row': true, columns: { id: 'string', amount: 'number' } };
-      const channel = { ...end.channel(module, 'inbound'), codec: 'csv', csv };
-      const steps = [{ start: 'in', alias: { id: '=payload.id' } }, { wait: { timer: 'P1D' } }];
-      await stage.engine.deploy(filesOf(module, { in: channel }, steps));
-      await stage.until(module, 'up');
-      const at = (...names) => join(fileURLToPath(channel.bind), ...names);
-      const drop = (name, text) => {
-        fs.writeFileSync(at('.new'), text);
-        fs.renameSync(at('.new'), at(name));
-      };
-      return { at, drop };
-    }
-
-    it('makes dead letters of bad rows, and fails only a file that is not its table', async () => {
-      const { at, drop } = await deploy('rows');
-      drop('a.csv', 'ID;Amount\nA;1,50\nB;much\nC;2\nTotal;3,50\n');
-      drop('b.csv', 'id,price\nD,1\n');
-      await eventually(
-        () => fs.existsSync(at('done', 'a.csv')) && fs.existsSync(at('failed', 'b.csv.error.txt')),
-      );
-      assert.equal(await stage.instanceCount('rows'), 2);
-      const letters = await stage.deadLetters('rows');
-      assert.equal(letters.length, 2);
-      const { id } = letters.find(({ message }) =>
-        /"amount" in the row must be a plain number/.test(message),
-      );
-      assert.equal((await stage.engine.get(`/admin/dead-letters/${id}`)).body.headers['line-number'], '3');
-      const replay = await stage.engine.post(`/admin/dead-letters/${id}/replay`, {
-        bodyBase64: btoa('id,amount\nB,7'),
-      });
-      assert.deepEqual((await stage.engine.instance(replay.body.instanceId)).variables.payload, {
-        id: 'B',
-        amount: 7,
-      });
-    });
-
-    it('goes on after a kill, without a lost or doubled row', async () => {
-      const COUNT = 4_000;
-      const { at, drop } = await deploy('killed');
-      await stage.engine.stop();
-      drop('big.csv', `id,amount\n${Array.from({ length: COUNT }, (_, n) => `K${n},${n}\n`).join('')}`);
-      const env = { ...stage.env, ...stage.database.env };
-      const doomed = new EngineProcess(Number(stage.env.SUTRA_HTTP_PORT), env);
-      await doomed.start();
-      const instances = async () =>
-        (await (await fetch(`http://127.0.0.1:${env.SUTRA_HTTP_PORT}/sutra/instances?module=killed`)).json())
-          .instances;
-      await eventually(async () => (await instances()).length > 0).finally(() => doomed.kill());
-      assert.equal(fs.existsSync(at('done', 'big.csv')), false);
-      await stage.startEngine();
-      await eventually(() => fs.existsSync(at('done', 'big.csv')));
-      assert.deepEqual([await stage.instanceCount('killed'), await stage.deadLetters('killed')], [COUNT, []]);
-      assert.deepEqual(fs.readdirSync(at('.taken')), []);
-    });
-  });

@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { it } from 'node:test';
+import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { keysEnv } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeTransport } from './behaviour.ts';
 import { farEnds } from './far-ends.ts';
+import { deployRows } from './killed-engine.ts';
 import { filesOf } from './stage.ts';
 import { ORDER_STEPS, sendOrder, untilCompleted } from './waiting-and-order.ts';
 
@@ -28,7 +29,7 @@ for (const end of farEnds.file())
       const { id } = await eventually(async () => (await query('SELECT id FROM instance'))[0]);
       await stage.send('sealed', { id: 'Jane-Roe' }, 'again', { 'message-type': 'placed' });
       await sendOrder(stage, 'sealed', 'John-Doe');
-      await stage.untilDetail('sealed', /wait for room: 4$/, engine);
+      await stage.untilWaiting('sealed', 4, engine);
       const stored = await query(
         "SELECT m::text || encode(body, 'escape') AS text FROM waiting_message AS m",
       );
@@ -41,91 +42,121 @@ for (const end of farEnds.file())
       await untilCompleted(query, 'sealed', 1);
     });
 
-    it('leaves alone a file that still grows, temporary files and links', async () => {
-      const out = await stage.relay('slow', { settle: 'PT2S', codec: 'text' });
-      const at = pathIn('slow-in');
-      for (const name of ['.hidden', 'a.json.part', '~$sheet.xlsx', 'growing.txt'])
-        fs.writeFileSync(at(name), 'x');
-      fs.symlinkSync(at('.hidden'), at('link.txt'));
-      fs.writeFileSync(at('whole.txt'), 'whole');
-      // Both files are of one age, so the engine has looked at the growing one when it takes the other.
-      const writer = setInterval(() => fs.appendFileSync(at('growing.txt'), 'x'), 20);
-      await appears(at('done', 'whole.txt')).finally(() => clearInterval(writer));
-      const grown = fs.readFileSync(at('growing.txt'), 'utf8');
-      await eventually(() => out.length === 2);
-      await appears(at('done', 'growing.txt'));
-      assert.deepEqual(out.map(({ body }) => body.payload).sort(), ['whole', grown]);
-      assert.deepEqual(fs.readdirSync(at()).sort(), [
-        '.hidden',
-        '.taken',
-        'a.json.part',
-        'done',
-        'link.txt',
-        '~$sheet.xlsx',
-      ]);
-    });
-
-    it('knows a file by its name and content, and overwrites nothing in done', async () => {
-      await stage.relay('again');
-      const at = pathIn('again-in');
-      for (const [index, body] of ['{"n":1}', '{"n":1}', '{"n":2}'].entries()) {
-        fs.writeFileSync(at('.new'), body);
-        fs.renameSync(at('.new'), at('daily.json'));
-        await eventually(() => fs.existsSync(at('done')) && fs.readdirSync(at('done')).length === index + 1);
-      }
-      assert.equal(await stage.instanceCount('again'), 2);
-    });
-
-    if (process.platform === 'linux')
-      it('takes a file whose name is not UTF-8', async () => {
-        const out = await stage.relay('latin');
-        const at = pathIn('latin-in');
-        fs.writeFileSync(at('.new'), '{}');
-        fs.renameSync(at('.new'), Buffer.concat([Buffer.from(at()), Buffer.from('/Müller.json', 'latin1')]));
-        assert.equal((await eventually(() => out[0])).body.got['file-name'], 'Müller.json');
-        await appears(at('done', 'Müller.json'));
+    describe('files', { concurrency: true }, () => {
+      it('leaves alone a file that still grows, temporary files and links', async () => {
+        const out = await stage.relay('slow', { settle: 'PT2S', codec: 'text' });
+        const at = pathIn('slow-in');
+        for (const name of ['.hidden', 'a.json.part', '~$sheet.xlsx', 'growing.txt'])
+          fs.writeFileSync(at(name), 'x');
+        fs.symlinkSync(at('.hidden'), at('link.txt'));
+        fs.writeFileSync(at('whole.txt'), 'whole');
+        // Both files are of one age, so the engine has looked at the growing one when it takes the other.
+        const writer = setInterval(() => fs.appendFileSync(at('growing.txt'), 'x'), 20);
+        await appears(at('done', 'whole.txt')).finally(() => clearInterval(writer));
+        const grown = fs.readFileSync(at('growing.txt'), 'utf8');
+        await eventually(() => out.length === 2);
+        await appears(at('done', 'growing.txt'));
+        assert.deepEqual(out.map(({ body }) => body.payload).sort(), ['whole', grown]);
+        assert.deepEqual(fs.readdirSync(at()).sort(), [
+          '.hidden',
+          '.taken',
+          'a.json.part',
+          'done',
+          'link.txt',
+          '~$sheet.xlsx',
+        ]);
       });
 
-    it('moves what it cannot take to failed, beside the reason', async () => {
-      await stage.relay('bad');
-      const at = pathIn('bad-in');
-      fs.mkdirSync(at('headers'));
-      fs.writeFileSync(at('headers', 'headed.json.json'), '[');
-      const cases = [
-        ['broken.json', '{', /JSON_INVALID/],
-        ['headed.json', '{}', /header file is not a JSON object/],
-        ['huge.json', Buffer.alloc(10 * 2 ** 20 + 1), /the limit is 10485760/],
-      ];
-      for (const [name, body, reason] of cases) {
-        fs.writeFileSync(at('.new'), body);
-        fs.renameSync(at('.new'), at(name));
-        const note = at('failed', `${name}.error.txt`);
-        await eventually(() => fs.existsSync(note) && reason.test(fs.readFileSync(note, 'utf8')), note);
-        assert.equal(fs.statSync(at('failed', name)).size, body.length);
-      }
-    });
+      it('knows a file by its name and content, and overwrites nothing in done', async () => {
+        await stage.relay('again');
+        const at = pathIn('again-in');
+        for (const [index, body] of ['{"n":1}', '{"n":1}', '{"n":2}'].entries()) {
+          fs.writeFileSync(at('.new'), body);
+          fs.renameSync(at('.new'), at('daily.json'));
+          await eventually(
+            () => fs.existsSync(at('done')) && fs.readdirSync(at('done')).length === index + 1,
+          );
+        }
+        assert.equal(await stage.instanceCount('again'), 2);
+      });
 
-    it('writes under the name that the model chooses, never outside the folder or over another file', async () => {
-      await stage.relay('named');
-      const at = pathIn('named-out');
-      await stage.send('named', { name: '../escape.dat' });
-      await stage.deliveryError('named', /not a plain file name/);
-      fs.writeFileSync(at('report.dat'), 'not collected yet');
-      await stage.send('named', { name: 'report.dat' });
-      await stage.deliveryError('named', /another file of this name/);
-      fs.rmSync(at('report.dat'));
-      await appears(at('report.dat'));
-      assert.equal(JSON.parse(fs.readFileSync(at('report.dat'), 'utf8')).payload.name, 'report.dat');
-    });
-
-    it('gives a folder to one module only', async () => {
-      const deploy = (module) => {
-        const files = stage.relayFiles(module, end.channel('contested', 'inbound'));
-        return stage.engine.post('/admin/deployments', {
-          files: Object.entries(files).map(([path, text]) => ({ path, text })),
+      if (process.platform === 'linux')
+        it('takes a file whose name is not UTF-8', async () => {
+          const out = await stage.relay('latin');
+          const at = pathIn('latin-in');
+          fs.writeFileSync(at('.new'), '{}');
+          fs.renameSync(
+            at('.new'),
+            Buffer.concat([Buffer.from(at()), Buffer.from('/Müller.json', 'latin1')]),
+          );
+          assert.equal((await eventually(() => out[0])).body.got['file-name'], 'Müller.json');
+          await appears(at('done', 'Müller.json'));
         });
-      };
-      assert.equal((await deploy('first')).status, 201);
-      assert.equal((await deploy('second')).body.code, 'SUTRA.DEPLOYMENT.BIND_CONFLICT');
+
+      it('moves what it cannot take to failed, beside the reason', async () => {
+        await stage.relay('bad');
+        const at = pathIn('bad-in');
+        fs.mkdirSync(at('headers'));
+        fs.writeFileSync(at('headers', 'headed.json.json'), '[');
+        const cases = [
+          ['broken.json', '{', /JSON_INVALID/],
+          ['headed.json', '{}', /header file is not a JSON object/],
+          ['huge.json', Buffer.alloc(10 * 2 ** 20 + 1), /the limit is 10485760/],
+        ];
+        for (const [name, body, reason] of cases) {
+          fs.writeFileSync(at('.new'), body);
+          fs.renameSync(at('.new'), at(name));
+          const note = at('failed', `${name}.error.txt`);
+          await eventually(() => fs.existsSync(note) && reason.test(fs.readFileSync(note, 'utf8')), note);
+          assert.equal(fs.statSync(at('failed', name)).size, body.length);
+        }
+      });
+
+      it('writes under the name that the model chooses, never outside the folder or over another file', async () => {
+        await stage.relay('named');
+        const at = pathIn('named-out');
+        await stage.send('named', { name: '../escape.dat' });
+        await stage.deliveryError('named', /not a plain file name/);
+        fs.writeFileSync(at('report.dat'), 'not collected yet');
+        await stage.send('named', { name: 'report.dat' });
+        await stage.deliveryError('named', /another file of this name/);
+        fs.rmSync(at('report.dat'));
+        await appears(at('report.dat'));
+        assert.equal(JSON.parse(fs.readFileSync(at('report.dat'), 'utf8')).payload.name, 'report.dat');
+      });
+
+      it('with csv.per-row, makes dead letters of bad rows, and fails only a file that is not its table', async () => {
+        const { at, drop } = await deployRows(stage, 'rows');
+        drop('a.csv', 'ID;Amount\nA;1,50\nB;much\nC;2\nTotal;3,50\n');
+        drop('b.csv', 'id,price\nD,1\n');
+        await eventually(
+          () => fs.existsSync(at('done', 'a.csv')) && fs.existsSync(at('failed', 'b.csv.error.txt')),
+        );
+        assert.equal(await stage.instanceCount('rows'), 2);
+        const letters = await stage.deadLetters('rows');
+        assert.equal(letters.length, 2);
+        const { id } = letters.find(({ message }) =>
+          /"amount" in the row must be a plain number/.test(message),
+        );
+        assert.equal((await stage.engine.get(`/admin/dead-letters/${id}`)).body.headers['line-number'], '3');
+        const replay = await stage.engine.post(`/admin/dead-letters/${id}/replay`, {
+          bodyBase64: btoa('id,amount\nB,7'),
+        });
+        assert.deepEqual((await stage.engine.instance(replay.body.instanceId)).variables.payload, {
+          id: 'B',
+          amount: 7,
+        });
+      });
+
+      it('gives a folder to one module only', async () => {
+        const deploy = (module) => {
+          const files = stage.relayFiles(module, end.channel('contested', 'inbound'));
+          return stage.engine.post('/admin/deployments', {
+            files: Object.entries(files).map(([path, text]) => ({ path, text })),
+          });
+        };
+        assert.equal((await deploy('first')).status, 201);
+        assert.equal((await deploy('second')).body.code, 'SUTRA.DEPLOYMENT.BIND_CONFLICT');
+      });
     });
   });

@@ -1,7 +1,7 @@
 /** Kafka, against the mock cluster of `kcat`: the rules of every transport, and its own. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { it } from 'node:test';
+import { describe, it } from 'node:test';
 import library from 'kafkajs';
 import snappy from 'snappyjs';
 import { freePort } from '../../support/engine-process.ts';
@@ -9,14 +9,20 @@ import { eventually } from '../../support/eventually.ts';
 import { hasKcat } from '../../support/own-kafka.ts';
 import { describeTransport } from './behaviour.ts';
 import { farEnds } from './far-ends.ts';
-import { filesOf, type Stage } from './stage.ts';
-
-const numbers = (count: number) => Array.from({ length: count }, (_, index) => index);
-const TAKE = [{ start: 'in' }, { set: { seen: '=true' } }];
+import { filesOf, numbers, STARTS, type OverRestarts, type Stage } from './stage.ts';
 
 if (hasKcat)
   for (const end of farEnds.kafka())
-    describeTransport(end, (stage) => [records(stage), groups(stage), cluster(stage)]);
+    describeTransport(
+      end,
+      (stage) => {
+        describe('records and groups', { concurrency: true }, () => {
+          for (const rules of [records, order, groups, cluster]) rules(stage);
+        });
+        announced(stage);
+      },
+      (stage) => [latest(stage)],
+    );
 
 async function kcatSends(stage: Stage, lines: string[], ...args: string[]): Promise<void> {
   const child = stage.peer.kcat('-P', '-X', 'linger.ms=200', ...args);
@@ -33,6 +39,12 @@ async function committed(stage: Stage, groupId: string, topic: string): Promise<
     .fetchOffsets({ groupId, topics: [topic] })
     .finally(() => admin.disconnect());
   return partitions.reduce((sum, { offset }) => sum + Math.max(0, Number(offset)), 0);
+}
+
+async function deployed(stage: Stage, module: string, keys: object) {
+  const channels = { in: { ...stage.end.channel(`${module}-in`, 'inbound'), ...keys } };
+  const files = Object.entries(filesOf(module, channels, STARTS)).map(([path, text]) => ({ path, text }));
+  return (await stage.engine.post('/admin/deployments', { files })).body;
 }
 
 function records(stage: Stage): void {
@@ -98,6 +110,76 @@ function records(stage: Stage): void {
   });
 }
 
+function order(stage: Stage): void {
+  const write = (topic: string, partition: number, values: object[]) =>
+    stage.peer.producer.send({
+      topic,
+      messages: values.map(({ type, ...value }) => ({
+        partition,
+        value: JSON.stringify(value),
+        headers: { 'message-type': type },
+      })),
+    });
+  const placed = (ids: unknown[]) => ids.map((id) => ({ type: 'placed', id }));
+  const alias = { order: '=payload.id' };
+  // A `paid` for this instance is tried five times, which takes over a second.
+  const branches = [
+    { steps: [{ wait: 'in', type: 'paid', alias }] },
+    { steps: [{ wait: { timer: 'PT0.01S' } }, { send: { destination: '=payload.id' } }] },
+  ];
+
+  for (const ordered of [undefined, false])
+    it(
+      (ordered ?? true)
+        ? "keeps a partition's order behind a record that is tried again, shares commits, and goes on with other partitions"
+        : 'lets records pass one that is tried again with ordered: false',
+      async () => {
+        const module = (ordered ?? true) ? 'lined' : 'unlined';
+        const topic = `${module}-in`;
+        const channels = { in: { ...stage.end.channel(topic, 'inbound'), ordered } };
+        await stage.engine.deploy({
+          ...filesOf(module, channels, [{ start: 'in', type: 'placed' }, { set: { seen: '=true' } }]),
+          'flows/fails.yaml': JSON.stringify({
+            steps: [{ start: 'in', type: 'fails', alias }, { parallel: branches }],
+          }),
+        });
+        await stage.until(module, 'up');
+        await write(topic, 0, [{ type: 'fails', id: 'F' }]);
+        await eventually(
+          async () =>
+            (await stage.rows("SELECT 1 FROM instance WHERE module = ? AND status = 'failed'", module))[0],
+        );
+        await write(topic, 0, [
+          ...placed([1, 2]),
+          { type: 'paid', id: 'F' },
+          ...placed(numbers(40).map((n) => n + 4)),
+        ]);
+        await write(topic, 1, placed(['other']));
+        await eventually(
+          async () => (await stage.instanceCount(module)) === 44 && (await stage.deadLetters(module))[0],
+        );
+        const rows = await stage.rows(
+          `SELECT split_part(dedup_key, ':', 2)::integer AS partition, split_part(dedup_key, ':', 3)::integer AS offset,
+           xmin::text::integer AS commit, xmin::text::integer > (SELECT xmin::text::integer FROM dead_letter WHERE module = ?) AS "isLater"
+         FROM inbox WHERE module = ? ORDER BY 1, 2`,
+          module,
+          module,
+        );
+        const later = rows
+          .filter(({ isLater }) => isLater)
+          .map(({ partition, offset }) => `${partition}:${offset}`);
+        assert.deepEqual(later, ordered === false ? [] : numbers(40).map((n) => `0:${n + 4}`));
+        if (ordered === false) return;
+        const commits = rows.filter(({ partition }) => partition === 0).map(({ commit }) => commit);
+        assert.deepEqual(
+          commits,
+          commits.toSorted((one, other) => one - other),
+        );
+        assert.ok(new Set(commits).size < 20, `${new Set(commits).size} commits`);
+      },
+    );
+}
+
 function groups(stage: Stage): void {
   it('commits no offset past a record that waits, goes on with other partitions, and reads a backlog', async () => {
     const channels = {
@@ -141,35 +223,18 @@ function groups(stage: Stage): void {
     await eventually(async () => (await committed(stage, 'held', 'held-in')) === 64);
     assert.equal(await stage.instanceCount('held'), 64);
   });
-
-  it('starts at the end with latest, and from then on misses nothing', async () => {
-    await stage.send('late', { n: 0 });
-    const keys = { 'auto.offset.reset': 'latest', 'group.id': 'late' };
-    const out = await stage.relay('late', keys);
-    await stage.engine.stop();
-    for (const n of [1, 2, 3, 4]) await stage.send('late', { n });
-    await stage.startEngine();
-    await eventually(async () => out.length >= 4 && (await committed(stage, 'late', 'late-in')) === 5);
-    assert.deepEqual(out.map(({ body }) => body.payload.n).sort(), [1, 2, 3, 4]);
-  });
 }
 
 function cluster(stage: Stage): void {
   const { end } = stage;
-  const deployed = async (module: string, keys: object) => {
-    const channels = { in: { ...end.channel(`${module}-in`, 'inbound'), ...keys } };
-    const files = Object.entries(filesOf(module, channels, TAKE)).map(([path, text]) => ({ path, text }));
-    return (await stage.engine.post('/admin/deployments', { files })).body;
-  };
-
   it('goes on to the next bootstrap server, and deploys with a warning if none answers', async () => {
     const closed = `127.0.0.1:${await freePort()}`;
-    const next = await deployed('next', {
+    const next = await deployed(stage, 'next', {
       bind: undefined,
       'bootstrap.servers': `${closed}, 127.0.0.1:${end.server.port}`,
     });
     assert.deepEqual(next.warnings, []);
-    const { warnings } = await deployed('none', { bind: undefined, 'bootstrap.servers': closed });
+    const { warnings } = await deployed(stage, 'none', { bind: undefined, 'bootstrap.servers': closed });
     assert.deepEqual(
       warnings.map(({ code }) => code),
       ['SUTRA.DEPLOYMENT.CHANNEL_DOWN'],
@@ -180,17 +245,37 @@ function cluster(stage: Stage): void {
   });
 
   it('is down with a mechanism that the broker lacks', async () => {
-    await deployed('scram', { 'sasl.mechanism': 'SCRAM-SHA-512' });
+    await deployed(stage, 'scram', { 'sasl.mechanism': 'SCRAM-SHA-512' });
     assert.match(
       (await stage.until('scram', 'down'))[0].detail,
       /does not support the requested SASL mechanism/,
     );
   });
+}
+
+function latest(stage: Stage): OverRestarts {
+  return {
+    title: 'starts at the end with latest, and from then on misses nothing',
+    prepare: async () => {
+      await stage.send('late', { n: 0 });
+      return stage.relay('late', { 'auto.offset.reset': 'latest', 'group.id': 'late' });
+    },
+    whileStopped: () => Promise.all([1, 2, 3, 4].map((n) => stage.send('late', { n }))),
+    check: async (out) => {
+      await eventually(async () => out.length >= 4 && (await committed(stage, 'late', 'late-in')) === 5);
+      assert.deepEqual(out.map(({ body }) => body.payload.n).sort(), [1, 2, 3, 4]);
+    },
+  };
+}
+
+/** It changes the cluster, so it runs alone. */
+function announced(stage: Stage): void {
+  const { end } = stage;
 
   it('does not connect to an announced broker that the operator has not allowed', async (test) => {
     end.server.announced = 'localhost';
     test.after(() => (end.server.announced = '127.0.0.1'));
-    await deployed('announced', {});
+    await deployed(stage, 'announced', {});
     const [{ detail }] = await stage.until('announced', 'down');
     assert.match(detail, /localhost:\d+ is not listed in sutra.outbound.allow/);
   });

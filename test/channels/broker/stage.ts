@@ -1,9 +1,12 @@
 /** An engine with its database, and the far end of one transport. */
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { LOGIN, TLS } from '../../support/own-brokers.ts';
 import { flows, packageFiles } from '../../support/packages.ts';
+import { keptDatabase } from '../kept-database.ts';
 import type { FarEnd } from './far-ends.ts';
 
 /** Sends each message of `in` to `out`, with the headers that it came with. */
@@ -33,6 +36,55 @@ export function versionOf(version: number, module: string, channels: object, ste
   return { ...filesOf(module, channels, steps), 'package.yaml': JSON.stringify({ labels }) };
 }
 
+/** Steps that only start an instance. */
+export const STARTS = [{ start: 'in' }, { set: { seen: '=true' } }];
+
+export const numbers = (count: number) => Array.from({ length: count }, (_, index) => index);
+/** The numbers that have come through the relay, each once. */
+export const numbersIn = (messages) =>
+  [...new Set(messages.map(({ body }) => body.payload.n))].sort((a, b) => a - b);
+
+export function envOf(port: number, ends: readonly FarEnd[]) {
+  return {
+    SUTRA_HTTP_PORT: String(port),
+    SUTRA_OUTBOUND_ALLOW: [...new Set(ends.map((end) => end.allowed()))].join(),
+    SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.2S',
+    SUTRA_OUTBOX_RETRY_MAX_DELAY: 'PT1S',
+    ...{
+      BROKER_PASSWORD: LOGIN.password,
+      WRONG: 'a wrong password',
+      CA: TLS.ca,
+      CERT: TLS.cert,
+      KEY: TLS.key,
+    },
+  };
+}
+
+const polls = new WeakMap();
+
+/** Tests that wait side by side share one request. */
+function connectionsOf(engine: TestEngine) {
+  if (!polls.has(engine))
+    polls.set(
+      engine,
+      sleep(30).then(async () => {
+        polls.delete(engine);
+        return (await engine.get('/sutra/connections')).body.connections;
+      }),
+    );
+  return polls.get(engine);
+}
+
+/** A test in steps, so that several can share the restarts of one engine. */
+export interface OverRestarts {
+  readonly title: string;
+  prepare(): Promise<unknown>;
+  whileStopped?(): Promise<unknown>;
+  /** The engine is stopped and started again once this module has an instance. */
+  readonly module?: string;
+  check(prepared): Promise<void>;
+}
+
 export class Stage {
   readonly end: FarEnd;
   target;
@@ -49,20 +101,8 @@ export class Stage {
   async open(target): Promise<void> {
     await this.end.start();
     this.target = target;
-    this.database = await target.create();
-    this.env = {
-      SUTRA_HTTP_PORT: String(await freePort()),
-      SUTRA_OUTBOUND_ALLOW: this.end.allowed(),
-      SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.2S',
-      SUTRA_OUTBOX_RETRY_MAX_DELAY: 'PT1S',
-      ...{
-        BROKER_PASSWORD: LOGIN.password,
-        WRONG: 'a wrong password',
-        CA: TLS.ca,
-        CERT: TLS.cert,
-        KEY: TLS.key,
-      },
-    };
+    this.database = await keptDatabase(target);
+    this.env = envOf(await freePort(), [this.end]);
     await this.startEngine();
     await this.connect();
   }
@@ -83,7 +123,7 @@ export class Stage {
 
   /** Engines on a database of their own, for one test. Each gets one of `envs`. */
   async replicas(test, ...envs: object[]) {
-    const database = await this.target.create();
+    const database = await keptDatabase(this.target);
     const replicas: TestEngine[] = [];
     test.after(async () => {
       await Promise.all(replicas.map((replica) => replica.stop()));
@@ -133,13 +173,40 @@ export class Stage {
     return this.peer.publish(`${module}-in`, { id, headers, body: JSON.stringify(payload) });
   }
 
+  /**
+   * Sends numbered messages to the relay without letting up, so that some are on their way in both directions.
+   * `more` tops them up, and `finish` sends those again that were not confirmed and waits for each at the far end.
+   */
+  stream(module: string, out) {
+    const unconfirmed = new Set<number>();
+    let total = 0;
+    const send = (n) => this.send(module, { n }, `R-${n}`).then(() => unconfirmed.delete(n));
+    const more = () => {
+      for (; unconfirmed.size < 8 && total < out.length + 24; total += 1) {
+        unconfirmed.add(total);
+        send(total).catch(() => {});
+      }
+      return out.length;
+    };
+    const finish = async () => {
+      await Promise.all([...unconfirmed, total].map(send));
+      await eventually(
+        () => numbersIn(out).length > total,
+        () => `${numbersIn(out).length} of ${total + 1} arrived`,
+        120_000,
+      );
+      assert.equal(await this.instanceCount(module), total + 1);
+      assert.equal(new Set(out.map(({ id }) => id)).size, total + 1);
+    };
+    return { more, finish };
+  }
+
   /** Waits until all connections of the module, or those of one direction, are in this state. */
   until(module: string, state: string, direction?: string, engine = this.engine) {
     let own = [];
     return eventually(
       async () => {
-        const { connections } = (await engine.get('/sutra/connections')).body;
-        own = connections.filter(
+        own = (await connectionsOf(engine)).filter(
           (each) => each.module === module && (direction ?? each.direction) === each.direction,
         );
         return (
@@ -151,15 +218,24 @@ export class Stage {
   }
 
   /** Waits until an inbound connection of the module says this. */
-  async untilDetail(module: string, pattern: RegExp, engine = this.engine): Promise<void> {
+  untilDetail(module: string, pattern: RegExp, engine = this.engine) {
+    return this.untilInbound(module, ({ detail }) => pattern.test(detail ?? ''), engine);
+  }
+
+  /** Waits until so many messages wait for room, and the channel goes on. */
+  untilWaiting(module: string, count: number, engine = this.engine) {
+    const isReached = ({ state, detail, waiting }) => state === 'up' && !detail && waiting?.count === count;
+    return this.untilInbound(module, isReached, engine);
+  }
+
+  untilInbound(module: string, isReached, engine = this.engine) {
     let own = [];
-    await eventually(
+    return eventually(
       async () => {
-        const { connections } = (await engine.get('/sutra/connections')).body;
-        own = connections.filter((each) => each.module === module && each.direction === 'inbound');
-        return own.some(({ detail }) => pattern.test(detail ?? ''));
+        own = (await connectionsOf(engine)).filter((each) => each.module === module);
+        return own.find((each) => each.direction === 'inbound' && isReached(each));
       },
-      () => `${pattern}: ${JSON.stringify(own)}`,
+      () => JSON.stringify(own),
     );
   }
 

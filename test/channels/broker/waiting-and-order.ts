@@ -3,9 +3,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { eventually } from '../../support/eventually.ts';
 import { sql } from '../../support/own-servers.ts';
-import { filesOf, type Stage } from './stage.ts';
+import { filesOf, numbers, type OverRestarts, type Stage } from './stage.ts';
 
-const numbers = (count: number) => Array.from({ length: count }, (_, index) => index);
 const alias = { order: '=payload.id' };
 
 /** An order ends only if its three messages come in their order; any other becomes a dead letter. */
@@ -34,30 +33,29 @@ export async function untilCompleted(query, module: string, count: number): Prom
   assert.deepEqual(await select('code FROM dead_letter WHERE'), []);
 }
 
-export function waitingAndOrder(stage: Stage, target): void {
-  const { end } = stage;
-  const rows = (text) => stage.rows(text);
-  const deploy = async (module, keys, steps = ORDER_STEPS, engine = stage.engine) => {
-    await engine.deploy(
-      filesOf(module, { in: { ...end.channel(`${module}-in`, 'inbound'), ...keys } }, steps),
-    );
+function deploy(stage: Stage, module: string, keys: object, steps = ORDER_STEPS, engine = stage.engine) {
+  const channels = { in: { ...stage.end.channel(`${module}-in`, 'inbound'), ...keys } };
+  return engine.deploy(filesOf(module, channels, steps));
+}
+
+export function keyOrder(stage: Stage): OverRestarts {
+  return {
+    title: 'keeps the order of the messages for one key, also in a backlog and over a restart',
+    module: 'keyed',
+    prepare: () => deploy(stage, 'keyed', { prefetch: 12 }).then(() => stage.until('keyed', 'up')),
+    whileStopped: () => Promise.all(numbers(20).map((id) => sendOrder(stage, 'keyed', id))),
+    check: () => untilCompleted((text) => stage.rows(text), 'keyed', 20),
   };
+}
+
+export function waitingStarts(stage: Stage): OverRestarts {
+  const rows = (text) => stage.rows(text);
   const waiting = (module) => stage.rows('SELECT id FROM waiting_message WHERE module = ?', module);
+  const gauge = (name) =>
+    stage.metric(`sutra_broker_waiting_${name}{tenant="test",module="queue",channel="in"}`);
 
-  it('keeps the order of the messages for one key, also in a backlog and over a restart', async () => {
-    await deploy('keyed', {});
-    await stage.until('keyed', 'up');
-    await stage.engine.stop();
-    await Promise.all(numbers(40).map((id) => sendOrder(stage, 'keyed', id)));
-    await stage.startEngine();
-    await eventually(async () => (await stage.instanceCount('keyed')) > 0);
-    await stage.engine.stop();
-    await stage.startEngine();
-    await untilCompleted(rows, 'keyed', 40);
-  });
-
-  it('stores starts that wait, lets other messages pass, and keeps those of their keys behind them', async () => {
-    await deploy('queue', { 'max-concurrent-instances': 1, prefetch: 2 });
+  async function prepare() {
+    await deploy(stage, 'queue', { 'max-concurrent-instances': 1, prefetch: 2 });
     await stage.until('queue', 'up');
     await sendOrder(stage, 'queue', 'first', ['placed']);
     await eventually(async () => (await stage.instanceCount('queue')) === 1);
@@ -66,12 +64,20 @@ export function waitingAndOrder(stage: Stage, target): void {
       // Kafka has no order between keys.
       await eventually(async () => (await waiting('queue')).length === 3 * (id + 1));
     }
-    await stage.untilDetail('queue', /^messages that wait for room: 15$/);
-    const gauge = 'sutra_broker_waiting_messages{tenant="test",module="queue",channel="in"}';
-    assert.equal(await stage.metric(gauge), 15);
+    await stage.untilWaiting('queue', 15);
+    assert.equal(await gauge('messages'), 15);
+    await stage.rows(`UPDATE waiting_message SET created_at = now() - interval '1 hour'
+      WHERE position = (SELECT min(position) FROM waiting_message)`);
+  }
+
+  async function check() {
     // They are acknowledged: none comes again to be stored a second time.
-    await stage.engine.stop();
-    await stage.startEngine();
+    const { oldestAt } = (await stage.untilWaiting('queue', 15)).waiting;
+    const ages = [await gauge('oldest_age_seconds'), (Date.now() - Date.parse(oldestAt)) / 1000];
+    assert.deepEqual(
+      ages.map((seconds) => Math.round(seconds / 600)),
+      [6, 6],
+    );
     await sendOrder(stage, 'queue', 'first', ['paid']);
     await eventually(
       async () => (await stage.rows("SELECT 1 FROM inbox WHERE dedup_key = 'queue-paid-first'"))[0],
@@ -88,7 +94,15 @@ export function waitingAndOrder(stage: Stage, target): void {
       ['first', ...numbers(5).map(String)],
     );
     assert.deepEqual(await stage.rows('SELECT key FROM waiting_key'), []);
-  });
+  }
+
+  const title =
+    'stores starts that wait, lets other messages pass, and keeps those of their keys behind them';
+  return { title, prepare, check };
+}
+
+export function waitingAndOrder(stage: Stage, target): void {
+  const { end } = stage;
 
   it('stores messages while the buffer or the dead letters are full, and pauses at max-waiting', async (test) => {
     const env = {
@@ -115,9 +129,14 @@ export function waitingAndOrder(stage: Stage, target): void {
       await eventually(async () => (await query('SELECT id FROM dead_letter'))[0]);
     }
     await stage.send('early', { id: 'A' }, 'early-A');
-    await stage.untilDetail('early', /^messages that wait for room: 2$/, engine);
+    await stage.untilWaiting('early', 2, engine);
     await stage.send('early', { id: 'B' }, 'early-B');
-    await stage.untilDetail('early', /^SUTRA.INBOUND.BUFFER_FULL, and .* sutra.broker.max-waiting/, engine);
+    const paused = await stage.untilDetail(
+      'early',
+      /^SUTRA.INBOUND.BUFFER_FULL, and .* sutra.broker.max-waiting/,
+      engine,
+    );
+    assert.equal(paused.waiting.count, 2);
     assert.equal((await query('SELECT id FROM waiting_message')).length, 2);
     const discardOne = async () => {
       const { id } = await eventually(async () => (await query('SELECT id FROM dead_letter'))[0]);
@@ -133,7 +152,7 @@ export function waitingAndOrder(stage: Stage, target): void {
   if (target.name !== 'postgresql') return;
   it('keeps the order with two replicas, and when the one that receives stops', async (test) => {
     const { replicas, url } = await stage.replicas(test, {}, {});
-    await deploy('twin', {}, ORDER_STEPS, replicas[0]);
+    await deploy(stage, 'twin', {}, ORDER_STEPS, replicas[0]);
     const stateOf = async (replica) => (await replica.get('/sutra/connections')).body.connections[0]?.state;
     const states = await eventually(async () => {
       const both = await Promise.all(replicas.map(stateOf));
@@ -149,7 +168,13 @@ export function waitingAndOrder(stage: Stage, target): void {
   it('lets one replica at a time receive with singleton: true', async (test) => {
     const names = ['a', 'b'].map((name) => ({ SUTRA_MQTT_REPLICA_NAME: name }));
     const { replicas } = await stage.replicas(test, ...names);
-    await deploy('single', { singleton: true }, [{ start: 'in' }, { set: { seen: '=true' } }], replicas[0]);
+    await deploy(
+      stage,
+      'single',
+      { singleton: true },
+      [{ start: 'in' }, { set: { seen: '=true' } }],
+      replicas[0],
+    );
     const stateOf = async (replica) => (await replica.get('/sutra/connections')).body.connections[0]?.state;
     await eventually(async () => (await Promise.all(replicas.map(stateOf))).sort().join() === 'standby,up');
   });

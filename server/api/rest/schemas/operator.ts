@@ -72,6 +72,10 @@ const service: Readonly<Record<string, Schema>> = {
         state: oneOf(['connecting', 'up', 'paused', 'standby', 'down']),
         detail: { ...orNull(text), description: 'Why it is not up.' },
         since: instant,
+        'waiting?': object(
+          { count, oldestAt: instant },
+          "The channel's messages that wait for room, if any.",
+        ),
       }),
     ),
   }),
