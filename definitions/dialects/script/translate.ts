@@ -97,7 +97,10 @@ class ScriptPaths {
       const after = (branch: readonly Statement[]): FeelText =>
         this.follow([...branch, ...rest], state, null, depth + 1);
       const [whenTrue, whenFalse] = statement.branches;
-      return conditional(expressions.truth(node), [after(whenTrue), after(whenFalse)], node.offset);
+      const choice = conditional(expressions.truth(node), [after(whenTrue), after(whenFalse)], node.offset);
+      // Each further `if` doubles the text, and each enclosing one copies it.
+      this.#setting.spend(choice.pieces.length, node.offset);
+      return choice;
     }
     if (statement.kind === 'local') {
       const value = localValue(statement.type, node, expressions);

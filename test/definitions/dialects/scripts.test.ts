@@ -106,6 +106,13 @@ describe('a translated script', () => {
   });
 });
 
+test('a few `if`s in a row are translated, and many are given up before their text is written', () => {
+  const ifs = (count) => `def sum = 0\n${'if (yes) { sum = sum + 1 }\n'.repeat(count)}sum`;
+  assert.equal(valueOf('groovy', ifs(5)), 5);
+  const [finding] = compileVendor(file(scriptTask('groovy', ifs(12)))).findings;
+  assert.match(finding.message, /a script of this size/);
+});
+
 test('a script that needs more is refused with the reason, however long or deep', () => {
   const doubling = `def a = n\n${'a = [a, a]\n'.repeat(60)}execution.setVariable("a", a)`;
   for (const text of [
