@@ -4,16 +4,23 @@
  */
 import type { Database } from '../driver/database.ts';
 
-/** The migrations stay applied, and the database keeps its format. */
-const KEPT_TABLES = ['schema_migration', 'database_format'];
+/**
+ * Tables that have pages or statistics: to truncate one makes new files for it and its indexes, and a run writes few.
+ * The migrations stay applied, and the database keeps its format.
+ */
+const USED_TABLES = {
+  name: '',
+  text: `
+SELECT relname::text AS name
+  FROM pg_class
+ WHERE relkind = 'r' AND relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
+   AND relname NOT IN ('schema_migration', 'database_format')
+   AND (pg_relation_size(oid) > 0 OR reltuples >= 0)`,
+};
 
 export async function emptyDatabase(database: Database): Promise<void> {
+  const names = (await database.run<{ name: string }>(USED_TABLES, [])).map(({ name }) => name);
+  if (names.length === 0) return;
   // A utility statement cannot be prepared, so it is no named one.
-  const found = await database
-    .knex('pg_tables')
-    .select('tablename as name')
-    .where('schemaname', database.knex.raw('current_schema()'))
-    .whereNotIn('tablename', KEPT_TABLES);
-  const names = (found as readonly { readonly name: string }[]).map(({ name }) => name);
-  await database.knex.raw(`TRUNCATE ${names.map(() => '??').join(', ')} RESTART IDENTITY`, names);
+  await database.knex.raw(`TRUNCATE ${names.map(() => '??').join(', ')} RESTART IDENTITY CASCADE`, names);
 }
