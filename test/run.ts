@@ -6,12 +6,12 @@
  *   --embedded a,b|none       only paths that contain one of these run on the embedded database; the rest on the server alone
  *   --source                  runs the TypeScript sources instead of a compiled copy
  *   --require postgresql,...  fails unless these parts ran (support/evidence.ts)
- *   --concurrency 2           test processes at a time
+ *   --concurrency 3           test processes at a time; by default one more than there are processors, and at most 8
  *   --timeout PT10M           for one test
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join, relative, resolve, sep } from 'node:path';
+import { join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { hasPython } from './python/python.ts';
 import { hasReleases } from './release/release-build.ts';
@@ -21,6 +21,8 @@ import { hasBrowser } from './support/browser.ts';
 import { runCompiled } from './support/compiled-copy.ts';
 import { hasCorpus } from './support/corpus.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
+import { groupsOf } from './support/groups.ts';
+import type { Group } from './support/groups.ts';
 import { hasBroker } from './support/own-brokers.ts';
 import { hasKcat } from './support/own-kafka.ts';
 import { canMountDisks, hasNginx, hasPgBouncer, hasServerPrograms } from './support/own-servers.ts';
@@ -35,44 +37,7 @@ const ROOT_DIR = resolve(TEST_DIR, '..');
 const IDLE_TIMEOUT_MS = 90_000;
 /** While no group of files ends, a line this often shows that the run is alive. */
 const PROGRESS_INTERVAL_MS = 15_000;
-const SLOWEST_SHOWN = 10;
-/**
- * Files that share a process. To load the sources and open an embedded database takes three seconds of the processor;
- * more files would only leave the other processes waiting at the end.
- */
-const GROUP_SIZE = 16;
-/** Of folders whose tests start programs: these run beside each other. */
-const SMALL_GROUP_SIZE = 4;
-/**
- * Files that keep several processes busy while locks run out by the clock. Each takes two of the places of `--concurrency`:
- * with the share of one, on a slow machine their engines and workers fall behind their load.
- */
-const DEMANDING: readonly string[] = [
-  'test/fault/kill',
-  'test/fault/worker-faults',
-  'test/fault/worker-long',
-];
-/** Parts of paths, those that take longest first. */
-const ALONE: readonly string[] = [
-  ...DEMANDING,
-  'test/fuzz/',
-  'test/store/embedded/database',
-  'test/e2e/cli',
-  'test/e2e/work-command',
-  'test/e2e/example-workers',
-  'test/fault/',
-  'test/core/properties',
-  'test/core/sound-graphs',
-  'test/support/',
-];
-/** Folders whose files mostly wait, or take long, so that they do not begin last. */
-const EARLY: readonly string[] = [
-  'test/e2e/',
-  'test/worker/',
-  'test/store/',
-  'test/deployments/',
-  'test/intake/',
-];
+const COSTLIEST_SHOWN = 20;
 
 const tierOf = tierFinder(ROOT_DIR);
 
@@ -85,34 +50,6 @@ function findFiles({ patterns, tier }: Arguments): string[] {
     .sort();
 }
 
-/**
- * Files of one folder under `test/` share a process, many at a time; those that take long, or that start many processes,
- * have one of their own, and begin first.
- */
-function groupsOf(files: readonly string[]): (readonly string[])[] {
-  const alone = new Set(ALONE.flatMap((part) => files.filter((file) => file.includes(part))));
-  const groups: string[][] = [...alone].map((file) => [file]);
-  const early = new Set(EARLY.flatMap((part) => files.filter((file) => file.includes(part))));
-  let last: string[] = [];
-  for (const file of new Set([...early, ...files])) {
-    if (alone.has(file)) continue;
-    const isSameFolder = last[0] !== undefined && folderOf(last[0]) === folderOf(file);
-    const groupSize = file.startsWith('test/e2e/') ? SMALL_GROUP_SIZE : GROUP_SIZE;
-    if (isSameFolder && last.length < groupSize) {
-      last.push(file);
-    } else {
-      last = [file];
-      groups.push(last);
-    }
-  }
-  return groups;
-}
-
-/** `test/store` */
-function folderOf(file: string): string {
-  return file.split('/').slice(0, 2).join('/');
-}
-
 async function runAll(
   files: readonly string[],
   options: Arguments,
@@ -123,28 +60,32 @@ async function runAll(
     process.once(signal, () => interrupt.abort());
   }
   const results: FilesResult[] = [];
-  const groups = groupsOf(files);
-  const active = new Set<readonly string[]>();
+  const groups = groupsOf(
+    files,
+    tierOf,
+    (file) => options.embedded?.some((part) => file.includes(part)) ?? true,
+  );
+  const active = new Map<Group, string>();
   const startedAt = performance.now();
   let passedCount = 0;
   const progress = setInterval(() => {
-    const names = [...active].map(([first = '', ...more]) => (more.length === 0 ? first : folderOf(first)));
+    const names = [...active.values()];
     const elapsed = seconds(performance.now() - startedAt);
     console.log(`...     ${passedCount} passed after ${elapsed}; running ${names.join(', ')}`);
   }, PROGRESS_INTERVAL_MS);
   console.log(
     `running ${files.length} files in ${groups.length} groups, up to ${options.concurrency} at a time`,
   );
-  const run = async (group: readonly string[]): Promise<void> => {
-    active.add(group);
-    const isEmbedded = options.embedded?.some((part) => group.some((file) => file.includes(part))) ?? true;
-    const result = await runFiles(group, {
+  const run = async (group: Group): Promise<void> => {
+    active.set(group, group.name);
+    const result = await runFiles(group.files, {
       env: {
         ...process.env,
         [EVIDENCE_VARIABLE]: evidenceFile,
-        SUTRA_TEST_SERVER_ONLY: String(!isEmbedded),
+        SUTRA_TEST_SERVER_ONLY: String(!group.isEmbedded),
         SUTRA_TEST_FEWER_RUNS: String(options.tier === 'fast'),
       },
+      onFile: (file) => active.set(group, file),
       onPass: () => (passedCount += 1),
       testTimeoutMs: options.testTimeoutMs,
       idleTimeoutMs: IDLE_TIMEOUT_MS,
@@ -155,12 +96,12 @@ async function runAll(
     active.delete(group);
     progress.refresh();
     results.push(result);
-    printResult(result, `${results.length}/${groups.length}`);
+    printResult(result, `[${results.length}/${groups.length}] ${nameOf(group)}`);
   };
   const running = new Map<Promise<unknown>, number>();
   const takenCount = (): number => [...running.values()].reduce((sum, count) => sum + count, 0);
   for (const group of groups) {
-    const placeCount = DEMANDING.some((part) => group[0]?.includes(part)) ? 2 : 1;
+    const { placeCount } = group;
     while (running.size > 0 && takenCount() + placeCount > options.concurrency)
       await Promise.race(running.keys());
     if (interrupt.signal.aborted) break;
@@ -193,25 +134,21 @@ function lacksWhatItNeeds(file: string, { tier }: Arguments): boolean {
   );
 }
 
-function printResult(result: FilesResult, progress: string): void {
+function printResult(result: FilesResult, name: string): void {
   const { passedCount, failures, durationMs, cpuMs, output } = result;
   const took = `${seconds(durationMs)} (${seconds(cpuMs)})`;
-  const named = nameOf(result);
   if (failures.length === 0) {
-    console.log(`ok      [${progress}] ${named}: ${passedCount} passed, ${took}`);
+    console.log(`ok      ${name}: ${passedCount} passed, ${took}`);
     return;
   }
-  console.log(`FAILED  [${progress}] ${named}: ${passedCount} passed, ${failures.length} failed, ${took}`);
+  console.log(`FAILED  ${name}: ${passedCount} passed, ${failures.length} failed, ${took}`);
   if (output.trim() !== '') {
     console.log(`  it printed:\n${indent(output.trimEnd())}`);
   }
 }
 
-function nameOf({ files }: FilesResult): string {
-  const [first = '', ...more] = files;
-  return more.length === 0
-    ? first
-    : `${first} and ${more.map((file) => basename(file, '.test.ts')).join(', ')}`;
+function nameOf({ name, files }: Group): string {
+  return files.length === 1 ? files.join() : `${name}, ${files[0] ?? ''} to ${files.at(-1) ?? ''}`;
 }
 
 function seconds(ms: number): string {
@@ -230,13 +167,14 @@ function printSummary(
 ): void {
   const cpuMs = results.reduce((sum, result) => sum + result.cpuMs, 0);
   console.log(
-    `\nthe time of the processor that the tests and what they started had: ${seconds(cpuMs)}; slowest:`,
+    `\nthe time of the processor that the tests and what they started had: ${seconds(cpuMs)}; most of it:`,
   );
-  const slowest = [...results]
-    .sort((one, other) => other.durationMs - one.durationMs)
-    .slice(0, SLOWEST_SHOWN);
-  for (const result of slowest) {
-    console.log(`  ${seconds(result.durationMs).padStart(9)} (${seconds(result.cpuMs)})  ${nameOf(result)}`);
+  const costliest = results
+    .flatMap(({ costs }) => costs)
+    .sort((one, other) => other.cpuMs - one.cpuMs)
+    .slice(0, COSTLIEST_SHOWN);
+  for (const { file, durationMs, cpuMs: used } of costliest) {
+    console.log(`  ${seconds(durationMs).padStart(9)} (${seconds(used)})  ${file}`);
   }
   console.log(`\nparts that ran: ${ran.length === 0 ? 'none' : ran.join(', ')}`);
   if (!ran.includes('postgresql') && tier !== 'fast') {

@@ -1,7 +1,7 @@
 /** Large variables, which are stored beside the snapshots that name them. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { testDatabases, type TestDatabase } from '../support/database.ts';
+import { testDatabases, type InProcessDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
 
@@ -51,13 +51,13 @@ async function answerNext(engine: TestEngine, result: unknown): Promise<void> {
 
 for (const target of testDatabases()) {
   describe(`large variables on ${target.name}`, () => {
-    let created: TestDatabase;
+    let created: InProcessDatabase;
     let engine: TestEngine;
     const startEngine = async (): Promise<void> => {
       engine = await TestEngine.start({ database: await created.open() });
     };
     before(async () => {
-      created = await target.create();
+      created = await target.createInProcess();
       await startEngine();
       await engine.deploy(files);
     });

@@ -125,7 +125,7 @@ for (const target of testDatabases()) {
       return new Retention({ database: engine.engine.database, settings, log: silentLog }).sweep();
     };
     before(async () => {
-      created = await target.create();
+      created = await target.createInProcess();
       await restart();
       await engine.deploy(files());
     });

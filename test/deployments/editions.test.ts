@@ -47,7 +47,7 @@ for (const target of testDatabases()) {
     describe(`a deployment of edition ${edition} on ${target.name}`, () => {
       let stored, engine, rest, pack;
       before(async () => {
-        stored = await target.create();
+        stored = await target.createInProcess();
         engine = await TestEngine.start({ database: await stored.open(), env });
         pack = await new CamundaRest(engine).deploy(PACK);
         await new CamundaRest(engine).deploy(ALARM);
@@ -149,7 +149,7 @@ for (const target of testDatabases()) {
       );
 
     before(async () => {
-      stored = await target.create();
+      stored = await target.createInProcess();
       engine = await TestEngine.start({ database: await stored.open(), env });
       futureId = await engine.deploy(timed);
       await engine.deploy(flowPackage('today', steps('today')));

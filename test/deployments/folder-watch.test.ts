@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { MAX_TRIES } from '../../engine/deployments/folder-watch.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
-import { testDatabases, type TestDatabase } from '../support/database.ts';
+import { testDatabases, type InProcessDatabase } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { becomes, fastPolling, orderPackage, sendOrder, statesByVersion } from './states.ts';
 
@@ -24,7 +24,7 @@ const moduleOf = (module: string, version = '1.0.0'): Record<string, string> =>
 for (const target of testDatabases()) {
   describe(`the watched folder on ${target.name}`, () => {
     let dir = '';
-    let store: TestDatabase;
+    let store: InProcessDatabase;
     let database: Database;
     let engine: TestEngine;
     let log = collectingLog();
@@ -39,7 +39,7 @@ for (const target of testDatabases()) {
     };
     before(async () => {
       dir = await mkdtemp(join(tmpdir(), 'sutra-packages-'));
-      store = await target.create();
+      store = await target.createInProcess();
       await writePackage(join(dir, 'test--main--1.9.0'), orderPackage({ version: '1.9.0' }));
       await writePackage(join(dir, 'test--main--1.10.0'), orderPackage({ version: '1.10.0' }));
       await writeFile(join(dir, 'notes.txt'), 'no package');

@@ -28,7 +28,7 @@ const lockSeconds = (task) => (Date.parse(task.lockExpiresAt) - Date.now()) / 1_
 
 for (const target of testDatabases()) {
   test(`the ceilings bind old and new tasks, and the start names the channel, on ${target.name}`, async (context) => {
-    const store = await target.create();
+    const store = await target.createInProcess();
     let engine = await TestEngine.start({ database: await store.open() });
     context.after(() => engine.stop().then(() => store.drop()));
     await engine.deploy(files);

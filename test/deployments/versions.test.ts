@@ -118,7 +118,7 @@ for (const target of testDatabases()) {
 
   describe(`a retired version after a restart on ${target.name}`, () => {
     it('still answers for its instances, although nothing has loaded it', async () => {
-      const store = await target.create();
+      const store = await target.createInProcess();
       const running: TestEngine[] = [];
       const startEngine = async (): Promise<TestEngine> => {
         // One connection: whoever holds it and waits for another waits for ever.

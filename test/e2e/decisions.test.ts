@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { strToU8, zipSync } from 'fflate';
 import { lintPackage } from '../../definitions/lint/lint.ts';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
-import { testDatabases, type TestDatabase } from '../support/database.ts';
+import { testDatabases, type InProcessDatabase } from '../support/database.ts';
 import { TestEngine, type InstanceAnswer } from '../support/engine.ts';
 
 const folder = fileURLToPath(new URL('../fixtures/loan', import.meta.url));
@@ -32,10 +32,10 @@ it('lint has nothing to say about a package with a decision model', async () => 
 
 for (const target of testDatabases()) {
   describe(`decisions of a package on ${target.name}`, () => {
-    let store: TestDatabase;
+    let store: InProcessDatabase;
     let engine: TestEngine;
     before(async () => {
-      store = await target.create();
+      store = await target.createInProcess();
       engine = await TestEngine.start({ database: await store.open() });
       await engine.deploy(await loanPackage());
     });

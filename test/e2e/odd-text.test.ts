@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { keyOf } from '../../server/api/camunda/v8/keys.ts';
-import { testDatabases, type TestDatabase } from '../support/database.ts';
+import { testDatabases, type InProcessDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
 
@@ -27,10 +27,10 @@ const wide = (seed: string): string =>
 
 for (const target of testDatabases()) {
   describe(`odd text and values on ${target.name}`, () => {
-    let store: TestDatabase;
+    let store: InProcessDatabase;
     let engine: TestEngine;
     before(async () => {
-      store = await target.create();
+      store = await target.createInProcess();
       engine = await TestEngine.start({
         database: await store.open(),
         env: { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { BpmnError } from '../../server/index.ts';
-import { testDatabases, type TestDatabase } from '../support/database.ts';
+import { testDatabases, type InProcessDatabase } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
 import { flows, packageFiles, start } from '../support/packages.ts';
@@ -15,7 +15,7 @@ const names = ['once', 'unreadable', 'lossy'];
 
 for (const target of testDatabases()) {
   describe(`a registered function on ${target.name}`, () => {
-    let store: TestDatabase;
+    let store: InProcessDatabase;
     let engine: TestEngine;
     const log = collectingLog();
     const calls: string[] = [];
@@ -25,7 +25,7 @@ for (const target of testDatabases()) {
       release = resolve;
     });
     before(async () => {
-      store = await target.create();
+      store = await target.createInProcess();
       engine = await TestEngine.start({
         database: await store.open(),
         env: {

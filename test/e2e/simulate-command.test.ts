@@ -17,23 +17,17 @@ describe('sutra simulate', { concurrency: 2 }, () => {
     folder = await mkdtemp(join(tmpdir(), 'sutra-scenarios-'));
     await cp(`${projectDir}examples/order-scoring`, folder, { recursive: true });
     await writeFile(join(folder, 'scenarios', 'wrong.yaml'), wrong);
+    for (const name of ['second', 'third'])
+      await writeFile(
+        join(folder, 'scenarios', `${name}.yaml`),
+        wrong.replace('wrong', name).replace('completed', 'running'),
+      );
     await writeFile(
       join(folder, 'scenarios', 'faulty.yaml'),
       `${wrong}workers: { score-requests: { result: 1 } }\n`,
     );
   });
   after(() => rm(folder, { recursive: true, force: true }));
-
-  it('ends well when all scenarios pass', async () => {
-    const { code, stdout, stderr } = await sutra(['simulate', 'examples/order-scoring']);
-    assert.equal(stderr, '');
-    assert.match(
-      stdout,
-      /^passed {2}an order with a high score is approved \(scenarios\/approved\.yaml, \d+ ms\)$/m,
-    );
-    assert.match(stdout, /^2 passed, 0 failed$/m);
-    assert.equal(code, 0);
-  });
 
   it('runs those that are good, tells what is wrong with the others, and fails', async () => {
     const { code, stdout } = await sutra(['simulate', folder]);
@@ -44,7 +38,7 @@ describe('sutra simulate', { concurrency: 2 }, () => {
       stdout,
       /^scenarios\/faulty\.yaml:4:12 error SUTRA\.SCENARIO\.NAME_UNKNOWN .*"score-request"/m,
     );
-    assert.match(stdout, /^2 passed, 1 failed, 1 not run$/m);
+    assert.match(stdout, /^4 passed, 1 failed, 1 not run$/m);
   });
 
   it('says the same to programs', async () => {
@@ -65,23 +59,23 @@ describe('sutra simulate', { concurrency: 2 }, () => {
         readonly instance: { readonly path: readonly string[] } | null;
       }[];
     };
-    assert.deepEqual([answer.passedCount, answer.failedCount], [2, 1]);
+    assert.deepEqual([answer.passedCount, answer.failedCount], [4, 1]);
     assert.ok(answer.findings.some((finding) => finding.code === 'SUTRA.SCENARIO.NAME_UNKNOWN'));
     const failed = answer.scenarios.find(({ isPassed }) => !isPassed);
     assert.deepEqual(failed?.instance?.path, ['order-received', 'score']);
     assert.equal(failed.mismatches[0]?.expected, 'completed');
   });
 
-  it('runs only those that are asked for', async () => {
-    for (const name of [
-      'approved.yaml',
-      'scenarios/approved.yaml',
-      join(folder, 'scenarios/approved.yaml'),
-    ]) {
-      const { code, stdout } = await sutra(['simulate', folder, name]);
-      assert.match(stdout, /^1 passed, 0 failed$/m);
-      assert.equal(code, 0);
-    }
+  it('runs only those that are asked for, by name or path, and ends well when they pass', async () => {
+    const names = ['approved.yaml', 'scenarios/second.yaml', join(folder, 'scenarios/third.yaml')];
+    const { code, stdout, stderr } = await sutra(['simulate', folder, ...names]);
+    assert.equal(stderr, '');
+    assert.match(
+      stdout,
+      /^passed {2}an order with a high score is approved \(scenarios\/approved\.yaml, \d+ ms\)$/m,
+    );
+    assert.match(stdout, /^3 passed, 0 failed$/m);
+    assert.equal(code, 0);
   });
 
   it('takes the settings of an engine', async () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { corpus, hasCorpus } from '../support/corpus.ts';
-import { testDatabases, type TestDatabase } from '../support/database.ts';
+import { testDatabases, type InProcessDatabase } from '../support/database.ts';
 import { type InstanceAnswer, TestEngine } from '../support/engine.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { camunda7Models, type VendorModel, zeebeModels } from './vendor-models.ts';
@@ -104,10 +104,10 @@ class Play {
 if (hasCorpus) {
   for (const target of testDatabases()) {
     describe(`models of other engines on ${target.name}`, () => {
-      let store: TestDatabase;
+      let store: InProcessDatabase;
       let engine: TestEngine;
       before(async () => {
-        store = await target.create();
+        store = await target.createInProcess();
         engine = await TestEngine.start({ database: await store.open() });
       });
       after(async () => {

@@ -44,7 +44,7 @@ function engines(target) {
     created = undefined;
   });
   const open = async (env = {}, begin = (options) => TestEngine.start(options)) => {
-    created ??= await target.create();
+    created ??= await target.createInProcess();
     running.push(await begin({ database: await created.open(), env }));
     return running.at(-1);
   };

@@ -24,7 +24,7 @@ for (const target of testDatabases()) {
     let created, engine;
     const restart = async (env = {}) => {
       await engine?.stop();
-      created ??= await target.create();
+      created ??= await target.createInProcess();
       engine = await TestEngine.start({
         database: await created.open(),
         env: { SUTRA_COMPAT_CAMUNDA7: 'true', ...env },

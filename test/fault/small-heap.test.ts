@@ -309,7 +309,8 @@ for (const target of anyDatabase()) {
         await engine.kill();
         await start(160, false);
         // The tests below must get their own tasks.
-        await fetchWork(100);
+        const request = { workerId: 'w', channels: ['work'], maxTasks: 100, lockDuration: 'PT10M' };
+        await call('/sutra/external-tasks/fetch-and-lock', { asyncResponseTimeout: 'PT0S', ...request });
       });
 
       it('takes and shows JSON that fits, and refuses JSON that does not', async () => {

@@ -48,7 +48,7 @@ for (const target of testDatabases()) {
 for (const target of postgresqlOnly()) {
   describe(`the buffer's ceilings between two replicas on ${target.name}`, () => {
     it('keeps the messages of overlapping commits that both take the last place, and refuses the next', async (t) => {
-      const store = await target.create();
+      const store = await target.createInProcess();
       const database = await store.open();
       const env = { SUTRA_BUFFER_MAX_COUNT: '1' };
       const one = await TestEngine.start({ database: await store.open(), env });

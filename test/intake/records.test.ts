@@ -194,7 +194,7 @@ describe('turns over data stores on two replicas', { timeout: 120_000 }, () => {
       t.diagnostic('needs a PostgreSQL server: SUTRA_TEST_DATABASE_URL');
       return;
     }
-    const shared = await target.create();
+    const shared = await target.createInProcess();
     const engines = [
       await TestEngine.start({ database: await shared.open() }),
       await TestEngine.start({ database: await shared.open() }),

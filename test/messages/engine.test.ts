@@ -16,7 +16,7 @@ describe('messages', () => {
   let engine, database;
   let count = 0;
   before(async () => {
-    database = await anyDatabase()[0].create();
+    database = await anyDatabase()[0].createInProcess();
     engine = await TestEngine.start({ database: await database.open() });
   });
   after(async () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { becomes } from '../deployments/states.ts';
-import { testDatabases, type TestDatabase } from '../support/database.ts';
+import { testDatabases, type InProcessDatabase } from '../support/database.ts';
 import { TestEngine, type InstanceAnswer } from '../support/engine.ts';
 import { flows, packageFiles } from '../support/packages.ts';
 
@@ -84,7 +84,7 @@ function assertNext(timers: readonly ShownTimer[], left: number | null): void {
 for (const target of testDatabases()) {
   describe(`ten times of a cycle in a downtime on ${target.name}`, { timeout: 120_000 }, () => {
     const running: TestEngine[] = [];
-    let store: TestDatabase;
+    let store: InProcessDatabase;
     let engine: TestEngine;
     let deploymentId: string;
     const instanceIds = new Map<number, string>();
@@ -95,7 +95,7 @@ for (const target of testDatabases()) {
     };
 
     before(async () => {
-      store = await target.create();
+      store = await target.createInProcess();
       const first = await boot();
       deploymentId = await first.deploy(files);
       for (const [repetitions] of cycles) {

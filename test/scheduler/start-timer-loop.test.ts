@@ -136,7 +136,7 @@ for (const target of testDatabases()) {
 
   describe(`timer start events after a downtime on ${target.name}`, () => {
     it('start one instance for all the times that were missed, and count them all', async () => {
-      const store = await target.create();
+      const store = await target.createInProcess();
       const running: TestEngine[] = [];
       const boot = async (): Promise<TestEngine> => {
         const engine = await TestEngine.start({ database: await store.open() });
@@ -168,7 +168,7 @@ for (const target of testDatabases()) {
 for (const target of testDatabases().filter(({ name }) => name === 'postgresql')) {
   describe(`timer start events of two replicas on ${target.name}`, () => {
     it('start one instance each time', async () => {
-      const store = await target.create();
+      const store = await target.createInProcess();
       const boot = async (): Promise<TestEngine> =>
         TestEngine.start({
           database: await store.open(),

@@ -7,7 +7,7 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { Database } from '../../engine/store/driver/database.ts';
-import { testDatabases, type TestDatabase } from '../support/database.ts';
+import { testDatabases, type InProcessDatabase } from '../support/database.ts';
 import { TestEngine, type Answer } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
@@ -57,10 +57,10 @@ class Gate {
 for (const target of testDatabases()) {
   describe(`an engine that is offered more than it takes on ${target.name}`, () => {
     const gate = new Gate();
-    let store: TestDatabase;
+    let store: InProcessDatabase;
     let engine: TestEngine;
     before(async () => {
-      store = await target.create();
+      store = await target.createInProcess();
       engine = await TestEngine.start({
         database: gate.around(await store.open({ poolMax: 10 })),
         env: { SUTRA_INTAKE_MAX_IN_FLIGHT: String(limit), SUTRA_CODEC_MAX_PAYLOAD_BYTES: '1500' },

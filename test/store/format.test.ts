@@ -71,7 +71,7 @@ for (const target of postgresqlOnly())
   describe('the replicas of a database', () => {
     let store, database;
     beforeEach(async () => {
-      store = await target.create();
+      store = await target.createInProcess();
       database = await store.open();
     });
     afterEach(() => database.close().then(() => store.drop()));

@@ -47,7 +47,7 @@ export function replicas(target, env = {}, start = (options) => TestEngine.start
     },
   };
   before(async () => {
-    store = await target.create();
+    store = await target.createInProcess();
     scene.a = await start({ database: await store.open(), env });
     scene.b =
       scene.a.engine.database.kind === 'embedded'

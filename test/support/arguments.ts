@@ -1,4 +1,5 @@
 /** The arguments of the test command, test/run.ts. */
+import { availableParallelism } from 'node:os';
 import { sep } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parseDuration } from '../../base/iso8601.ts';
@@ -34,7 +35,7 @@ export function readArguments(): Arguments {
       // The default; accepted for scripts that name it.
       compiled: { type: 'boolean', default: false },
       require: { type: 'string', default: '' },
-      concurrency: { type: 'string', default: '2' },
+      concurrency: { type: 'string', default: String(Math.min(availableParallelism() + 1, 8)) },
       timeout: { type: 'string', default: 'PT10M' },
     },
   });

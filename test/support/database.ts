@@ -10,6 +10,7 @@
  *
  * Each `open` gives a fresh, migrated database, which `close` drops. Test files may run side by side.
  */
+import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -20,6 +21,7 @@ import { openPgDatabase } from '../../engine/store/driver/pg-database.ts';
 import { NEWEST_FORMAT } from '../../engine/store/driver/session-settings.ts';
 import { embeddedDatabaseOver, openEmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { EmbeddedHost } from '../../engine/store/embedded/host.ts';
+import { emptyDatabase } from '../../engine/store/maintenance/empty-database.ts';
 import { migrate } from '../../engine/store/migrate.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
@@ -43,12 +45,16 @@ export interface TestDatabase {
   drop(): Promise<void>;
 }
 
+export type InProcessDatabase = Omit<TestDatabase, 'env'>;
+
 export interface TestTarget {
   readonly name: 'embedded' | 'postgresql';
   /** A fresh, migrated database; `close` drops it. Embedded: in memory. */
   open(options?: OpenOptions): Promise<Database>;
   /** A fresh, migrated database that outlives its connections. Embedded: in a directory. */
   create(): Promise<TestDatabase>;
+  /** As `create`, if no other process is to use it. Embedded: in memory, which saves two seconds for each `open`. */
+  createInProcess(): Promise<InProcessDatabase>;
 }
 
 const SERVER_URL_VARIABLE = 'SUTRA_TEST_DATABASE_URL';
@@ -77,15 +83,21 @@ export function anyDatabase(): readonly TestTarget[] {
   return testDatabases().slice(-1);
 }
 
+/** A new database that is dropped when it is closed. */
+async function openOwn(create: () => Promise<InProcessDatabase>, options?: OpenOptions): Promise<Database> {
+  const created = await create();
+  const database = await created.open(options);
+  const close = database.close.bind(database);
+  let closing: Promise<void> | null = null;
+  return Object.assign(database, { close: () => (closing ??= close().then(() => created.drop())) });
+}
+
 // --- embedded -----------------------------------------------------------------------------------
 
 const embeddedTarget: TestTarget = {
   name: 'embedded',
-  open: async ({ log = silentLog } = {}) => {
-    const database = await openWarm(log);
-    recordEvidence('embedded');
-    return database;
-  },
+  open: (options) => openOwn(createInMemory, options),
+  createInProcess: createInMemory,
   create: async () => {
     const directory = await mkdtemp(join(tmpdir(), 'sutra-test-'));
     await copyMigrated(directory);
@@ -103,71 +115,80 @@ const embeddedTarget: TestTarget = {
 };
 
 /**
- * Threads whose database was closed: starting one takes a second, emptying one a few milliseconds. They do
+ * Threads whose database was dropped: starting one takes a second, emptying one a few milliseconds. They do
  * not keep the process alive.
  */
 const idleHosts: EmbeddedHost[] = [];
 
-async function openWarm(log: Log): Promise<Database> {
-  const idle = idleHosts.pop();
-  if (idle === undefined) {
-    const host = await EmbeddedHost.start({ directory: null, snapshotFile: await migratedSnapshot() });
-    const fresh = databaseOn(host, log);
-    pristineSchema ??= JSON.stringify(await schemaOf(fresh));
-    return fresh;
-  }
-  idle.ref();
-  const database = databaseOn(idle, log);
-  if (await empty(database)) return database;
-  await idle.kill();
-  await database.close();
-  return openWarm(log);
+async function createInMemory(): Promise<InProcessDatabase> {
+  const host = await emptyHost();
+  let opened: Database | null = null;
+  let isDropped = false;
+  return {
+    url: null,
+    open: async ({ log = silentLog } = {}) => {
+      assert.ok(
+        opened === null && !isDropped,
+        'an embedded database is open only once at a time, until it is dropped',
+      );
+      recordEvidence('embedded');
+      return (opened = databaseOn(host, log, () => (opened = null)));
+    },
+    drop: async () => {
+      await opened?.close();
+      if (!isDropped && !host.isDead) idleHosts.push(host);
+      isDropped = true;
+    },
+  };
 }
 
-function databaseOn(host: EmbeddedHost, log: Log): Database {
+async function emptyHost(): Promise<EmbeddedHost> {
+  const idle = idleHosts.pop();
+  const host =
+    idle ?? (await EmbeddedHost.start({ directory: null, snapshotFile: await migratedSnapshot() }));
+  const database = databaseOn(host, silentLog);
+  try {
+    const schema = await schemaOf(database);
+    if (idle === undefined) pristineSchema = schema;
+    if (schema === pristineSchema) {
+      if (idle !== undefined) await empty(database);
+      return host;
+    }
+  } finally {
+    await database.close();
+  }
+  // A test has changed the schema.
+  await host.kill();
+  return emptyHost();
+}
+
+function databaseOn(host: EmbeddedHost, log: Log, onClose = (): unknown => null): Database {
+  host.ref();
   return embeddedDatabaseOver(
     () => Promise.resolve(host),
     log,
-    () => {
+    async () => {
       host.unref();
-      if (!host.isDead) idleHosts.push(host);
-      return Promise.resolve();
+      onClose();
     },
   );
 }
 
-const schemaOf = (database: Database): Promise<{ name: string; columns: number }[]> =>
-  database.run(
-    {
-      name: 'test_schema',
-      text: `
-SELECT c.relname::text AS name, c.relnatts::integer AS columns
-  FROM pg_class c
-  JOIN pg_namespace n ON n.oid = c.relnamespace
- WHERE n.nspname NOT IN ('pg_catalog', 'information_schema', 'pg_toast')
- ORDER BY 1`,
-    },
-    [],
-  );
+/** Its relations and their column counts, as one text. */
+async function schemaOf(database: Database): Promise<string | undefined> {
+  const text = `
+SELECT string_agg(relname || ' ' || relnatts, ',' ORDER BY relname) AS schema
+  FROM pg_class
+ WHERE relnamespace NOT IN ('pg_catalog'::regnamespace, 'information_schema'::regnamespace, 'pg_toast'::regnamespace)`;
+  const [row] = await database.run<{ schema: string }>({ name: '', text }, []);
+  return row?.schema;
+}
 
-let pristineSchema: string | null = null;
+let pristineSchema: string | undefined;
 
-/** Empties all tables; false when a test has changed the schema, so that the thread is of no use any more. */
-async function empty(database: Database): Promise<boolean> {
-  if (JSON.stringify(await schemaOf(database)) !== pristineSchema) return false;
-  const tables = await database.run<{ names: string }>(
-    {
-      name: 'test_tables',
-      text: `
-SELECT string_agg(quote_ident(tablename), ', ') AS names
-  FROM pg_tables
- WHERE schemaname = 'public' AND tablename NOT IN ('schema_migration', 'database_format')`,
-    },
-    [],
-  );
-  await database.knex.raw(`TRUNCATE ${tables[0]?.names ?? ''} RESTART IDENTITY`);
+async function empty(database: Database): Promise<void> {
+  await emptyDatabase(database);
   await database.knex('database_format').update({ number: NEWEST_FORMAT });
-  return true;
 }
 
 // --- PostgreSQL ---------------------------------------------------------------------------------
@@ -202,17 +223,7 @@ function postgresTarget(serverUrl: string): TestTarget {
         }),
     };
   };
-  return {
-    name: 'postgresql',
-    create,
-    open: async (options) => {
-      const created = await create();
-      const database = await created.open(options);
-      const close = database.close.bind(database);
-      let closing: Promise<void> | null = null;
-      return Object.assign(database, { close: () => (closing ??= close().then(() => created.drop())) });
-    },
-  };
+  return { name: 'postgresql', create, createInProcess: create, open: (options) => openOwn(create, options) };
 }
 
 async function makeTemplate(serverUrl: string): Promise<string> {

@@ -23,6 +23,8 @@ export type TestLine =
       readonly isEcho: boolean;
       readonly error: string | null;
     }
+  /** The tests of a file begin. `cpuMs` is as for `finished`. */
+  | { readonly kind: 'file'; readonly file: string; readonly cpuMs: number }
   | { readonly kind: 'diagnostic'; readonly message: string }
   /**
    * The root ended in an orderly way; without it the process left before its tests did. With the processor's time
@@ -40,11 +42,18 @@ export const FILE_MARK = 'file: ';
 async function* report(source: AsyncIterable<TestEvent>): AsyncGenerator<string> {
   for await (const event of source) {
     const line = toLine(event);
-    if (line !== null) {
-      writeSync(REPORT_FD, `${JSON.stringify(line)}\n`);
-    }
+    if (line !== null) write(line);
   }
   yield '';
+}
+
+/** Not through the events: they wait while tests hold the thread, and the time would go to a later file. */
+export function reportFile(file: string): void {
+  write({ kind: 'file', file, cpuMs: usedMs() });
+}
+
+function write(line: TestLine): void {
+  writeSync(REPORT_FD, `${JSON.stringify(line)}\n`);
 }
 
 function toLine(event: TestEvent): TestLine | null {

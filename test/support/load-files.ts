@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { hasFewerRuns } from './enough-runs.ts';
-import { FILE_MARK } from './line-reporter.ts';
+import { FILE_MARK, reportFile } from './line-reporter.ts';
 import { moduleOf } from './program.ts';
 
 // The same inputs on every run, so that a failure is caused by a change and not by chance.
@@ -19,7 +19,7 @@ let allLoaded = (): void => {};
 const loaded = new Promise<void>((resolve) => (allLoaded = resolve));
 
 for (const file of process.argv.slice(2)) {
-  void test(`${FILE_MARK}${file}`, () => loaded);
+  void test(`${FILE_MARK}${file}`, () => loaded.then(() => reportFile(file)));
   await import(moduleOf(pathToFileURL(resolve(file))).href).catch((error: unknown) => {
     void test('loads', () => {
       throw error;

@@ -24,6 +24,12 @@ export interface Failure {
   readonly reason: string;
 }
 
+export interface FileCost {
+  readonly file: string;
+  readonly durationMs: number;
+  readonly cpuMs: number;
+}
+
 export interface FilesResult {
   readonly files: readonly string[];
   readonly passedCount: number;
@@ -31,6 +37,8 @@ export interface FilesResult {
   readonly durationMs: number;
   /** The processor's time of the process and what it started; 0 when it did not end in an orderly way. */
   readonly cpuMs: number;
+  /** Of each file whose tests ended, without the time to load it. */
+  readonly costs: readonly FileCost[];
   /** The end of what the files printed; shown when one failed. */
   readonly output: string;
 }
@@ -43,6 +51,7 @@ export interface RunOptions {
   readonly idleTimeoutMs: number;
   readonly signal: AbortSignal;
   readonly onFailure: (failure: Failure) => void;
+  readonly onFile?: (file: string) => void;
   readonly onPass?: () => void;
   /** Of a file without tests: has it none here because what it needs is not there? Default: never. */
   readonly mayBeEmpty?: (file: string) => boolean;
@@ -70,6 +79,8 @@ class FilesRun {
   #file: string | null = null;
   /** How many tests of each file have passed. */
   readonly #passedCounts = new Map<string, number>();
+  readonly #costs: FileCost[] = [];
+  #begun: { readonly file: string; readonly atMs: number; readonly cpuMs: number } | null = null;
   #hasFinished = false;
   #cpuMs = 0;
   #output = '';
@@ -121,6 +132,7 @@ class FilesRun {
       failures: this.#failures,
       durationMs: performance.now() - this.#startedAt,
       cpuMs: this.#cpuMs,
+      costs: this.#costs,
       output: this.#output,
     };
   }
@@ -142,6 +154,11 @@ class FilesRun {
       case 'ended':
         this.#takeEnd(line);
         break;
+      case 'file':
+        this.#endFile(line.cpuMs);
+        this.#begun = { file: line.file, atMs: performance.now(), cpuMs: line.cpuMs };
+        this.#options.onFile?.(line.file);
+        break;
       case 'diagnostic':
         if (line.message.includes('asynchronous activity after the test ended')) {
           this.#fail(null, line.message);
@@ -150,8 +167,15 @@ class FilesRun {
       case 'finished':
         this.#hasFinished = true;
         this.#cpuMs = line.cpuMs;
+        this.#endFile(line.cpuMs);
         break;
     }
+  }
+
+  #endFile(cpuMs: number): void {
+    if (this.#begun === null) return;
+    const { file, atMs, cpuMs: before } = this.#begun;
+    this.#costs.push({ file, durationMs: performance.now() - atMs, cpuMs: cpuMs - before });
   }
 
   #takeEnd(line: TestLine & { readonly kind: 'ended' }): void {

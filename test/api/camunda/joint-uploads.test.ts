@@ -173,7 +173,7 @@ for (const target of testDatabases()) {
 
 for (const target of postgresqlOnly()) {
   it(`loses none of the files that two replicas take at once on ${target.name}`, async (context) => {
-    const store = await target.create();
+    const store = await target.createInProcess();
     const engines = [
       await TestEngine.start({ database: await store.open(), env }),
       await TestEngine.start({ database: await store.open(), env }),

@@ -43,7 +43,7 @@ for (const target of anyDatabase()) {
   describe(`paths of channels on ${target.name}`, { timeout: 60_000 }, () => {
     let database, admin;
     before(async () => {
-      database = await target.create();
+      database = await target.createInProcess();
       admin = await startSecured({ database: await database.open() });
     });
     after(async () => {

@@ -194,7 +194,7 @@ for (const target of testDatabases()) {
 for (const target of postgresqlOnly()) {
   describe(`the backlog on two replicas of ${target.name}`, () => {
     it('is right at the first scrape of a new replica, which learns of a fetch that waits on the other', async (t) => {
-      const stored = await target.create();
+      const stored = await target.createInProcess();
       const engines = [await TestEngine.start({ database: await stored.open() })];
       t.after(async () => {
         for (const engine of engines) await engine.stop();

@@ -30,7 +30,7 @@ for (const target of testDatabases()) {
     let store, admin, worker, tenant;
     const sql = (text) => admin.engine.database.run({ name: '', text }, []);
     before(async () => {
-      store = await target.create();
+      store = await target.createInProcess();
       admin = await startSecured({ database: await store.open({ poolMax: 4 }), env });
       await admin.deploy(files);
       [{ tenant }] = (await admin.get('/sutra/deployments')).body.deployments;

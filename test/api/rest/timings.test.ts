@@ -17,7 +17,7 @@ for (const target of testDatabases()) {
       let created;
       let engine, call;
       before(async () => {
-        created = await target.create();
+        created = await target.createInProcess();
         engine = await startSecured({
           database: await created.open(),
           env: isEncrypted ? keysEnv('k1') : {},

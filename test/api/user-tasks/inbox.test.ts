@@ -29,7 +29,7 @@ for (const target of testDatabases()) {
   describe(`user tasks on ${target.name}`, () => {
     let stored, engine;
     before(async () => {
-      stored = await target.create();
+      stored = await target.createInProcess();
       engine = await TestEngine.start({ database: await stored.open() });
       await engine.deploy(packageOf('people', FILES));
     });

@@ -140,7 +140,7 @@ for (const target of postgresqlOnly()) {
   describe(`the capacity of a registered worker on two replicas of ${target.name}`, () => {
     let stored, databases, engines;
     before(async () => {
-      stored = await target.create();
+      stored = await target.createInProcess();
       databases = [await stored.open(), await stored.open()];
       engines = await Promise.all(databases.map((database) => TestEngine.start({ database, env })));
     });

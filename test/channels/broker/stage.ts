@@ -6,7 +6,6 @@ import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { LOGIN, TLS } from '../../support/own-brokers.ts';
 import { flows, packageFiles } from '../../support/packages.ts';
-import { keptDatabase } from '../kept-database.ts';
 import type { FarEnd } from './far-ends.ts';
 
 /** Sends each message of `in` to `out`, with the headers that it came with. */
@@ -101,7 +100,7 @@ export class Stage {
   async open(target): Promise<void> {
     await this.end.start();
     this.target = target;
-    this.database = await keptDatabase(target);
+    this.database = await target.createInProcess();
     this.env = envOf(await freePort(), [this.end]);
     await this.startEngine();
     await this.connect();
@@ -123,7 +122,7 @@ export class Stage {
 
   /** Engines on a database of their own, for one test. Each gets one of `envs`. */
   async replicas(test, ...envs: object[]) {
-    const database = await keptDatabase(this.target);
+    const database = await this.target.createInProcess();
     const replicas: TestEngine[] = [];
     test.after(async () => {
       await Promise.all(replicas.map((replica) => replica.stop()));

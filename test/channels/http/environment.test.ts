@@ -8,7 +8,6 @@ import { flowPackage } from '../../perimeter/packages.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
-import { keptDatabase } from '../kept-database.ts';
 import { startService } from './service.ts';
 
 const ORIGINAL = 'engine: { minContract: 1 }';
@@ -193,7 +192,7 @@ describe('channels in an environment', () => {
   it('follow a changed value after a restart, and stop alone where it is missing', async (t) => {
     const moved = await startService();
     t.after(() => moved.server.close().closeAllConnections());
-    const database = await keptDatabase(anyDatabase()[0]);
+    const database = await anyDatabase()[0].createInProcess();
     const folder = new URL('.', import.meta.url).href;
     const first = await start(
       { URL: `${service.url}/v1?k=1`, MQ: folder, SUTRA_OUTBOUND_ALLOW: `*,${folder}` },

@@ -12,11 +12,10 @@ import { parkTasks } from '../../../engine/store/tasks/tasks.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testSettings } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
-import type { TestDatabase } from '../../support/database.ts';
+import type { InProcessDatabase } from '../../support/database.ts';
 import { nativeCalls } from '../../support/native-calls.ts';
 import { taskCalls, settlingLostLocks } from '../../support/task-calls.ts';
 import { noWrites } from '../../support/turn-writes.ts';
-import { keptDatabase } from '../kept-database.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 
 const LONG_MS = 60_000;
@@ -34,12 +33,12 @@ function randomOf(seed: number): () => number {
 
 for (const target of testDatabases()) {
   describe(`two replicas on ${target.name}`, { timeout: 180_000 }, () => {
-    let created: TestDatabase;
+    let created: InProcessDatabase;
     let databases: readonly Database[];
     let dispatchers: readonly TaskDispatcher[];
 
     before(async () => {
-      created = await keptDatabase(target);
+      created = await target.createInProcess();
       const first = await created.open();
       databases = [first, target.name === 'postgresql' ? await created.open() : first];
     });

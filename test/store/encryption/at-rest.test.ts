@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { rekey } from '../../../engine/store/encryption/rekey.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
-import { testDatabases, type TestDatabase } from '../../support/database.ts';
+import { testDatabases, type InProcessDatabase } from '../../support/database.ts';
 import { keyList, keysEnv } from '../../support/encryption.ts';
 import { collectingLog, TestEngine } from '../../support/engine.ts';
 import { Canary, columnsWithCanary, TRACES } from './canary.ts';
 
 for (const target of testDatabases()) {
   describe(`encryption at rest on ${target.name}`, () => {
-    let created: TestDatabase | undefined;
+    let created: InProcessDatabase | undefined;
     let engine: TestEngine | undefined;
     let log = collectingLog();
     const stop = async () => {
@@ -18,7 +18,7 @@ for (const target of testDatabases()) {
     };
     const restart = async (...ids: string[]) => {
       await stop();
-      created ??= await target.create();
+      created ??= await target.createInProcess();
       log = collectingLog();
       const env = { SUTRA_COMPAT_CAMUNDA7: 'true', ...keysEnv(...ids) };
       return (engine = await TestEngine.start({ database: await created.open(), env, log }));

@@ -238,7 +238,7 @@ for (const target of testDatabases()) {
   });
 
   test(`a restart of the server in the middle loses no job of the worker, on ${target.name}`, async () => {
-    const database = await target.create();
+    const database = await target.createInProcess();
     const settings = { SUTRA_EXTERNAL_TASK_RETRIES: '100' };
     let engine = await startCamunda8(await database.open(), settings);
     const port = new URL(engine.url).port;
