@@ -5,6 +5,7 @@ import { transportKindOf } from '../channels/transports.ts';
 import {
   messageTriggersOf,
   startPointsOf,
+  type AliasDefinition,
   type FlowNode,
   type ProcessDefinition,
   type ReplyDefinition,
@@ -26,14 +27,17 @@ function repliesOf({ nodes }: ProcessDefinition): readonly ReplyDefinition[] {
 export const checkIdleAttributes: ProcessCheck = (process) => {
   const startIds = new Set(startPointsOf(process).map(({ nodeId }) => nodeId));
   const nodes = [...process.nodes.values()];
-  const multiNames = new Set(
+  const aliasesAt = (isStart: boolean): readonly AliasDefinition[] =>
     nodes
-      .flatMap((node) => (startIds.has(node.id) ? [] : messageTriggersOf(node)))
-      .flatMap(({ aliases }) => aliases.flatMap(({ name, isMulti }) => (isMulti ? [name] : []))),
-  );
+      .flatMap((node) => (startIds.has(node.id) === isStart ? messageTriggersOf(node) : []))
+      .flatMap(({ aliases }) => aliases);
+  const atWaits = aliasesAt(false);
+  const multiNames = new Set(atWaits.flatMap(({ name, isMulti }) => (isMulti ? [name] : [])));
+  const startPlaces = new Set(aliasesAt(true).map(({ place }) => place));
+  const lent = new Set(atWaits.flatMap(({ place }) => (startPlaces.has(place) ? [place] : [])));
   const typed = [...process.variables.values()].find(({ type }) => type !== null);
   return [
-    ...nodes.flatMap((node) => idleAtSources(node, startIds.has(node.id), multiNames)),
+    ...nodes.flatMap((node) => idleAtSources(node, startIds.has(node.id), multiNames, lent)),
     ...repliesOf(process).flatMap(({ place, hasContinue }) =>
       idleAt(
         place,
@@ -49,11 +53,15 @@ export const checkIdleAttributes: ProcessCheck = (process) => {
   ];
 };
 
-/** @param multiNames the aliases that are `multi` at a wait */
+/**
+ * @param multiNames the aliases that are `multi` at a wait
+ * @param lent the places of the start's aliases that also find a wait without an alias of its own
+ */
 function idleAtSources(
   node: FlowNode,
   isStart: boolean,
   multiNames: ReadonlySet<string>,
+  lent: ReadonlySet<Place>,
 ): readonly Finding[] {
   const isCall = node.kind === 'serviceTask' || node.kind === 'businessRuleTask';
   // Behind an instantiating gateway, an element may both start and wait.
@@ -73,21 +81,23 @@ function idleAtSources(
         source.mergesPayload &&
         'The setting merge has no effect on a call: without q:output, the properties of an answer always become variables',
     ),
-    ...aliases.flatMap(({ place, name, onConflict, isUnique, isMulti, messageExpression }) =>
-      idleAt(
-        place,
-        onConflict === 'correlate' &&
-          !(isStart && isUnique) &&
-          'The setting onConflict has an effect only on a unique alias where a process starts',
-        isOnlyStart &&
-          isMulti &&
-          !multiNames.has(name) &&
-          'The setting multi has no effect at a start; write it where the process waits',
-        isOnlyStart &&
-          messageExpression !== null &&
-          'The setting message has no effect at a start; write it where the process waits',
+    ...aliases
+      .filter(({ place }) => !lent.has(place))
+      .flatMap(({ place, name, onConflict, isUnique, isMulti, messageExpression }) =>
+        idleAt(
+          place,
+          onConflict === 'correlate' &&
+            !(isStart && isUnique) &&
+            'The setting onConflict has an effect only on a unique alias where a process starts',
+          isOnlyStart &&
+            isMulti &&
+            !multiNames.has(name) &&
+            'The setting multi has no effect at a start; write it where the process waits',
+          isOnlyStart &&
+            messageExpression !== null &&
+            'The setting message has no effect at a start; write it where the process waits',
+        ),
       ),
-    ),
   ]);
 }
 

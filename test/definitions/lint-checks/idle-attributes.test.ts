@@ -72,6 +72,17 @@ it('warns of the settings of an alias that stand at the wrong end', () => {
   assert.deepEqual(idle({ multi: true, message: id }, correlate), ['message', 'multi', 'on-conflict']);
 });
 
+it('does not warn of the settings by which the alias of a start finds a wait that has none', () => {
+  const channels = '  - { name: in, transport: local }\n  - { name: next, transport: local }';
+  const wait =
+    '<receiveTask id="w"><extensionElements><q:source channel="next"/></extensionElements></receiveTask>';
+  for (const more of ['unique="true"', 'message="payload.ref"']) {
+    const alias = `<q:alias name="a" expression="payload.id" onConflict="correlate" ${more}/>`;
+    const process = `${start('in', alias)}${wait}<endEvent id="e"/>${flows('start -> w', 'w -> e')}`;
+    assert.deepEqual(idleIn({ channels, processes: { process } }), []);
+  }
+});
+
 it('warns of keys that have no effect on their channel', () => {
   const limited = { ...local, broadcast: true, 'max-concurrent-instances': 1 };
   const rabbitmq = { transport: 'rabbitmq', bind: 'amqp://mq', queue: 'q' };
