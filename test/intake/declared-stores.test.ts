@@ -145,8 +145,16 @@ for (const target of postgresqlOnly()) {
       assert.equal((await transfer('first', 'second', [0.1])).status, 'completed');
       const columns = async (key) =>
         Object.values(await row(key)).filter((value) => !(value instanceof Date));
-      assert.deepEqual(await columns('first'), ['accounts', 'first', null, 2, '{"sum":99.9}']);
-      assert.deepEqual(await columns('second'), ['accounts', 'second', 'v1', 1, '{"sum":0.1}']);
+      assert.deepEqual(await columns('first'), ['accounts', 'first', null, null, null, 2, '{"sum":99.9}']);
+      assert.deepEqual(await columns('second'), [
+        'accounts',
+        'second',
+        'test',
+        'main',
+        'v1',
+        1,
+        '{"sum":0.1}',
+      ]);
       assert.deepEqual(await sql('SELECT key FROM data_record'), []);
       const put = await engine.call('PUT', '/admin/data-stores/accounts/records/a?tenant=test', { value: 1 });
       assert.equal(put.body.code, 'SUTRA.RECORD.IN_OWN_TABLE');

@@ -32,7 +32,7 @@ const checked = `<startEvent id="start"/>${reference('plain', 'key="=key"')}${re
   ${flows('start -> how', 'open -> get', 'get -> ask', 'ask -> save')}`;
 
 const TABLE = `CREATE TABLE IF NOT EXISTS data_store (
-  store_name text, store_key text, module_version text, rev integer NOT NULL DEFAULT 1, updated_at timestamptz NOT NULL DEFAULT now(),
+  store_name text, store_key text, tenant_id text, module_id text, module_version text, rev integer NOT NULL DEFAULT 1, updated_at timestamptz NOT NULL DEFAULT now(),
   store_value text NOT NULL CONSTRAINT at_most_500 CHECK (store_value NOT LIKE '{%' OR (store_value::jsonb ->> 'sum')::numeric <= 500),
   PRIMARY KEY (store_name, store_key))`;
 
