@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { anyDatabase } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeTransport } from './behaviour.ts';
@@ -41,6 +42,20 @@ for (const end of farEnds.file())
       );
       await untilCompleted(query, 'sealed', 1);
     });
+
+    if (anyDatabase()[0].name === 'postgresql')
+      it('shows the messages that wait for room on a replica on standby too', async (test) => {
+        const { replicas } = await stage.replicas(test, {}, {});
+        const channels = { in: { ...end.channel('seen-in', 'inbound'), 'max-concurrent-instances': 1 } };
+        await replicas[0].deploy(filesOf('seen', channels, ORDER_STEPS));
+        for (const id of [1, 2]) await sendOrder(stage, 'seen', id, ['placed']);
+        const seen = await Promise.all(
+          replicas.map((replica) =>
+            stage.untilInbound('seen', ({ waiting }) => waiting?.count === 1, replica),
+          ),
+        );
+        assert.deepEqual(seen.map(({ state }) => state).sort(), ['standby', 'up']);
+      });
 
     describe('files', { concurrency: true }, () => {
       it('leaves alone a file that still grows, temporary files and links', async () => {

@@ -42,7 +42,8 @@ export function keyOrder(stage: Stage): OverRestarts {
   return {
     title: 'keeps the order of the messages for one key, also in a backlog and over a restart',
     module: 'keyed',
-    prepare: () => deploy(stage, 'keyed', { prefetch: 12 }).then(() => stage.until('keyed', 'up')),
+    // More than the orders, so that two messages of one order are under way together.
+    prepare: () => deploy(stage, 'keyed', { prefetch: 32 }).then(() => stage.until('keyed', 'up')),
     whileStopped: () => Promise.all(numbers(20).map((id) => sendOrder(stage, 'keyed', id))),
     check: () => untilCompleted((text) => stage.rows(text), 'keyed', 20),
   };
