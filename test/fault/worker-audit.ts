@@ -5,12 +5,21 @@
 import assert from 'node:assert/strict';
 import { decodeSnapshot } from '../../engine/core/state/snapshot-codec.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
-import { pause } from '../support/fault-load.ts';
 import type { Run, WorkerLedger } from './worker-ledger.ts';
 import type { OrderKind } from './worker-package.ts';
+import type { WorkerStage } from './worker-stage.ts';
+import { isReachedInTime } from './worker-tempo.ts';
 
 /** Many scenarios look side by side, and what they look at is what the engine works with. */
 const LOOK_EVERY_MS = 1_000;
+
+const OPEN_TASKS = {
+  name: '',
+  text: `
+SELECT convert_from(body, 'UTF8') AS body, state, generation, lost_locks, lock_owner, last_error,
+  (now() - locked_at)::text AS locked_for, (visible_at - now())::text AS visible_in
+FROM external_task WHERE process_id = $1 LIMIT 5`,
+};
 
 interface Ended {
   readonly id: string;
@@ -21,26 +30,25 @@ interface Ended {
   readonly endedCount: number;
 }
 
-/** Waits until every instance of the process has ended, as long as the number of open ones still falls. */
+/**
+ * Waits until every instance of the process has ended, as long as the number of open ones still falls.
+ * @param patienceMs of the worker's time (`worker-tempo.ts`)
+ */
 export async function allOrdersEnded(
-  database: Database,
+  { database, engine }: Pick<WorkerStage, 'database' | 'engine'>,
   processId: string,
   patienceMs: number,
 ): Promise<void> {
   let least = Number.POSITIVE_INFINITY;
-  let leastAt = performance.now();
-  for (;;) {
+  for (let waitedMs = 0; ; waitedMs += LOOK_EVERY_MS) {
     const open = await countOf(database, 'instance', processId, 'AND ended_at IS NULL');
     if (open === 0) return;
-    if (open < least) {
-      least = open;
-      leastAt = performance.now();
+    if (open < least) [least, waitedMs] = [open, 0];
+    if (waitedMs > patienceMs) {
+      const tasks = JSON.stringify(await database.run(OPEN_TASKS, [processId]));
+      assert.fail(`${String(open)} instances of ${processId} do not end; their tasks: ${tasks}`);
     }
-    if (performance.now() - leastAt > patienceMs) {
-      const tasks = await countOf(database, 'external_task', processId);
-      assert.fail(`${String(open)} instances of ${processId} do not end; they have ${String(tasks)} tasks`);
-    }
-    await pause(LOOK_EVERY_MS);
+    await isReachedInTime(() => false, engine.url, LOOK_EVERY_MS / 1_000);
   }
 }
 

@@ -89,7 +89,7 @@ async function audited(
     // The scene begins here, for the log as for the events: a slow first fetch has rightly been complained of.
     lines.length = 0;
     await act({ stage, scenario, proxy, worker, ledger, calls, lines });
-    await allOrdersEnded(stage.database, processOf(scenario), patienceMs);
+    await allOrdersEnded(stage, processOf(scenario), patienceMs);
   } finally {
     await worker.stop();
     await proxy.stop();
@@ -166,7 +166,7 @@ async function repeatsSilentCall(
     );
   const seconds = CALL_SECONDS + BOUND_SECONDS;
   assert.ok(await isReachedInTime(isRepeated, stage.engine.url, seconds), `each ${call} is made again`);
-  await allOrdersEnded(stage.database, processOf(scene.scenario), patienceMs);
+  await allOrdersEnded(stage, processOf(scene.scenario), patienceMs);
   for (const [first, second] of calls.ofKind(call).values()) {
     assert.ok(first !== undefined && second !== undefined);
     assert.equal(first.abandonedFor, 'Error: no complete answer within 1000 ms');
@@ -211,7 +211,7 @@ async function saysUnhealthyOnce(scene: Scene, fault: FaultName): Promise<void> 
   await proxy.calm();
   const isHealthy = (): boolean => worker.health().healthy;
   assert.ok(await isReachedInTime(isHealthy, stage.engine.url), `it is well again: ${lines.join('\n')}`);
-  await allOrdersEnded(stage.database, processOf(scene.scenario), patienceMs);
+  await allOrdersEnded(stage, processOf(scene.scenario), patienceMs);
   await pause(LONG_FAULT_MS);
   assert.equal(said.length, 2, said.join('\n'));
   assert.match(said[0] ?? '', /^unhealthy: no fetch succeeds: ./);

@@ -57,7 +57,7 @@ export function describeFaults(target, name, newWorker, usualFaults = allFaults)
           });
           try {
             await scenario.run();
-            await allOrdersEnded(database, processOf(fault), patienceMs);
+            await allOrdersEnded(stage, processOf(fault), patienceMs);
           } finally {
             await scenario.stop();
           }

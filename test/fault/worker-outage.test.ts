@@ -84,7 +84,7 @@ for (const target of postgresqlOnly()) {
           assert.ok(isPolling, `polls again within 2 s of the end of fault ${String(index)}`);
           await sending;
         }
-        await allOrdersEnded(database, processOf(SCENARIO), 30_000);
+        await allOrdersEnded(stage, processOf(SCENARIO), 30_000);
         await worker.stop();
         await auditOrders(database, processOf(SCENARIO), ledger);
         assert.equal(ledger.orders.size, ORDERS);

@@ -30,7 +30,7 @@ for (const [target, language] of postgresqlOnly().flatMap((each) =>
       const crew = new WorkerCrew(scenario, stage.engine.url, stage.client, language);
       try {
         await work(crew);
-        await allOrdersEnded(stage.database, processOf(scenario), patienceMs);
+        await allOrdersEnded(stage, processOf(scenario), patienceMs);
         await crew.dismiss();
       } finally {
         await crew.kill();
@@ -80,7 +80,7 @@ for (const [target, language] of postgresqlOnly().flatMap((each) =>
         const twins = [crew.hire('twin', options), crew.hire('twin', options)];
         await crew.until(() => twins.every((twin) => twin.count('polling') > 0), 'both poll');
         await crew.order(300);
-        await allOrdersEnded(stage.database, processOf('twins'), patienceMs);
+        await allOrdersEnded(stage, processOf('twins'), patienceMs);
         await crew.until(
           () => crew.ledger.runs.every(({ outcome }) => outcome !== null),
           'all runs have ended',
@@ -105,7 +105,7 @@ for (const [target, language] of postgresqlOnly().flatMap((each) =>
         await killed.kill();
         for (const run of ledger.runs) ledger.end({ id: run.taskId, attempts: run.attempts }, 'lost');
         crew.hire('other');
-        await allOrdersEnded(stage.database, processOf('killed'), patienceMs);
+        await allOrdersEnded(stage, processOf('killed'), patienceMs);
         const again = ledger.runs.filter(({ attempts }) => attempts > 1);
         assert.ok(again.length >= 8, 'its tasks were done again');
       }),
