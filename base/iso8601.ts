@@ -1,6 +1,6 @@
 /**
  * ISO-8601 durations of fixed length and instants, stricter than any library reads them. What needs a calendar (months,
- * zone names, cycles) is for timers alone: see `definitions/time`.
+ * zone names, cycles) is for timers alone: see `definitions/model/time`.
  *
  * I1 Our own grammar decides what is accepted; nothing is read leniently, rounded or clamped.
  * I2 A duration is an exact, non-negative number of milliseconds that a double holds exactly.

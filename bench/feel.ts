@@ -4,8 +4,8 @@
  * See bench/README.md.
  */
 import { evaluate as evaluateFeelin } from 'feelin';
+import type { Context } from '../definitions/data/values/value.ts';
 import { compileExpression, TurnBudget } from '../definitions/feel.ts';
-import type { Context } from '../definitions/values/value.ts';
 
 const rounds = Number(process.env['SUTRA_TEST_BENCH_ROUNDS'] ?? 5);
 /** Of processor time, for each measurement. */

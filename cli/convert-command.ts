@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 import { Command } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
-import { layoutBpmn } from '../definitions/diagram/layout-bpmn.ts';
-import { bpmnToFlows, flowToBpmn } from '../definitions/flows/convert/convert.ts';
-import { formatFindings } from '../definitions/lint/format.ts';
+import { bpmnToFlows, flowToBpmn } from '../definitions/notations/flows/convert/convert.ts';
+import { layoutBpmn } from '../definitions/package/diagram/layout-bpmn.ts';
+import { formatFindings } from '../definitions/package/lint/format.ts';
 import type { CliCode } from './codes.ts';
 
 interface ConvertOptions {

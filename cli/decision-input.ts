@@ -2,9 +2,9 @@
 import { EngineError } from '../base/engine-error.ts';
 import { nearestName } from '../base/nearest-name.ts';
 import { quoteText } from '../base/quote-text.ts';
-import type { Decision } from '../definitions/dmn/decisions.ts';
-import { parseExactJsonFile } from '../definitions/values/exact-json.ts';
-import { isContext, type Context, type Value } from '../definitions/values/value.ts';
+import { parseExactJsonFile } from '../definitions/data/values/exact-json.ts';
+import { isContext, type Context, type Value } from '../definitions/data/values/value.ts';
+import type { Decision } from '../definitions/notations/dmn/decisions.ts';
 import type { CliCode } from './codes.ts';
 
 /** Names that a message lists. */

@@ -1,12 +1,12 @@
+import { toPlainJson } from '../definitions/data/values/plain-json.ts';
+import { tooDeep } from '../definitions/data/values/value-codec.ts';
+import { MAX_VALUE_DEPTH, type Value } from '../definitions/data/values/value.ts';
 /** What a decision gives, as JSON for people and programs. */
 import { Meter, TurnBudget } from '../definitions/feel/budget.ts';
 import { writeValue } from '../definitions/feel/builtins/write-value.ts';
 import { Evaluation } from '../definitions/feel/compile/evaluation.ts';
 import { FeelFunction, FeelRange, type FeelValue } from '../definitions/feel/runtime.ts';
 import { isFeelContext, isList } from '../definitions/feel/value-kind.ts';
-import { toPlainJson } from '../definitions/values/plain-json.ts';
-import { tooDeep } from '../definitions/values/value-codec.ts';
-import { MAX_VALUE_DEPTH, type Value } from '../definitions/values/value.ts';
 
 /**
  * The value as one that JSON has a form for: ranges and functions are strings, their FEEL text.

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { Command } from 'commander';
+import { ownProperty, type Context } from '../definitions/data/values/value.ts';
 import {
   compileExpression,
   defaultCostLimits,
@@ -11,7 +12,6 @@ import {
   TurnBudgetError,
   type FeelDialect,
 } from '../definitions/feel.ts';
-import { ownProperty, type Context } from '../definitions/values/value.ts';
 import { readInputFile } from './decision-files.ts';
 import { readInputs } from './decision-input.ts';
 import { formatJson } from './decision-output.ts';

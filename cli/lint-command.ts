@@ -3,11 +3,11 @@ import type { Finding } from '../base/engine-error.ts';
 import { packageVersion } from '../base/package-version.ts';
 import { loadSettings } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
-import type { OperatorLimits } from '../definitions/lint-checks/index.ts';
-import { findingCodes } from '../definitions/lint/finding-codes.ts';
-import { countFindings, formatFindings, formatFindingsJson } from '../definitions/lint/format.ts';
-import type { LintOptions as PackageLintOptions } from '../definitions/lint/lint.ts';
-import { formatFindingsSarif } from '../definitions/lint/sarif.ts';
+import type { OperatorLimits } from '../definitions/checks/lint/index.ts';
+import { findingCodes } from '../definitions/package/lint/finding-codes.ts';
+import { countFindings, formatFindings, formatFindingsJson } from '../definitions/package/lint/format.ts';
+import type { LintOptions as PackageLintOptions } from '../definitions/package/lint/lint.ts';
+import { formatFindingsSarif } from '../definitions/package/lint/sarif.ts';
 import { cliCodes } from './codes.ts';
 import { lintTargets } from './lint-targets.ts';
 

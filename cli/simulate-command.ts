@@ -3,13 +3,13 @@ import { Command, Option } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
 import { loadSettings } from '../config/load.ts';
-import { findingCodes } from '../definitions/lint/finding-codes.ts';
-import { formatFindings } from '../definitions/lint/format.ts';
 import type { PackageFile } from '../definitions/model/package-model.ts';
 import { folderNameOf, readPackageFolder } from '../definitions/package/folder.ts';
+import { findingCodes } from '../definitions/package/lint/finding-codes.ts';
+import { formatFindings } from '../definitions/package/lint/format.ts';
+import { scenarioCodes, type ScenarioCode } from '../definitions/package/scenarios/codes.ts';
+import { isScenarioFile, readScenarios } from '../definitions/package/scenarios/read-scenario.ts';
 import { compileSavedPackage } from '../definitions/package/standard-names.ts';
-import { scenarioCodes, type ScenarioCode } from '../definitions/scenarios/codes.ts';
-import { isScenarioFile, readScenarios } from '../definitions/scenarios/read-scenario.ts';
 import type { ScenarioResult } from '../server/simulator/run-scenarios.ts';
 import { formatResult, formatResultsJson, formatSummary } from './scenario-output.ts';
 

@@ -9,38 +9,45 @@
 import { deepFreeze } from '../base/deep-freeze.ts';
 import type { Finding } from '../base/engine-error.ts';
 import { runAtOnce, type Steps } from '../base/steps.ts';
-import { checkGraph } from './bpmn/check/graph.ts';
-import { isDocumentation, StructureCheck } from './bpmn/check/structure.ts';
-import { Expressions } from './bpmn/expressions.ts';
-import { buildGraph, type GraphDraft } from './bpmn/graph.ts';
-import { withImplied } from './bpmn/implied.ts';
-import { BPMN_NAMESPACE } from './bpmn/namespaces.ts';
-import { bpmnXmlSteps } from './bpmn/read/bpmn-xml.ts';
-import { bpmnChildren, booleanOf, label, nameOf, placeOf, type ReadContext } from './bpmn/read/context.ts';
-import { readRoutes } from './bpmn/read/coverage.ts';
-import { readScopeVariables } from './bpmn/read/data.ts';
-import { readNode } from './bpmn/read/nodes.ts';
-import { Report } from './bpmn/report.ts';
-import type { RequiredVariables } from './bpmn/required-variables.ts';
-import { eventSubProcessesOf, scopeStartOf } from './bpmn/scope-start.ts';
-import { withSharedParts } from './bpmn/shared-parts.ts';
-import { semanticsOf } from './bpmn/vendor-semantics.ts';
-import { processSetting, versionTagOf } from './dialects/called-versions.ts';
-import { withCamunda7Facts } from './dialects/camunda7/facts.ts';
-import type { ChannelRequest } from './dialects/dialect-context.ts';
-import { feelDialectOf } from './dialects/feel-dialect.ts';
-import { timerDialectOf } from './dialects/made-for.ts';
-import { translateDialects, type TranslateOptions } from './dialects/translate.ts';
-import { DecisionDirectory } from './dmn/decision-directory.ts';
+import type { ModelExpression } from './checks/expressions/expression-use.ts';
+import { attributeOf, type XmlDocument, type XmlElement } from './data/xml/document.ts';
+import { comparePlaces } from './data/xml/file-report.ts';
+import { shown } from './data/xml/shown.ts';
 import { CURRENT_EDITION, type Edition, hasBehaviour } from './edition.ts';
-import type { ModelExpression } from './expression-check/expression-use.ts';
 import type { FeelDialect } from './feel.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from './model/model.ts';
 import type { PackageFile } from './model/package-model.ts';
-import { TemplateDirectory } from './templates/template-directory.ts';
-import { attributeOf, type XmlDocument, type XmlElement } from './xml/document.ts';
-import { comparePlaces } from './xml/file-report.ts';
-import { shown } from './xml/shown.ts';
+import { checkGraph } from './notations/bpmn/check/graph.ts';
+import { isDocumentation, StructureCheck } from './notations/bpmn/check/structure.ts';
+import { Expressions } from './notations/bpmn/expressions.ts';
+import { buildGraph, type GraphDraft } from './notations/bpmn/graph.ts';
+import { withImplied } from './notations/bpmn/implied.ts';
+import { BPMN_NAMESPACE } from './notations/bpmn/namespaces.ts';
+import { bpmnXmlSteps } from './notations/bpmn/read/bpmn-xml.ts';
+import {
+  bpmnChildren,
+  booleanOf,
+  label,
+  nameOf,
+  placeOf,
+  type ReadContext,
+} from './notations/bpmn/read/context.ts';
+import { readRoutes } from './notations/bpmn/read/coverage.ts';
+import { readScopeVariables } from './notations/bpmn/read/data.ts';
+import { readNode } from './notations/bpmn/read/nodes.ts';
+import { Report } from './notations/bpmn/report.ts';
+import type { RequiredVariables } from './notations/bpmn/required-variables.ts';
+import { eventSubProcessesOf, scopeStartOf } from './notations/bpmn/scope-start.ts';
+import { withSharedParts } from './notations/bpmn/shared-parts.ts';
+import { semanticsOf } from './notations/bpmn/vendor-semantics.ts';
+import { DecisionDirectory } from './notations/dmn/decision-directory.ts';
+import { TemplateDirectory } from './notations/templates/template-directory.ts';
+import { processSetting, versionTagOf } from './vendors/called-versions.ts';
+import { withCamunda7Facts } from './vendors/camunda7/facts.ts';
+import type { ChannelRequest } from './vendors/dialect-context.ts';
+import { feelDialectOf } from './vendors/feel-dialect.ts';
+import { timerDialectOf } from './vendors/made-for.ts';
+import { translateDialects, type TranslateOptions } from './vendors/translate.ts';
 
 export interface BpmnResult {
   /** Empty when any finding is an error. */

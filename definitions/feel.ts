@@ -8,6 +8,7 @@
  * F5 What a compiled expression calls exists: an unknown function is a syntax error.
  */
 import { nearestName } from '../base/nearest-name.ts';
+import type { Value } from './data/values/value.ts';
 import { childExpressions, type Expression } from './feel/ast.ts';
 import { Meter, type TurnBudget } from './feel/budget.ts';
 import { refusedBuiltins, usePatterns } from './feel/builtins/index.ts';
@@ -19,7 +20,6 @@ import { FeelSyntaxError } from './feel/errors.ts';
 import { parseExpression } from './feel/parse-expression.ts';
 import { RegularExpressions } from './feel/regular-expression.ts';
 import { toVariableValue } from './feel/result.ts';
-import type { Value } from './values/value.ts';
 
 export { defaultCostLimits, TurnBudget, TurnBudgetError, type CostLimits } from './feel/budget.ts';
 export { FeelEvaluationError, FeelSyntaxError } from './feel/errors.ts';

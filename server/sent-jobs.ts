@@ -7,7 +7,7 @@
  */
 import { EngineError } from '../base/engine-error.ts';
 import { InvariantError } from '../base/invariant-error.ts';
-import { parseExactJson } from '../definitions/values/exact-json.ts';
+import { parseExactJson } from '../definitions/data/values/exact-json.ts';
 import type { ReplayedLetter, SentJob } from '../engine/intake/dead-letters.ts';
 import { takeWithinRate } from '../engine/intake/sent-messages.ts';
 import type { StepRequest } from '../engine/runs/runs.ts';

@@ -10,7 +10,7 @@ import { readFile, rename, writeFile, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import { newId } from '../../base/new-id.ts';
-import { splitCsv } from '../../definitions/formats/split-csv.ts';
+import { splitCsv } from '../../definitions/data/formats/split-csv.ts';
 import type { Connection, IncomingMessage, Receive } from './adapter.ts';
 
 export const PROGRESS_FILE = '.progress';

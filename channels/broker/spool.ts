@@ -15,7 +15,7 @@ import { extname, join, sep } from 'node:path';
 import { decodeFileText } from '../../base/file-text.ts';
 import { newId } from '../../base/new-id.ts';
 import { sha256 } from '../../base/sha256.ts';
-import { FormatError } from '../../definitions/formats/format-error.ts';
+import { FormatError } from '../../definitions/data/formats/format-error.ts';
 import { codeOf, type Connection, type IncomingMessage, type Receive, type Settlement } from './adapter.ts';
 import { PROGRESS_FILE, receiveRows } from './file-rows.ts';
 import { KeyOrder, type PlaceInOrder } from './key-order.ts';

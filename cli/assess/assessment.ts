@@ -1,17 +1,17 @@
 /** What a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
 import type { Finding } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { transportKindOf } from '../../definitions/channels/transports.ts';
-import { dialectCodes } from '../../definitions/dialects/codes.ts';
-import { lintFile } from '../../definitions/lint/file.ts';
-import { findingCodes } from '../../definitions/lint/finding-codes.ts';
-import { remedyOf } from '../../definitions/lint/format.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { CodeFacts, CodeWork } from '../../definitions/model/vendor-model.ts';
+import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { callsOf } from '../../definitions/package/calls.ts';
+import { lintFile } from '../../definitions/package/lint/file.ts';
+import { findingCodes } from '../../definitions/package/lint/finding-codes.ts';
+import { remedyOf } from '../../definitions/package/lint/format.ts';
 import type { CompiledPackage } from '../../definitions/package/package.ts';
 import { compileSavedPackage } from '../../definitions/package/standard-names.ts';
+import { dialectCodes } from '../../definitions/vendors/codes.ts';
 import { isDecisionFile } from './project-files.ts';
 
 export const CODE_CHANNEL = 'camunda-code';

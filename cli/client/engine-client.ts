@@ -10,8 +10,8 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
-import { parseExactJson } from '../../definitions/values/exact-json.ts';
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { Authorizer, type ClientCredentials } from '../../worker/http/auth.ts';
 import type { CliCode } from '../codes.ts';
 import { isRow, rowOf, textOf, type Row } from './row.ts';

@@ -1,8 +1,7 @@
 /** The text of the file that `sutra types` writes. Its `Types` has the shape of `PackageTypes` in the SDK. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { transportKindOf } from '../../definitions/channels/transports.ts';
-import { PayloadTypes } from '../../definitions/expression-check/payload-types.ts';
-import { variablesOf } from '../../definitions/expression-check/process-variables.ts';
+import { PayloadTypes } from '../../definitions/checks/expressions/payload-types.ts';
+import { variablesOf } from '../../definitions/checks/expressions/process-variables.ts';
 import {
   isActivity,
   messageTriggersOf,
@@ -11,6 +10,7 @@ import {
 } from '../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_JOB_TYPE } from '../../definitions/model/vendor-model.ts';
+import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { declareSchemas, type SchemaDeclarations } from './schema-declarations.ts';
 
 export const TYPES_HEADER = '// Written by `sutra types` from the schemas of a package. Do not edit it.\n';

@@ -1,7 +1,7 @@
 /** Reads the JSON lines of `sutra import-instances` as requests. The engine checks the fields that it takes. */
 import { EngineError } from '../../base/engine-error.ts';
 import { decodeFileText } from '../../base/file-text.ts';
-import { parseExactJsonText } from '../../definitions/values/exact-json.ts';
+import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { readVariables } from '../../server/api/camunda/v7/variables.ts';
 import { isRow, rowOf, type Row } from '../client/row.ts';
 

@@ -1,6 +1,6 @@
 /** `sutra task resolve` and `sutra instance block|attempts`: what people do about work that must not run twice. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { parseExactJsonText } from '../../definitions/values/exact-json.ts';
+import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import {
   note,

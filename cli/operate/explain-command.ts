@@ -1,6 +1,6 @@
 /** `sutra instance explain`: why each decision of an instance came out as it did. */
 import type { Command } from 'commander';
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import { operateCommand, runAndShow, terminalWidth, uuid, type OperateOptions } from './command.ts';
 import { formatSheet, type Fact } from './table.ts';

@@ -1,6 +1,6 @@
 /** `sutra instance move`: puts a token of one instance or of many somewhere else, or says what that would do. */
 import { InvalidArgumentError, type Command } from 'commander';
-import { parseExactJson } from '../../definitions/values/exact-json.ts';
+import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { isRow, rowOf, textOf, type Row } from '../client/row.ts';
 import { openInstances, withSetOptions } from './change-commands.ts';
 import {

@@ -1,7 +1,7 @@
 /** The commands of runs, schedules, published contracts and replays. Their lists are in `list-commands.ts`. */
 import { readFileSync } from 'node:fs';
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { parseExactJsonFile } from '../../definitions/values/exact-json.ts';
+import { parseExactJsonFile } from '../../definitions/data/values/exact-json.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { isRow, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import { formatJson } from '../decision-output.ts';

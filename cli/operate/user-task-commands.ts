@@ -1,7 +1,7 @@
 /** The verbs of `sutra user-task`, but for `list`. */
 import { InvalidArgumentError, type Command } from 'commander';
-import { parseExactJsonText } from '../../definitions/values/exact-json.ts';
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isRow, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import {
   operateCommand,

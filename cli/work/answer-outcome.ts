@@ -1,6 +1,6 @@
 /** What the answer of an endpoint means for its task. `docs/reference/work-command.md` has the table. */
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
-import { parseExactJson } from '../../definitions/values/exact-json.ts';
+import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { failed, isFailureOutcome, type Failed, type Outcome } from './outcome.ts';
 import type { EndpointAnswer } from './post-task.ts';
 import { isErrorCode, isObject } from './report.ts';

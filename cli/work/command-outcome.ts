@@ -1,5 +1,5 @@
 /** What the end of a command means for its task. `docs/reference/work-command.md` has the table. */
-import { parseExactJson } from '../../definitions/values/exact-json.ts';
+import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { failed, type Completed, type Failed, type Outcome, type TaskResult } from './outcome.ts';
 import type { Report } from './report.ts';
 import type { RunEnd } from './run-command.ts';

@@ -11,7 +11,7 @@
  */
 import { parseDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { parseExactJsonText } from '../../definitions/values/exact-json.ts';
+import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import type { FailureOutcome } from '../../worker/index.ts';
 import { isFailureOutcome } from './outcome.ts';
 

@@ -7,7 +7,7 @@
  * K2 Work is paid for before it is done, or as it goes on: what grows by itself ends while it is small.
  * K3 The ceilings are the operator's (`sutra.feel.…`), and the same for all that is evaluated in one turn.
  */
-import type { Value } from '../values/value.ts';
+import type { Value } from '../data/values/value.ts';
 import { FeelEvaluationError } from './errors.ts';
 
 /** What an operator allows. All are 1 or more. */

@@ -8,8 +8,8 @@
  *
  * Source: DMN 1.5, 10.3.2.15, table 53 (`=`); 10.3.2.2 and table 77 (`is`).
  */
-import { equals, isFeelNumber } from '../values/number.ts';
-import { Temporal } from '../values/value.ts';
+import { equals, isFeelNumber } from '../data/values/number.ts';
+import { Temporal } from '../data/values/value.ts';
 import { FeelFunction, FeelRange, type FeelContext, type FeelValue, type Run } from './runtime.ts';
 import { temporalUnits } from './temporal-units.ts';
 import { equalTemporals, isSameTemporal } from './temporal/compare.ts';

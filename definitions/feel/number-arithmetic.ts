@@ -4,8 +4,8 @@
  *
  * Integers and short decimals (prices, quantities, rates) are computed without `Decimal`, when the result is exact.
  */
-import { decimalPlaces, isShort, powerOfTen, scale } from '../values/number-scaled.ts';
-import { compute, settle, toDecimal, type FeelNumber } from '../values/number.ts';
+import { decimalPlaces, isShort, powerOfTen, scale } from '../data/values/number-scaled.ts';
+import { compute, settle, toDecimal, type FeelNumber } from '../data/values/number.ts';
 
 export function add(a: FeelNumber, b: FeelNumber): FeelNumber | null {
   if (typeof a === 'number' && typeof b === 'number') {

@@ -8,7 +8,7 @@
  *    that a result that is exact comes out exact: `4 ** 0.5` is 2.
  */
 import type { Decimal } from 'decimal.js';
-import { decimalPlaces, isShort, powerOfTen, scale } from '../values/number-scaled.ts';
+import { decimalPlaces, isShort, powerOfTen, scale } from '../data/values/number-scaled.ts';
 import {
   compare,
   compute,
@@ -18,7 +18,7 @@ import {
   toDecimal,
   WideDecimal,
   type FeelNumber,
-} from '../values/number.ts';
+} from '../data/values/number.ts';
 import { absolute, negate } from './number-arithmetic.ts';
 
 /** Powers of ten that are above all numbers, or below when negative. One more than that, for the estimate. */

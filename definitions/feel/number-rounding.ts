@@ -1,7 +1,14 @@
 /** FEEL's `decimal`, `floor`, `ceiling` and `round ...`: a number at a number of decimal places. */
 import { Decimal } from 'decimal.js';
-import { decimalPlaces, isShort, powerOfTen, scale as scaleBy } from '../values/number-scaled.ts';
-import { MAX_PLACES, settle, settleWide, toDecimal, WideDecimal, type FeelNumber } from '../values/number.ts';
+import { decimalPlaces, isShort, powerOfTen, scale as scaleBy } from '../data/values/number-scaled.ts';
+import {
+  MAX_PLACES,
+  settle,
+  settleWide,
+  toDecimal,
+  WideDecimal,
+  type FeelNumber,
+} from '../data/values/number.ts';
 
 /** `up` is away from 0, `down` towards it; the halves are what they say when both neighbours are as near. */
 const modes = {

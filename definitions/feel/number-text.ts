@@ -4,8 +4,8 @@
  * T1 `fromText(toText(n))` is `n`.
  * T2 Reading takes time linear in the text; of what it spells, 34 digits are kept.
  */
-import { MAX_DIGITS } from '../values/number-scaled.ts';
-import { settleWide, WideDecimal, type FeelNumber } from '../values/number.ts';
+import { MAX_DIGITS } from '../data/values/number-scaled.ts';
+import { settleWide, WideDecimal, type FeelNumber } from '../data/values/number.ts';
 
 /** Digits that are read. Of those after them it only matters whether there is one that is not 0. */
 const READ_DIGITS = 60;

@@ -6,8 +6,8 @@
  *
  * Source: DMN 1.5, 10.3.2.13, table 54.
  */
-import { compare, isFeelNumber } from '../values/number.ts';
-import { Temporal } from '../values/value.ts';
+import { compare, isFeelNumber } from '../data/values/number.ts';
+import { Temporal } from '../data/values/value.ts';
 import type { FeelValue, Run } from './runtime.ts';
 import { temporalUnits } from './temporal-units.ts';
 import { compareTemporals, type Order } from './temporal/compare.ts';

@@ -5,9 +5,9 @@
  * R2 A range and a function are no values. What is in a result is looked at once for each time that it is there, and
  *    paid for. A large value that was checked before is not looked at again, but costs and fails exactly as if it were.
  */
-import { LargeValueMemo } from '../values/large-value-memo.ts';
-import { isFeelNumber } from '../values/number.ts';
-import { Temporal, type Value } from '../values/value.ts';
+import { LargeValueMemo } from '../data/values/large-value-memo.ts';
+import { isFeelNumber } from '../data/values/number.ts';
+import { Temporal, type Value } from '../data/values/value.ts';
 import { characterUnits, type Meter } from './budget.ts';
 import { FeelEvaluationError } from './errors.ts';
 import { FeelFunction, FeelRange, type FeelContext, type FeelValue } from './runtime.ts';

@@ -4,8 +4,8 @@
  * R1 A FEEL value is immutable. What variables hold (`Value` of values/value.ts) is used as it is, never copied.
  * R2 A wrong argument or operand gives null and a warning, never an exception; only the budget throws.
  */
-import type { FeelNumber } from '../values/number.ts';
-import type { Temporal } from '../values/value.ts';
+import type { FeelNumber } from '../data/values/number.ts';
+import type { Temporal } from '../data/values/value.ts';
 import type { Meter } from './budget.ts';
 
 export type FeelValue =

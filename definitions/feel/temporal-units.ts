@@ -1,5 +1,5 @@
 /** What it costs to compare a date, time or duration (budget.ts): more, where a zone has to be asked. */
-import type { Temporal } from '../values/value.ts';
+import type { Temporal } from '../data/values/value.ts';
 
 /** Guess: its text is read the first time, which takes 1.5 µs; after that it takes 0.1 µs. */
 const UNITS = 8;

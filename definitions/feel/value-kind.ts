@@ -1,6 +1,6 @@
 /** The kinds of FEEL values, and guards for those that TypeScript cannot tell apart by itself. */
-import { isFeelNumber, type FeelNumber } from '../values/number.ts';
-import { Temporal, type TemporalKind } from '../values/value.ts';
+import { isFeelNumber, type FeelNumber } from '../data/values/number.ts';
+import { Temporal, type TemporalKind } from '../data/values/value.ts';
 import { FeelFunction, FeelRange, type FeelContext, type FeelValue } from './runtime.ts';
 
 export type ValueKind =

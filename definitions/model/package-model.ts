@@ -4,12 +4,12 @@
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { Place } from '../../base/engine-error.ts';
 import type { ChannelAuth } from '../../base/http/channel-auth.ts';
-import type { DecisionDirectory } from '../dmn/decision-directory.ts';
+import type { CsvOptions } from '../data/formats/read-csv.ts';
+import type { XsdCodec } from '../data/xsd/xsd-codec.ts';
 import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
-import type { CsvOptions } from '../formats/read-csv.ts';
+import type { DecisionDirectory } from '../notations/dmn/decision-directory.ts';
 import type { PackageFile } from '../package-file.ts';
-import type { XsdCodec } from '../xsd/xsd-codec.ts';
 import type { Computed, Connector } from './connector.ts';
 import type { DeclaredStore } from './data-store.ts';
 import type { ProcessDefinition } from './model.ts';

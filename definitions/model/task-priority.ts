@@ -1,7 +1,7 @@
+import { isFeelNumber } from '../data/values/number.ts';
+import type { Value } from '../data/values/value.ts';
 /** What the priority of a task may be: a whole number of 32 bits, as the column that holds it. */
 import { kindOf } from '../feel/value-kind.ts';
-import { isFeelNumber } from '../values/number.ts';
-import type { Value } from '../values/value.ts';
 
 export const MIN_TASK_PRIORITY = -2_147_483_648;
 export const MAX_TASK_PRIORITY = 2_147_483_647;

@@ -1,10 +1,10 @@
+import { isFeelNumber } from '../data/values/number.ts';
+import { Temporal, type Context, type Value } from '../data/values/value.ts';
 /** What a model says about a user task, and the values that each setting takes. */
 import type { CompiledExpression } from '../feel.ts';
 import { toText } from '../feel/number-text.ts';
-import { timeOfValue, timerKindOf } from '../time/timer-text.ts';
-import { firstTimesOf } from '../time/timer-times.ts';
-import { isFeelNumber } from '../values/number.ts';
-import { Temporal, type Context, type Value } from '../values/value.ts';
+import { timeOfValue, timerKindOf } from './time/timer-text.ts';
+import { firstTimesOf } from './time/timer-times.ts';
 
 /** The settings of one open task. Absent: the model says nothing, or its expression gave null. */
 export interface UserTaskFacts {

@@ -1,11 +1,11 @@
 /** Reads `schemas/`: its JSON Schemas, and the XSD files and manifests of the folders that channels name. */
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
+import { prepareXsd } from '../data/xsd/libxml.ts';
+import { XsdFiles } from '../data/xsd/xsd-codec.ts';
+import { YamlFile } from '../data/yaml/reader.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { ChannelDefinition, CodecFolder, PackageFile } from '../model/package-model.ts';
-import { prepareXsd } from '../xsd/libxml.ts';
-import { XsdFiles } from '../xsd/xsd-codec.ts';
-import { YamlFile } from '../yaml/reader.ts';
 import type { PackageLayout } from './layout.ts';
 import { readSchemas, type SchemasReading } from './schemas.ts';
 

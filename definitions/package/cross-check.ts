@@ -12,7 +12,6 @@
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { nearest } from '../../base/nearest.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { transportKindOf } from '../channels/transports.ts';
 import { TurnBudget } from '../feel.ts';
 import { checkExpression } from '../feel/check/check-expression.ts';
 import { anyType } from '../feel/check/static-type.ts';
@@ -30,6 +29,7 @@ import {
   type ThrowDefinition,
 } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
+import { transportKindOf } from '../notations/channels/transports.ts';
 
 /** What a call throws whose answer does not come in time. */
 const TIMEOUT = 'SUTRA.CALL.TIMEOUT';

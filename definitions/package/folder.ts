@@ -9,8 +9,8 @@ import { readFile, readdir, realpath, stat } from 'node:fs/promises';
 import { basename, join, resolve, sep } from 'node:path';
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { prepareXsd } from '../data/xsd/libxml.ts';
 import type { PackageFile } from '../model/package-model.ts';
-import { prepareXsd } from '../xsd/libxml.ts';
 import { packageLimits } from './layout.ts';
 
 /** The name that `identityOfFolderName` reads. */

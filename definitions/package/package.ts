@@ -9,21 +9,25 @@
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
-import { addImplicitChannels } from '../channels/implicit-channels.ts';
-import { readChannels, type ChannelsReading, type TaskCeilings } from '../channels/read-channels.ts';
+import { checkUses } from '../checks/expressions/check-uses.ts';
+import type { ModelExpression } from '../checks/expressions/expression-use.ts';
 import { type BpmnOptions, bpmnSteps } from '../compile-bpmn.ts';
-import type { ChannelRequest } from '../dialects/dialect-context.ts';
-import { DecisionDirectory } from '../dmn/decision-directory.ts';
-import { decisionSteps } from '../dmn/decisions.ts';
 import { CURRENT_EDITION, hasBehaviour, type Edition } from '../edition.ts';
-import { checkUses } from '../expression-check/check-uses.ts';
-import type { ModelExpression } from '../expression-check/expression-use.ts';
-import { compileFlow } from '../flows/compile-flow.ts';
-import { inFlowWords } from '../flows/flow-words.ts';
-import { readForms } from '../forms/read-forms.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
-import { TemplateDirectory } from '../templates/template-directory.ts';
+import { addImplicitChannels } from '../notations/channels/implicit-channels.ts';
+import {
+  readChannels,
+  type ChannelsReading,
+  type TaskCeilings,
+} from '../notations/channels/read-channels.ts';
+import { DecisionDirectory } from '../notations/dmn/decision-directory.ts';
+import { decisionSteps } from '../notations/dmn/decisions.ts';
+import { compileFlow } from '../notations/flows/compile-flow.ts';
+import { inFlowWords } from '../notations/flows/flow-words.ts';
+import { readForms } from '../notations/forms/read-forms.ts';
+import { TemplateDirectory } from '../notations/templates/template-directory.ts';
+import type { ChannelRequest } from '../vendors/dialect-context.ts';
 import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
 import { readCodecFolders } from './codec-folders.ts';
@@ -37,7 +41,7 @@ import { checkSearchable } from './searchable.ts';
 import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
 import { withStores } from './store-uses.ts';
 
-export type { TaskCeilings } from '../channels/read-channels.ts';
+export type { TaskCeilings } from '../notations/channels/read-channels.ts';
 
 export interface CompileOptions {
   /** `tenant--module--version`, for a package without `package.yaml`. */

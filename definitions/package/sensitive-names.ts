@@ -29,7 +29,7 @@ import {
   type VariableDeclaration,
 } from '../model/model.ts';
 import { ALL_VARIABLES } from '../model/vendor-model.ts';
-import { ANY_PART, RENDERED_TEXT, SOURCE_TEXT } from '../templates/template.ts';
+import { ANY_PART, RENDERED_TEXT, SOURCE_TEXT } from '../notations/templates/template.ts';
 
 /** No variable has this name. */
 export const ANYTHING = '*';

@@ -1,8 +1,8 @@
 /** Gives the channels of a compiled package the values of one replica's environment. */
 import type { Finding } from '../../base/engine-error.ts';
-import { readChannels } from '../channels/read-channels.ts';
-import type { VariableValue } from '../channels/variables.ts';
 import type { PackageIdentity, PackageModel } from '../model/package-model.ts';
+import { readChannels } from '../notations/channels/read-channels.ts';
+import type { VariableValue } from '../notations/channels/variables.ts';
 import { readIdentity } from './identity.ts';
 import { CHANNELS_FILE } from './layout.ts';
 

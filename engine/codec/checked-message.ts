@@ -1,8 +1,8 @@
 /** Decodes and validates a message. Where an element of the package decides about invalid ones, their issues go with them. */
 import { EngineError } from '../../base/engine-error.ts';
 import { namedCharset } from '../../base/http/charset.ts';
-import { bodyText } from '../../definitions/formats/body-text.ts';
-import { formatOf } from '../../definitions/formats/media-format.ts';
+import { bodyText } from '../../definitions/data/formats/body-text.ts';
+import { formatOf } from '../../definitions/data/formats/media-format.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { InboundDelivery } from '../ports/transport.ts';

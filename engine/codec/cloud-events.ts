@@ -4,7 +4,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import { codecFor, decodeBody, type DecodedChannel } from './codec.ts';
 

@@ -7,13 +7,13 @@
 import { isUtf8 } from 'node:buffer';
 import { EngineError } from '../../base/engine-error.ts';
 import { encodeText, toUtf8, withCharset } from '../../base/http/charset.ts';
-import { FormatError } from '../../definitions/formats/format-error.ts';
-import { formatOf } from '../../definitions/formats/media-format.ts';
-import { multipartBody } from '../../definitions/formats/write-body.ts';
+import { FormatError } from '../../definitions/data/formats/format-error.ts';
+import { formatOf } from '../../definitions/data/formats/media-format.ts';
+import { multipartBody } from '../../definitions/data/formats/write-body.ts';
+import { defaultJsonLimits, parseExactJson } from '../../definitions/data/values/exact-json.ts';
+import { toPlainJson, toPlainJsonBytes } from '../../definitions/data/values/plain-json.ts';
+import { isContext, type Context, type Value } from '../../definitions/data/values/value.ts';
 import { schemaFileOf, type ChannelDefinition, type Codec } from '../../definitions/model/package-model.ts';
-import { defaultJsonLimits, parseExactJson } from '../../definitions/values/exact-json.ts';
-import { toPlainJson, toPlainJsonBytes } from '../../definitions/values/plain-json.ts';
-import { isContext, type Context, type Value } from '../../definitions/values/value.ts';
 import { decodeTextFormat } from './text-formats.ts';
 import { yamlToJson } from './yaml-body.ts';
 

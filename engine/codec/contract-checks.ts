@@ -1,10 +1,10 @@
 /** Checks a task's input against its contract, and looks for secrets in its output. */
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { toPlainJson, withDoubles } from '../../definitions/data/values/plain-json.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import { schemaFileOf, channelOfTask, type PackageModel } from '../../definitions/model/package-model.ts';
 import { compileSecretSearch } from '../../definitions/package/secret-fields.ts';
-import { toPlainJson, withDoubles } from '../../definitions/values/plain-json.ts';
-import type { Value } from '../../definitions/values/value.ts';
 import type { TaskResult } from '../ports/task-completion.ts';
 import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
 import { decodeMessage } from './decode.ts';

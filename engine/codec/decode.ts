@@ -1,5 +1,5 @@
 /** From a delivery as it came in to a decoded message: payload, CloudEvent attributes, message type and headers. */
-import type { Value } from '../../definitions/values/value.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import { attributesOf, STRUCTURED_TYPE, structuredEvent } from './cloud-events.ts';

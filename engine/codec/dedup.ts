@@ -4,10 +4,10 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { sha256 } from '../../base/sha256.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
 import type { SourceDefinition } from '../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
-import type { Value } from '../../definitions/values/value.ts';
 import { keyText } from '../core/data/aliases.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 

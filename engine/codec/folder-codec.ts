@@ -1,9 +1,9 @@
 /** Reads a message by a folder of `schemas/` that has XSD files or lists its formats. */
 import { EngineError } from '../../base/engine-error.ts';
-import { formatOf } from '../../definitions/formats/media-format.ts';
+import { formatOf } from '../../definitions/data/formats/media-format.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
+import type { XsdCodec, XsdMessage } from '../../definitions/data/xsd/xsd-codec.ts';
 import type { CodecFolder } from '../../definitions/model/package-model.ts';
-import type { Value } from '../../definitions/values/value.ts';
-import type { XsdCodec, XsdMessage } from '../../definitions/xsd/xsd-codec.ts';
 import { MAX_ISSUES, type InboundMessage } from '../core/state/inbound-message.ts';
 import { codecFor, decodeBody, mediaType, type DecodedChannel } from './codec.ts';
 import { asCodecErrors, xmlText } from './text-formats.ts';

@@ -6,9 +6,9 @@
  * F3 A row of a list keeps the properties that the form does not show, wherever the row has moved.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { withDoubles } from '../../definitions/data/values/plain-json.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { Form } from '../../definitions/model/user-task.ts';
-import { withDoubles } from '../../definitions/values/plain-json.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
 import { checkComponents, type CheckedForm, type FieldError, type FormBase } from './form-components.ts';
 import { MAX_FORM_ROWS, originsFault, rowsOf, valueAt } from './form-rows.ts';
 import { isBlank, isShownValue } from './form-values.ts';

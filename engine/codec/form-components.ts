@@ -1,12 +1,12 @@
 /** Walks the components of a form-js schema, and collects the values of the fields that a person can edit. */
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import {
   compileExpression,
   FeelSyntaxError,
   TurnBudget,
   type CompiledExpression,
 } from '../../definitions/feel.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
 import {
   isCoveredBy,
   MAX_FORM_ROWS,

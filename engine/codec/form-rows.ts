@@ -1,7 +1,7 @@
 /** Finds the stored row that each row of a submitted list stands for, so that it keeps what the form does not show of that row. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 
 export const MAX_FORM_ROWS = 1_000;
 

@@ -1,15 +1,20 @@
 /** Reads a CSV, XML or form body: its characters first, then its values by the channel's options and schema. */
 import { EngineError } from '../../base/engine-error.ts';
 import { namedCharset, withCharset } from '../../base/http/charset.ts';
-import { bodyText } from '../../definitions/formats/body-text.ts';
-import { FormatError } from '../../definitions/formats/format-error.ts';
-import { formatOf, xmlEncodingOf } from '../../definitions/formats/media-format.ts';
-import { csvOptionsFor, defaultCsvOptions, readCsv, readCsvRow } from '../../definitions/formats/read-csv.ts';
-import { readForm, readMultipartForm } from '../../definitions/formats/read-form.ts';
-import { Shape } from '../../definitions/formats/shape.ts';
-import { readXmlValue } from '../../definitions/formats/xml-value.ts';
+import { bodyText } from '../../definitions/data/formats/body-text.ts';
+import { FormatError } from '../../definitions/data/formats/format-error.ts';
+import { formatOf, xmlEncodingOf } from '../../definitions/data/formats/media-format.ts';
+import {
+  csvOptionsFor,
+  defaultCsvOptions,
+  readCsv,
+  readCsvRow,
+} from '../../definitions/data/formats/read-csv.ts';
+import { readForm, readMultipartForm } from '../../definitions/data/formats/read-form.ts';
+import { Shape } from '../../definitions/data/formats/shape.ts';
+import { readXmlValue } from '../../definitions/data/formats/xml-value.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
-import type { Value } from '../../definitions/values/value.ts';
 
 type FormatChannel = Pick<ChannelDefinition, 'name' | 'csv' | 'charset'>;
 

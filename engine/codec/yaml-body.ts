@@ -6,9 +6,9 @@
  */
 import { isMap, isScalar, isSeq, type ParsedNode, type Scalar } from 'yaml';
 import { EngineError } from '../../base/engine-error.ts';
-import { numberLiteral, readNumberLiteral } from '../../definitions/values/number-literal.ts';
-import type { FeelNumber } from '../../definitions/values/number.ts';
-import { composeYaml } from '../../definitions/yaml/document.ts';
+import { numberLiteral, readNumberLiteral } from '../../definitions/data/values/number-literal.ts';
+import type { FeelNumber } from '../../definitions/data/values/number.ts';
+import { composeYaml } from '../../definitions/data/yaml/document.ts';
 
 /** YAML is for small, hand-written messages: its parser needs seconds for hostile text beyond this. */
 export const MAX_CHARACTERS = 262_144;

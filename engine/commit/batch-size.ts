@@ -8,8 +8,8 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
-import { jsonSize } from '../../definitions/values/exact-json.ts';
-import { memorySize } from '../../definitions/values/memory-size.ts';
+import { jsonSize } from '../../definitions/data/values/exact-json.ts';
+import { memorySize } from '../../definitions/data/values/memory-size.ts';
 import { instanceSize, storedEffectsSize } from '../core/data/instance-size.ts';
 import type { AdvanceResult } from '../core/state/effect.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';

@@ -3,8 +3,8 @@
  * snapshot, and only then begins to change anything: a refusal has touched nothing.
  */
 import { InvariantError } from '../../base/invariant-error.ts';
+import type { Context } from '../../definitions/data/values/value.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
-import type { Context } from '../../definitions/values/value.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
 import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';

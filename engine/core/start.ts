@@ -1,5 +1,7 @@
 /** The first turn of an instance: its root scope, its variables, and where its tokens begin. */
 import { InvariantError } from '../../base/invariant-error.ts';
+import { memorySize } from '../../definitions/data/values/memory-size.ts';
+import { isContext, mergeContext, setProperty, type Context } from '../../definitions/data/values/value.ts';
 import {
   firstNodesOf,
   type CatchDefinition,
@@ -7,8 +9,6 @@ import {
   type ProcessDefinition,
   type StartEvent,
 } from '../../definitions/model/model.ts';
-import { memorySize } from '../../definitions/values/memory-size.ts';
-import { isContext, mergeContext, setProperty, type Context } from '../../definitions/values/value.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
 import { evaluateAliases, registerAliases, registerBusinessKey } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';

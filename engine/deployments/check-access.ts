@@ -2,8 +2,8 @@
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { referencesOf } from '../../base/http/channel-auth.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
-import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
+import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import type { DeploymentCode } from './codes.ts';
 
 /** @throws EngineError SUTRA.DEPLOYMENT.SECRET_FORBIDDEN or DESTINATION_FORBIDDEN, with all refusals as findings */

@@ -10,12 +10,12 @@ import { asError } from '../../base/as-error.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
-import { listensAt } from '../../definitions/channels/bind.ts';
-import { transportKindOf } from '../../definitions/channels/transports.ts';
-import { VARIABLE_UNSET } from '../../definitions/channels/variables.ts';
 import { formatOf, type Edition } from '../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import { listensAt } from '../../definitions/notations/channels/bind.ts';
+import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
+import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
 import {
   packageIdOf,
   packageSteps,

@@ -11,7 +11,7 @@ import {
   type StartPoint,
 } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import type { Schedule } from '../../definitions/time/timer-times.ts';
+import type { Schedule } from '../../definitions/model/time/timer-times.ts';
 import type { Position } from '../core/state/position.ts';
 import type { StartTriggersAt } from '../store/deployments.ts';
 import type { LockedStartTimer } from '../store/triggers/start-timers.ts';

@@ -6,10 +6,10 @@
  *    from the model and the time of the activation, which give the same schedule each time.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { Temporal, type Value } from '../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
-import type { TimerDefinition, TimerTime } from '../../definitions/model/timer-definition.ts';
-import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../definitions/time/local-time.ts';
-import { timeOfValue, WANTED_TIMES } from '../../definitions/time/timer-text.ts';
+import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../definitions/model/time/local-time.ts';
+import { timeOfValue, WANTED_TIMES } from '../../definitions/model/time/timer-text.ts';
 import {
   firstTimesOf,
   nextTimesOf,
@@ -17,8 +17,8 @@ import {
   writtenTimeOf,
   type Schedule,
   type TimerTimes,
-} from '../../definitions/time/timer-times.ts';
-import { Temporal, type Value } from '../../definitions/values/value.ts';
+} from '../../definitions/model/time/timer-times.ts';
+import type { TimerDefinition, TimerTime } from '../../definitions/model/timer-definition.ts';
 import { kindOf } from '../core/data/evaluate.ts';
 import type { StartTimerTimes } from '../store/triggers/start-timers.ts';
 

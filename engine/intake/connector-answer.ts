@@ -1,9 +1,9 @@
 /** Turns the response to a connector's request into the answer of its call, or into a BPMN error. */
 import { EngineError } from '../../base/engine-error.ts';
+import { formatOf } from '../../definitions/data/formats/media-format.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
-import { formatOf } from '../../definitions/formats/media-format.ts';
 import { statusRuleOf, type Connector } from '../../definitions/model/connector.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
 import { decodeBody } from '../codec/codec.ts';
 import { withKey } from '../codec/dedup.ts';
 import type { Delivery, PeerAnswer } from '../ports/transport.ts';

@@ -7,9 +7,9 @@
  * K3 A replay that is refused for good leaves the letter with that reason; one that may succeed later changes nothing.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
-import { parseWithValues } from '../../definitions/values/value-codec.ts';
-import type { Value } from '../../definitions/values/value.ts';
 import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import { sameStart } from '../deployments/start-points.ts';

@@ -5,9 +5,9 @@
 import { createHash } from 'node:crypto';
 import { newId } from '../../base/new-id.ts';
 import type { TraceContext } from '../../base/trace-context.ts';
+import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
+import { ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
-import { parseWithValues } from '../../definitions/values/value-codec.ts';
-import { ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
 import type { Position } from '../core/state/position.ts';
 import type { AliasValue } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';

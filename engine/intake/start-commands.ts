@@ -3,7 +3,7 @@
  * Without an `idempotencyKey` the same again is done again. A null tenant is the only one in scope.
  * @throws SUTRA.TENANT.AMBIGUOUS, SUTRA.PROCESS.*, refusals.
  */
-import type { Context, Value } from '../../definitions/values/value.ts';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
 import { requireTenant, requireWholeTenant } from '../deployments/scope-checks.ts';

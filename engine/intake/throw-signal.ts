@@ -7,8 +7,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { TraceContext } from '../../base/trace-context.ts';
-import { encodeValue } from '../../definitions/values/value-codec.ts';
-import type { Value } from '../../definitions/values/value.ts';
+import { encodeValue } from '../../definitions/data/values/value-codec.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Database } from '../store/driver/database.ts';
 import { insertInboxRows, readInboxReply, recordReplies } from '../store/instances/inbox.ts';

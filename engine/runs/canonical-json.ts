@@ -1,5 +1,5 @@
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
-import { isContext, type Value } from '../../definitions/values/value.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
+import { isContext, type Value } from '../../definitions/data/values/value.ts';
 
 /** JSON with the keys of every object sorted, and with all the digits of its numbers. The order of lists stays. */
 export function canonicalJson(value: Value): string {

@@ -3,8 +3,8 @@
  * channel, and a contract is checked by the same rules whether it is deployed or published.
  */
 import { formatDuration } from '../../base/iso8601.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { Backoff, TaskEffect } from '../../definitions/model/task-contract.ts';
-import type { Value } from '../../definitions/values/value.ts';
 import { canonicalJson } from './canonical-json.ts';
 
 export interface ChannelAddress {

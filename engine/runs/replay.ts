@@ -7,9 +7,9 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
-import { parseExactJson } from '../../definitions/values/exact-json.ts';
-import type { Value } from '../../definitions/values/value.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import { requirePlace } from '../deployments/scope-checks.ts';

@@ -1,9 +1,9 @@
 /** A step's place in its queue: the channel's `priority` and `fairness-key`, over the step's input as `payload`. */
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { ChannelDefinition, TaskPolicy } from '../../definitions/model/package-model.ts';
 import { priorityFault } from '../../definitions/model/task-priority.ts';
-import { ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
 import { fairnessKeyFrom } from '../core/data/fairness-key.ts';
 
 type Expression = NonNullable<TaskPolicy['priority']>;

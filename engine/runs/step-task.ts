@@ -5,10 +5,10 @@
  * T2 A step's task always follows the rules of contracts, so every attempt is recorded and ends in a turn.
  */
 import type { TraceContext } from '../../base/trace-context.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import { BACKOFF_PRESETS } from '../../definitions/model/backoff.ts';
 import type { RetrySettings } from '../../definitions/model/retry.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
-import type { Value } from '../../definitions/values/value.ts';
 import type { OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { ServiceCatalog } from '../deployments/service-catalog.ts';
 import type { OutgoingRow } from '../ports/transport.ts';

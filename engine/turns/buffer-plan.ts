@@ -1,8 +1,8 @@
 /** Plans for messages that may be buffered: those of a channel with `buffer`, and Camunda 8 publications. */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
-import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
+import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import { matchStarts, type ChannelRoute } from '../deployments/routing.ts';
 import type { InboundDelivery } from '../ports/transport.ts';

@@ -8,7 +8,7 @@
  * W3 Maps and sets are null until their first entry, because most instances need none of them.
  */
 import { traceOf, type TraceContext } from '../../base/trace-context.ts';
-import type { Value } from '../../definitions/values/value.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import { encodeBody } from '../codec/codec.ts';
 import type {
   AliasEffect,

@@ -6,7 +6,7 @@
  * views, which know more about them.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import type { Value } from '../../definitions/values/value.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { Grant } from './http/grants.ts';
 import type { Route } from './http/route.ts';
 import {

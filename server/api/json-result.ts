@@ -1,4 +1,4 @@
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import type { TaskCompletion } from '../../engine/ports/task-completion.ts';
 
 /** A value as the result of a task, with its numbers exact. */

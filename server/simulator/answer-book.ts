@@ -4,11 +4,11 @@
  * A1 An answer that does not fit a request is kept for a later one.
  */
 import type { Place } from '../../base/engine-error.ts';
+import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import { TurnBudget, type CompiledExpression, type CostLimits } from '../../definitions/feel.ts';
 import { METHOD_HEADER, URL_HEADER } from '../../definitions/model/connector.ts';
-import type { Answer, ChannelAnswers } from '../../definitions/scenarios/scenario.ts';
-import { parseExactJson } from '../../definitions/values/exact-json.ts';
-import type { Value } from '../../definitions/values/value.ts';
+import type { Answer, ChannelAnswers } from '../../definitions/package/scenarios/scenario.ts';
 import type { Delivery } from '../../engine/ports/transport.ts';
 
 /** A task or a call that wants an answer. */

@@ -9,7 +9,7 @@ import { inboundPathOf, type PathBinding } from '../../channels/http/bindings.ts
 import { credentialHeaders } from '../../channels/http/credentials.ts';
 import type { HttpIntake, HttpIntakeAnswer } from '../../channels/http/intake.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
-import type { SendStep } from '../../definitions/scenarios/scenario.ts';
+import type { SendStep } from '../../definitions/package/scenarios/scenario.ts';
 import type { BufferedOutcome, InboundOutcome, InboundPort } from '../../engine/ports/transport.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
 import { makeProblem, problemOf, PROBLEM_CONTENT_TYPE, type ProblemAnswer } from '../api/errors/problem.ts';

@@ -1,5 +1,7 @@
 /** Holds what was found against what a scenario expects. Pure: every mismatch is listed, not the first. */
 import { quoteText } from '../../base/quote-text.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
+import { ownProperty, type Value } from '../../definitions/data/values/value.ts';
 import { METHOD_HEADER, URL_HEADER } from '../../definitions/model/connector.ts';
 import type {
   Expectations,
@@ -7,9 +9,7 @@ import type {
   ExpectedDelivery,
   ExpectedReply,
   InstanceExpectations,
-} from '../../definitions/scenarios/scenario.ts';
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
-import { ownProperty, type Value } from '../../definitions/values/value.ts';
+} from '../../definitions/package/scenarios/scenario.ts';
 import type { Delivery } from '../../engine/ports/transport.ts';
 import { contentOf } from './answer-book.ts';
 import type { FoundInstance } from './found-instances.ts';

@@ -2,8 +2,8 @@
  * Whether a value is as expected: an object has the keys that were given and may have others, a list has the same
  * length, all else is equal. A date, time or duration is compared as its ISO text, as JSON has it.
  */
-import { equals, isFeelNumber } from '../../definitions/values/number.ts';
-import { isContext, ownProperty, Temporal, type Value } from '../../definitions/values/value.ts';
+import { equals, isFeelNumber } from '../../definitions/data/values/number.ts';
+import { isContext, ownProperty, Temporal, type Value } from '../../definitions/data/values/value.ts';
 
 /** Null: it is. Else the path of the first difference inside: `.customer.id`, or the empty text for the whole. */
 export function differenceIn(expected: Value, found: Value | undefined): string | null {

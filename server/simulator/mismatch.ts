@@ -1,7 +1,7 @@
 /** Why a scenario has failed: a finding, and for an expectation what was expected and what was found. */
 import { EngineError, type Finding, type Place } from '../../base/engine-error.ts';
 import { FeelEvaluationError, TurnBudgetError } from '../../definitions/feel.ts';
-import type { ScenarioCode } from '../../definitions/scenarios/codes.ts';
+import type { ScenarioCode } from '../../definitions/package/scenarios/codes.ts';
 import type { AskedFor } from './answer-book.ts';
 
 export interface Mismatch extends Finding {

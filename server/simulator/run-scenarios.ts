@@ -8,7 +8,7 @@ import { performance } from 'node:perf_hooks';
 import { loadSettings } from '../../config/load.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import type { Scenario } from '../../definitions/scenarios/scenario.ts';
+import type { Scenario } from '../../definitions/package/scenarios/scenario.ts';
 import { openEmbeddedDatabase, type EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { emptyDatabase } from '../../engine/store/maintenance/empty-database.ts';
 import { migrate } from '../../engine/store/migrate.ts';

@@ -5,11 +5,16 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
-import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { registeredNamesOf } from '../../definitions/scenarios/check-names.ts';
-import type { CompleteStep, Scenario, ScenarioStep, SendStep } from '../../definitions/scenarios/scenario.ts';
-import { plusDate } from '../../definitions/time/calendar-text.ts';
+import { plusDate } from '../../definitions/model/time/calendar-text.ts';
+import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
+import { registeredNamesOf } from '../../definitions/package/scenarios/check-names.ts';
+import type {
+  CompleteStep,
+  Scenario,
+  ScenarioStep,
+  SendStep,
+} from '../../definitions/package/scenarios/scenario.ts';
 import { processToStart } from '../../engine/deployments/start-points.ts';
 import { throwSignal } from '../../engine/intake/throw-signal.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../engine/ports/transport.ts';

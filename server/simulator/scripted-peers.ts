@@ -5,9 +5,9 @@
  * P2 A `failure` is a peer that cannot be reached.
  */
 import { InvariantError } from '../../base/invariant-error.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import type { CompiledExpression } from '../../definitions/feel.ts';
-import type { Answer, AnswerResult } from '../../definitions/scenarios/scenario.ts';
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import type { Answer, AnswerResult } from '../../definitions/package/scenarios/scenario.ts';
 import type { Delivery } from '../../engine/ports/transport.ts';
 import type { AnswerBook } from './answer-book.ts';
 import { answerRefused, type Mismatch } from './mismatch.ts';

@@ -138,7 +138,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: [
       ...transport,
       'channels/http',
-      'definitions/formats',
+      'definitions/data/formats',
       'engine/scheduler/refusal.ts',
       'engine/scheduler/wake-loop.ts',
       'engine/store/broker-sessions.ts',

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import ts from '@typescript/typescript6';
-import { transportKinds } from '../../definitions/channels/transports.ts';
+import { transportKinds } from '../../definitions/notations/channels/transports.ts';
 import { readSources, visitNodes } from './source-files.ts';
 
 const CHECKED = /^(?:base|config|definitions|engine|server|cli)\//;
@@ -37,7 +37,7 @@ function findComparisons(sources: ReadonlyMap<string, string>): string[] {
 
 test('no code outside channels/ compares the name of a transport; it asks transportKindOf', () => {
   const sources = readSources();
-  assert.ok(sources.has('definitions/channels/transports.ts'));
+  assert.ok(sources.has('definitions/notations/channels/transports.ts'));
   assert.deepEqual(findComparisons(sources), []);
 });
 

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createPackage, type Notation } from '../../cli/create-package.ts';
-import { lintPackage } from '../../definitions/lint/lint.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
+import { lintPackage } from '../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../definitions/package/package.ts';
 
 const models = { flow: 'flows/orders.yaml', bpmn: 'bpmn/orders.bpmn' } as const;

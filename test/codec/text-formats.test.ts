@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { defaultCsvOptions } from '../../definitions/formats/read-csv.ts';
-import { writeCsv } from '../../definitions/formats/write-csv.ts';
-import { writeXmlValue } from '../../definitions/formats/xml-value.ts';
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import { defaultCsvOptions } from '../../definitions/data/formats/read-csv.ts';
+import { writeCsv } from '../../definitions/data/formats/write-csv.ts';
+import { writeXmlValue } from '../../definitions/data/formats/xml-value.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { decodeBody } from '../../engine/codec/codec.ts';
 import { modelOf } from '../definitions/scenarios/scenario-package.ts';
 import { flowPackage } from '../perimeter/packages.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Value } from '../../definitions/values/value.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import { journalText } from '../../engine/commit/write/journal-text.ts';
 
 const entry = (payload?: Value): Parameters<typeof journalText>[0][number] => ({

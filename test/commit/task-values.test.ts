@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
-import { encodeValue } from '../../definitions/values/value-codec.ts';
-import { isContext } from '../../definitions/values/value.ts';
+import { encodeValue } from '../../definitions/data/values/value-codec.ts';
+import { isContext } from '../../definitions/data/values/value.ts';
 import { encodeBody } from '../../engine/codec/codec.ts';
 import { StoredValues } from '../../engine/commit/write/stored-values.ts';
 import { encodeTaskBody } from '../../engine/commit/write/task-body.ts';

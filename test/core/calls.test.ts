@@ -1,7 +1,7 @@
 /** Channel calls and registered functions: request, answer, timeout. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Temporal, type Value } from '../../definitions/values/value.ts';
+import { Temporal, type Value } from '../../definitions/data/values/value.ts';
 import {
   boundary,
   call,

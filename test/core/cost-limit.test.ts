@@ -1,8 +1,8 @@
 /** What a turn may cost: its expressions and its nodes together. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
-import type { Value } from '../../definitions/values/value.ts';
 import {
   call,
   catchEvent,

@@ -1,7 +1,7 @@
 /** Data inputs, outputs, objects and properties: what is local, and what goes where. BPMN 2.0.2 §10.4. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Value } from '../../definitions/values/value.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import {
   boundary,
   call,

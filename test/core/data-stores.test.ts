@@ -1,8 +1,8 @@
 /** Data stores: records read and written in the turn itself. BPMN 2.0.2 §10.4.1, data store. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { DataMapping } from '../../definitions/model/model.ts';
-import type { Context, Value } from '../../definitions/values/value.ts';
 import { advance } from '../../engine/core/advance.ts';
 import {
   call,

@@ -1,7 +1,7 @@
 /** Variables: where they are read and written, assignments, scripts, declared and transient ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Context, Value } from '../../definitions/values/value.ts';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
 import { assign, lookUp, visibleContext } from '../../engine/core/data/scope-variables.ts';
 import { graphOf } from '../../engine/core/state/graph.ts';
 import { liveScope } from '../../engine/core/state/live-state.ts';

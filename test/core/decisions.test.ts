@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
+import { Temporal, type Context } from '../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
-import { Temporal, type Context } from '../../definitions/values/value.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../engine/core/state/snapshot-codec.ts';
 import { decisionsOf, inputData, literal, service, table } from '../support/decisions.ts';
 import {

@@ -1,7 +1,7 @@
 /** What a step tells the outside: sends, replies, and the journal. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Value } from '../../definitions/values/value.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import {
   call,
   end,

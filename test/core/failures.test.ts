@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { settingRows } from '../../config/schema.ts';
-import type { Value } from '../../definitions/values/value.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from '../../engine/core/data/value-size.ts';
 import { STEP_LIMIT } from '../../engine/core/execute.ts';
 import { coreCodes } from '../../engine/core/state/codes.ts';

@@ -1,8 +1,8 @@
 /** Gateways and the sequence flows that leave activities. BPMN 2.0.2 §13.3.1, §13.4. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Context } from '../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
-import type { Context } from '../../definitions/values/value.ts';
 import {
   catchEvent,
   end,

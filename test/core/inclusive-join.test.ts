@@ -1,7 +1,7 @@
 /** When an inclusive gateway joins. BPMN 2.0.2 §13.4.3. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Context } from '../../definitions/values/value.ts';
+import type { Context } from '../../definitions/data/values/value.ts';
 import {
   boundary,
   call,

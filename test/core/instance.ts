@@ -5,8 +5,8 @@
  * engine would give. Both must do the same.
  */
 import assert from 'node:assert/strict';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
-import type { Context, Value } from '../../definitions/values/value.ts';
 import type { Effect, HistoryEffect, SendEffect } from '../../engine/core/state/effect.ts';
 import type { AliasValue, Scope, Snapshot, Token, Wait } from '../../engine/core/state/snapshot.ts';
 import type {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Decimal128 } from '../../definitions/values/number.ts';
-import { isContext, type Value } from '../../definitions/values/value.ts';
+import { Decimal128 } from '../../definitions/data/values/number.ts';
+import { isContext, type Value } from '../../definitions/data/values/value.ts';
 import { aliasText } from '../../engine/core/data/aliases.ts';
 import { kindOf } from '../../engine/core/data/evaluate.ts';
 import { equalValues } from '../../engine/core/data/value-equality.ts';

@@ -1,7 +1,7 @@
 /** Which wait takes a message: channel, implicit key, aliases, message type. Protocol §8. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Value } from '../../definitions/values/value.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import { aliasText, MAX_ALIAS_LENGTH } from '../../engine/core/data/aliases.ts';
 import { matchesPattern } from '../../engine/core/data/correlation.ts';
 import {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { Context } from '../../definitions/values/value.ts';
+import type { Context } from '../../definitions/data/values/value.ts';
 import { deadJoins } from '../../engine/core/semantics/dead-joins.ts';
 import type { Move } from '../../engine/core/state/stimulus.ts';
 import { assertEnoughRuns } from '../support/enough-runs.ts';

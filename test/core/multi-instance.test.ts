@@ -1,7 +1,7 @@
 /** Multi-instance activities: how often they run, with what, and when they are done. BPMN 2.0.2 §10.3.8, §13.3.7. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Value } from '../../definitions/values/value.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
 import { looped, script, start, task, userTask } from '../support/model-builder.ts';
 import { each, times, type MultiOptions } from '../support/model-parts.ts';

@@ -1,8 +1,8 @@
 /** Tests as tables: a process, what is done to its instance step by step, and what then is. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
-import type { Context, Value } from '../../definitions/values/value.ts';
 import { data } from '../support/model-builder.ts';
 import type { NodeSpec } from '../support/process-model.ts';
 import { Instance, type InstanceOptions, type StartOptions } from './instance.ts';

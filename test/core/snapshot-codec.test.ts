@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { Decimal128 } from '../../definitions/values/number.ts';
-import type { Context, Value } from '../../definitions/values/value.ts';
-import { Temporal } from '../../definitions/values/value.ts';
+import { Decimal128 } from '../../definitions/data/values/number.ts';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
+import { Temporal } from '../../definitions/data/values/value.ts';
 import {
   decodeSnapshot,
   encodeSnapshot,

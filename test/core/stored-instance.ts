@@ -6,8 +6,8 @@
  * record; what `advance` asks for beyond that, it is given at the next attempt.
  */
 import assert from 'node:assert/strict';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
-import type { Value } from '../../definitions/values/value.ts';
 import type { AdvanceResult, Effect, RecordKey } from '../../engine/core/state/effect.ts';
 import {
   decodePart,

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import type { Context } from '../../definitions/data/values/value.ts';
 import { compileExpression } from '../../definitions/feel.ts';
-import type { Context } from '../../definitions/values/value.ts';
 import { call, registered, sendTask, start, subProcess, userTask } from '../support/model-builder.ts';
 import { processModel, type NodeSpec } from '../support/process-model.ts';
 import { Instance, START_MS } from './instance.ts';

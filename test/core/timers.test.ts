@@ -1,8 +1,8 @@
 /** When timers are due. Protocol §2. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Temporal, type Value } from '../../definitions/data/values/value.ts';
 import type { CatchDefinition } from '../../definitions/model/model.ts';
-import { Temporal, type Value } from '../../definitions/values/value.ts';
 import {
   boundary,
   catchEvent,

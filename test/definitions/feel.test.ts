@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { Temporal, type Context, type Value } from '../../definitions/data/values/value.ts';
 import {
   compileExpression,
   FeelEvaluationError,
@@ -10,7 +11,6 @@ import {
 } from '../../definitions/feel.ts';
 import { defaultCostLimits } from '../../definitions/feel.ts';
 import { builtins } from '../../definitions/feel/builtins/index.ts';
-import { Temporal, type Context, type Value } from '../../definitions/values/value.ts';
 
 const MAX_ITERATIONS = defaultCostLimits.iterations;
 const NOW_MS = Date.UTC(2026, 2, 1, 10, 30);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import fc from 'fast-check';
-import { payloadTypeOf, typeOfSchema } from '../../definitions/expression-check/schema-types.ts';
+import { payloadTypeOf, typeOfSchema } from '../../definitions/checks/expressions/schema-types.ts';
 import { checkExpression } from '../../definitions/feel/check/check-expression.ts';
 import { describe as words, type StaticType } from '../../definitions/feel/check/static-type.ts';
 import { parseExpression } from '../../definitions/feel/parse-expression.ts';

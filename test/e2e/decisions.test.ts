@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { strToU8, zipSync } from 'fflate';
-import { lintPackage } from '../../definitions/lint/lint.ts';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
+import { lintPackage } from '../../definitions/package/lint/lint.ts';
 import { testDatabases, type InProcessDatabase } from '../support/database.ts';
 import { TestEngine, type InstanceAnswer } from '../support/engine.ts';
 

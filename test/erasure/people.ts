@@ -1,7 +1,7 @@
 /** Puts a person into every table through the HTTP API, and searches the whole database for them. */
 import assert from 'node:assert/strict';
 import { loadSettings } from '../../config/load.ts';
-import { Q_NAMESPACE } from '../../definitions/bpmn/namespaces.ts';
+import { Q_NAMESPACE } from '../../definitions/notations/bpmn/namespaces.ts';
 import { Retention } from '../../engine/scheduler/retention.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
 import type { TestEngine } from '../support/engine.ts';

@@ -1,7 +1,7 @@
 /** Two engine processes on one PostgreSQL: a message and its wait race each other, and engines are killed in between. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { parseWithValues } from '../../definitions/values/value-codec.ts';
+import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import type { Snapshot } from '../../engine/core/state/snapshot.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { bufferPackage } from '../support/buffer-package.ts';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseWithValues } from '../../definitions/values/value-codec.ts';
+import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import type { Snapshot } from '../../engine/core/state/snapshot.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { isSignalDue } from '../../engine/store/triggers/signals.ts';

@@ -7,8 +7,8 @@
  * M4): to an equal model nothing changes but the deployment; one that is refused says why.
  */
 import { deepFreeze } from '../../base/deep-freeze.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
-import type { Value } from '../../definitions/values/value.ts';
 import { advance } from '../../engine/core/advance.ts';
 import type { AdvanceResult, RecordKey } from '../../engine/core/state/effect.ts';
 import {

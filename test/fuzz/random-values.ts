@@ -1,7 +1,7 @@
 /** Values of process variables and messages: of every type, odd, nested and large. */
-import { Decimal128 } from '../../definitions/values/number.ts';
-import { Temporal, type Context, type Value } from '../../definitions/values/value.ts';
-import { MAX_VALUE_DEPTH } from '../../definitions/values/value.ts';
+import { Decimal128 } from '../../definitions/data/values/number.ts';
+import { Temporal, type Context, type Value } from '../../definitions/data/values/value.ts';
+import { MAX_VALUE_DEPTH } from '../../definitions/data/values/value.ts';
 import type { Random } from './random.ts';
 
 const scalars: readonly Value[] = [

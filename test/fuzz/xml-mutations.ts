@@ -1,6 +1,6 @@
 /** Mutations of elements, attributes and texts: most of what they leave is XML and gets to the compiler. */
-import { bpmnElements } from '../../definitions/bpmn/elements.ts';
-import { qElements } from '../../definitions/bpmn/q-elements.ts';
+import { bpmnElements } from '../../definitions/notations/bpmn/elements.ts';
+import { qElements } from '../../definitions/notations/bpmn/q-elements.ts';
 import { interestingText, randomExpression } from './interesting.ts';
 import type { Random } from './random.ts';
 import {

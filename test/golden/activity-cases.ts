@@ -1,5 +1,5 @@
 /** Golden cases of loops, called processes, compensation, data, decisions and failures. See `cases.ts`. */
-import { Temporal } from '../../definitions/values/value.ts';
+import { Temporal } from '../../definitions/data/values/value.ts';
 import { DEPLOYMENT_ID, directory } from '../core/instance.ts';
 import { note } from '../core/scenario.ts';
 import { decisionsOf, inputData, literal, table } from '../support/decisions.ts';

@@ -1,6 +1,6 @@
 /** Golden cases of variables, calls, messages, time and gateways. See `cases.ts`. */
-import { parseWithValues } from '../../definitions/values/value-codec.ts';
-import { Temporal } from '../../definitions/values/value.ts';
+import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
+import { Temporal } from '../../definitions/data/values/value.ts';
 import { inbound } from '../core/instance.ts';
 import {
   boundary,

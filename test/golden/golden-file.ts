@@ -8,8 +8,8 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseWithValues, stringifyWithValues } from '../../definitions/values/value-codec.ts';
-import type { Context, Value } from '../../definitions/values/value.ts';
+import { parseWithValues, stringifyWithValues } from '../../definitions/data/values/value-codec.ts';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
 import {
   decodePart,
   decodeSnapshot,

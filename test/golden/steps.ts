@@ -1,5 +1,5 @@
 /** What happens to a golden instance, in words that stay the same from version to version. */
-import type { Context, Value } from '../../definitions/values/value.ts';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { Instance } from '../core/instance.ts';
 
 export type Step =

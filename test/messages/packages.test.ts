@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { bpmnToFlows, flowToBpmn } from '../../definitions/flows/convert/convert.ts';
-import { lintPackage } from '../../definitions/lint/lint.ts';
+import { prepareXsd } from '../../definitions/data/xsd/libxml.ts';
+import { bpmnToFlows, flowToBpmn } from '../../definitions/notations/flows/convert/convert.ts';
+import { lintPackage } from '../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../definitions/package/package.ts';
-import { prepareXsd } from '../../definitions/xsd/libxml.ts';
 import { takesMessageType } from '../../engine/core/data/correlation.ts';
 import { flowPackage } from '../perimeter/packages.ts';
 import { bpmn, node, ORDER, original, xsd } from './files.ts';

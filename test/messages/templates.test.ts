@@ -1,9 +1,9 @@
 /** The language of templates, as a package compiles it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { parseExactJson, defaultJsonLimits } from '../../definitions/data/values/exact-json.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
-import { TemplateDirectory } from '../../definitions/templates/template-directory.ts';
-import { parseExactJson, defaultJsonLimits } from '../../definitions/values/exact-json.ts';
+import { TemplateDirectory } from '../../definitions/notations/templates/template-directory.ts';
 
 function compiled(text, { name = 'a.hbs', type = null, isOriginal = false } = {}) {
   const directory = new TemplateDirectory(

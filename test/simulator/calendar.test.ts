@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { lintPackage } from '../../definitions/lint/lint.ts';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
+import { lintPackage } from '../../definitions/package/lint/lint.ts';
 import { assertPassed, closeDatabase, runAll } from './run.ts';
 
 after(closeDatabase);

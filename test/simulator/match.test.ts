@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Decimal } from 'decimal.js';
 import fc from 'fast-check';
-import { Temporal, type Value } from '../../definitions/values/value.ts';
+import { Temporal, type Value } from '../../definitions/data/values/value.ts';
 import { differenceIn } from '../../server/simulator/match.ts';
 import { anyValue } from '../support/any-value.ts';
 

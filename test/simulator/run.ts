@@ -1,6 +1,6 @@
 /** Runs scenarios that a test writes as text, by the names that they have. */
 import assert from 'node:assert/strict';
-import { readScenarios } from '../../definitions/scenarios/read-scenario.ts';
+import { readScenarios } from '../../definitions/package/scenarios/read-scenario.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import {
   openScenarioDatabase,

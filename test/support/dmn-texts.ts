@@ -1,6 +1,6 @@
 /** The expressions and the unary tests of a DMN file, whatever the file is otherwise. */
-import { attributeOf, type XmlElement } from '../../definitions/xml/document.ts';
-import { readXml } from '../../definitions/xml/read-xml.ts';
+import { attributeOf, type XmlElement } from '../../definitions/data/xml/document.ts';
+import { readXml } from '../../definitions/data/xml/read-xml.ts';
 
 export interface FeelText {
   readonly form: 'expression' | 'tests';

@@ -1,3 +1,5 @@
+import { compare, equals, isFeelNumber } from '../../definitions/data/values/number.ts';
+import { Temporal } from '../../definitions/data/values/value.ts';
 /**
  * FEEL evaluated straight from the syntax tree: what compiled code is compared with.
  *
@@ -26,8 +28,6 @@ import * as temporals from '../../definitions/feel/temporal/arithmetic.ts';
 import { compareTemporals } from '../../definitions/feel/temporal/compare.ts';
 import { dateTimeOf, temporalFromText, timeFrom } from '../../definitions/feel/temporal/functions.ts';
 import { temporalProperty } from '../../definitions/feel/temporal/properties.ts';
-import { compare, equals, isFeelNumber } from '../../definitions/values/number.ts';
-import { Temporal } from '../../definitions/values/value.ts';
 
 export interface Environment {
   /** Undefined: nothing has the name. */

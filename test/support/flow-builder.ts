@@ -1,3 +1,5 @@
+import type { Written } from '../../definitions/data/xml/source-text.ts';
+import type { PlaceSource } from '../../definitions/data/xml/translated-document.ts';
 /**
  * Flows as trees, one call a step, as they are when they have been read. Every text stands on a line of its own, in
  * the order in which the calls are made.
@@ -25,9 +27,7 @@ import type {
   Trigger,
   TryStep,
   WaitFirstStep,
-} from '../../definitions/flows/flow.ts';
-import type { Written } from '../../definitions/xml/source-text.ts';
-import type { PlaceSource } from '../../definitions/xml/translated-document.ts';
+} from '../../definitions/notations/flows/flow.ts';
 
 export const FLOW_FILE = 'flows/test.yaml';
 

@@ -5,15 +5,15 @@
  * (ids that meet, a step that nothing leads to, the syntax of FEEL) is not in it.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { formSchema } from '../../definitions/flows/read/forms.ts';
+import { formSchema } from '../../definitions/notations/flows/read/forms.ts';
 import {
   NamedSchema,
   type Schema,
   STEPS_SCHEMA,
   TOP_STEPS_SCHEMA,
-} from '../../definitions/flows/read/kinds.ts';
-import { flowForm, verbRows } from '../../definitions/flows/read/vocabulary.ts';
-import { startSchema } from '../../definitions/flows/read/wait-verbs.ts';
+} from '../../definitions/notations/flows/read/kinds.ts';
+import { flowForm, verbRows } from '../../definitions/notations/flows/read/vocabulary.ts';
+import { startSchema } from '../../definitions/notations/flows/read/wait-verbs.ts';
 
 const reference = (name: string): Schema => ({ $ref: `#/definitions/${name}` });
 

@@ -1,7 +1,7 @@
 /** Writes `docs/reference/models.md`: every extension of the modelers that we know, and what becomes of it. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { dialectRegistries } from '../../definitions/dialects/check-names.ts';
-import type { DialectRegistry, ExtensionRow, ExtensionStatus } from '../../definitions/dialects/registry.ts';
+import { dialectRegistries } from '../../definitions/vendors/check-names.ts';
+import type { DialectRegistry, ExtensionRow, ExtensionStatus } from '../../definitions/vendors/registry.ts';
 import { GENERATED, line } from './markdown.ts';
 import {
   percentOf,

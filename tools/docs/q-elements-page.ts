@@ -1,5 +1,9 @@
 /** Writes `docs/reference/q-elements.md` from the table by which BPMN files are read. */
-import { qElements, type QAttributeKind, type QElementRow } from '../../definitions/bpmn/q-elements.ts';
+import {
+  qElements,
+  type QAttributeKind,
+  type QElementRow,
+} from '../../definitions/notations/bpmn/q-elements.ts';
 import { GENERATED, table } from './markdown.ts';
 
 /** The other kinds explain themselves. */

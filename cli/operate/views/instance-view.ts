@@ -5,7 +5,7 @@
  * V1 The message of a failure is never cut: it is what the reader came for.
  * V2 Variables that the engine does not show are named as hidden; nobody takes them for missing.
  */
-import { toPlainJson } from '../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { rowOf, rowsOf, shown, textOf, type Row } from '../../client/row.ts';
 import { effectOf, taskState } from '../columns.ts';
 import { formatSheet, onOneLine, type Fact } from '../table.ts';

@@ -1,5 +1,5 @@
 /** One external task for somebody who has to find out why its workers gave it up. The last error is never cut. */
-import { toPlainJson } from '../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { rowOf, shown, textOf, type Row } from '../../client/row.ts';
 import { effectOf, taskState } from '../columns.ts';
 import { cut, formatSheet, onOneLine, type Fact } from '../table.ts';

@@ -3,7 +3,7 @@
  *
  * L1 An event that is not known here is shown as it is, with its facts: nothing of a history is left out.
  */
-import { toPlainJson } from '../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { isRow, shown, textOf, type Row } from '../../client/row.ts';
 import { formatTable, onOneLine, type Column } from '../table.ts';
 

@@ -3,7 +3,7 @@
  *
  * Source: DMN 1.5, 10.3.4.4, table 75.
  */
-import { compare, isFeelNumber, type FeelNumber } from '../../values/number.ts';
+import { compare, isFeelNumber, type FeelNumber } from '../../data/values/number.ts';
 import { add, divide, multiply, subtract } from '../number-arithmetic.ts';
 import { squareRoot } from '../number-functions.ts';
 import { compareValues } from '../order.ts';

@@ -1,5 +1,5 @@
 /** What built-in functions pay beyond their calls (../budget.ts). */
-import type { FeelNumber } from '../../values/number.ts';
+import type { FeelNumber } from '../../data/values/number.ts';
 import type { Meter } from '../budget.ts';
 
 /** Units for a property that is copied; those of a context with many are slow to copy. */

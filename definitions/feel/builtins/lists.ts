@@ -6,7 +6,7 @@
  *
  * Source: DMN 1.5, 10.3.4.4, table 75.
  */
-import type { FeelNumber } from '../../values/number.ts';
+import type { FeelNumber } from '../../data/values/number.ts';
 import { equalValues } from '../equality.ts';
 import type { FeelFunction, FeelValue, Run } from '../runtime.ts';
 import { isList } from '../value-kind.ts';

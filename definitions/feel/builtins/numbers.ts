@@ -3,8 +3,8 @@
  *
  * Source: DMN 1.5, 10.3.4.5, table 76.
  */
-import { compare, type FeelNumber } from '../../values/number.ts';
-import { Temporal } from '../../values/value.ts';
+import { compare, type FeelNumber } from '../../data/values/number.ts';
+import { Temporal } from '../../data/values/value.ts';
 import { absolute } from '../number-arithmetic.ts';
 import { exponential, isEven, isOdd, logarithm, modulo, squareRoot } from '../number-functions.ts';
 import { round, type RoundingMode } from '../number-rounding.ts';

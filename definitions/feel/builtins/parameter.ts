@@ -8,8 +8,8 @@
  *
  * Source: DMN 1.5, 10.3.2.9.4 (implicit conversions); 10.3.4 for which parameters may be left out, and which be null.
  */
-import { isFeelNumber, type FeelNumber } from '../../values/number.ts';
-import { Temporal } from '../../values/value.ts';
+import { isFeelNumber, type FeelNumber } from '../../data/values/number.ts';
+import { Temporal } from '../../data/values/value.ts';
 import { round } from '../number-rounding.ts';
 import { FeelFunction, FeelRange, type FeelContext, type FeelValue, type Run } from '../runtime.ts';
 import { isFeelContext, isList, kindOf, type ValueKind } from '../value-kind.ts';

@@ -7,8 +7,8 @@
  *
  * Source: DMN 1.5, 10.3.4.7, table 78.
  */
-import { isFeelNumber } from '../../values/number.ts';
-import { Temporal } from '../../values/value.ts';
+import { isFeelNumber } from '../../data/values/number.ts';
+import { Temporal } from '../../data/values/value.ts';
 import { compareValues, type Order } from '../order.ts';
 import { FeelRange, type FeelValue, type Run, type Signature } from '../runtime.ts';
 import { isList } from '../value-kind.ts';

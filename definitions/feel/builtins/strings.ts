@@ -4,7 +4,7 @@
  * Source: DMN 1.5, 10.3.4.3, table 74. By its first footnote a length that reaches beyond the end is outside of the
  * domain; here it means the rest, as it does in other engines.
  */
-import { compare, type FeelNumber } from '../../values/number.ts';
+import { compare, type FeelNumber } from '../../data/values/number.ts';
 import type { FeelValue, Run } from '../runtime.ts';
 import { codePointCount, offsetAfter } from './code-points.ts';
 import { binary, quaternary, ternary, unary, type Builtin } from './define.ts';

@@ -3,7 +3,7 @@
  *
  * Source: DMN 1.5, 10.3.4.9 (table 79), 10.3.4.12 (table 82).
  */
-import type { Temporal } from '../../values/value.ts';
+import type { Temporal } from '../../data/values/value.ts';
 import { temporalUnits } from '../temporal-units.ts';
 import * as temporals from '../temporal/functions.ts';
 import { nullary, unary, type Builtin } from './define.ts';

@@ -6,8 +6,8 @@
  * K2 No key is the beginning of another: what has a variable length is preceded by it, or ends with a sign of its own.
  * K3 A key is paid for as it is made. What two lists share counts twice, as in all that is copied.
  */
-import { isFeelNumber } from '../../values/number.ts';
-import { Temporal } from '../../values/value.ts';
+import { isFeelNumber } from '../../data/values/number.ts';
+import { Temporal } from '../../data/values/value.ts';
 import { FeelRange, type FeelContext, type FeelFunction, type FeelValue, type Run } from '../runtime.ts';
 import { temporalUnits } from '../temporal-units.ts';
 import { pointOf, timeOffset } from '../temporal/date-time.ts';

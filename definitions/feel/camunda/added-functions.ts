@@ -1,8 +1,8 @@
 /** Functions that Camunda's FEEL has and the standard lacks. Source: Camunda 8 manual, FEEL, built-in functions. */
-import { parseExactJsonText } from '../../values/exact-json.ts';
-import { isFeelNumber, type FeelNumber } from '../../values/number.ts';
-import { toPlainJson } from '../../values/plain-json.ts';
-import { Temporal } from '../../values/value.ts';
+import { parseExactJsonText } from '../../data/values/exact-json.ts';
+import { isFeelNumber, type FeelNumber } from '../../data/values/number.ts';
+import { toPlainJson } from '../../data/values/plain-json.ts';
+import { Temporal } from '../../data/values/value.ts';
 import { binary, custom, signatureOf, ternary, unary, type Builtin } from '../builtins/define.ts';
 import {
   any,

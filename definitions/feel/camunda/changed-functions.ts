@@ -4,8 +4,8 @@
  *
  * Source: Camunda 8 manual, FEEL, built-in functions; for positions outside of a list or string, the source of feel-scala.
  */
-import type { FeelNumber } from '../../values/number.ts';
-import { Temporal } from '../../values/value.ts';
+import type { FeelNumber } from '../../data/values/number.ts';
+import { Temporal } from '../../data/values/value.ts';
 import { codePointCount } from '../builtins/code-points.ts';
 import { payForProperties } from '../builtins/cost.ts';
 import {

@@ -6,10 +6,10 @@
  *
  * Source: Jakarta Expression Language 4.0, sections 1.7 to 1.10 and 1.23, as Camunda 7's JUEL implements them.
  */
-import { classOf, isCamundaObject } from '../../values/camunda-object.ts';
-import { readNumberLiteral } from '../../values/number-literal.ts';
-import { isFeelNumber, type FeelNumber } from '../../values/number.ts';
-import { Temporal } from '../../values/value.ts';
+import { classOf, isCamundaObject } from '../../data/values/camunda-object.ts';
+import { readNumberLiteral } from '../../data/values/number-literal.ts';
+import { isFeelNumber, type FeelNumber } from '../../data/values/number.ts';
+import { Temporal } from '../../data/values/value.ts';
 import { binary, ternary, unary, type Builtin } from '../builtins/define.ts';
 import { any, text, type Kind, type Parameter } from '../builtins/parameter.ts';
 import { equalValues } from '../equality.ts';

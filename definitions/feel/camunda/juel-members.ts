@@ -2,11 +2,11 @@
  * Properties, methods and text as Java has them, for the JUEL of Camunda 7 files (dialects/juel/exact.ts).
  * Where Java throws, or where only Java could know the result, the element fails.
  */
-import { isCamundaObject } from '../../values/camunda-object.ts';
-import { parseExactJsonText } from '../../values/exact-json.ts';
-import { isFeelNumber } from '../../values/number.ts';
-import { toPlainJson } from '../../values/plain-json.ts';
-import { Temporal } from '../../values/value.ts';
+import { isCamundaObject } from '../../data/values/camunda-object.ts';
+import { parseExactJsonText } from '../../data/values/exact-json.ts';
+import { isFeelNumber } from '../../data/values/number.ts';
+import { toPlainJson } from '../../data/values/plain-json.ts';
+import { Temporal } from '../../data/values/value.ts';
 import { binary, ternary, unary, type Builtin } from '../builtins/define.ts';
 import { list, text, type Parameter } from '../builtins/parameter.ts';
 import { equalValues } from '../equality.ts';

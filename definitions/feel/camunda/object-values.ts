@@ -1,6 +1,6 @@
 /** How expressions read values of Camunda 7's type `Object` (values/camunda-object.ts). */
-import { classOf, contentOf, isCamundaObject, type CamundaObject } from '../../values/camunda-object.ts';
-import type { Value } from '../../values/value.ts';
+import { classOf, contentOf, isCamundaObject, type CamundaObject } from '../../data/values/camunda-object.ts';
+import type { Value } from '../../data/values/value.ts';
 import type { Meter } from '../budget.ts';
 import { FeelEvaluationError } from '../errors.ts';
 

@@ -2,8 +2,8 @@
  * Operators as Groovy and JavaScript have them, for translated scripts (dialects/script). Where the language throws, or
  * where its result is no value here, such as `NaN`, the element fails.
  */
-import { isCamundaObject } from '../../values/camunda-object.ts';
-import { isFeelNumber, type FeelNumber } from '../../values/number.ts';
+import { isCamundaObject } from '../../data/values/camunda-object.ts';
+import { isFeelNumber, type FeelNumber } from '../../data/values/number.ts';
 import { binary, ternary, unary, type Builtin } from '../builtins/define.ts';
 import { text, type Parameter } from '../builtins/parameter.ts';
 import { equalValues } from '../equality.ts';

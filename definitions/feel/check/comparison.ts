@@ -1,5 +1,5 @@
 /** `=`, `!=`, `<`, `<=`, `>`, `>=`, `between` and ranges: which kinds compare (compile/comparison.ts). */
-import { compare, isFeelNumber } from '../../values/number.ts';
+import { compare, isFeelNumber } from '../../data/values/number.ts';
 import type { Between, Comparison, EqualityTest, Expression, RangeLiteral, Span } from '../ast.ts';
 import { constantOf } from '../compile/constants.ts';
 import type { ValueKind } from '../value-kind.ts';

@@ -1,5 +1,5 @@
 /** `and`, `or`, `if`, filters, and what must be true or false (compile/logic.ts, compile/filter.ts). */
-import { isFeelNumber, isInteger } from '../../values/number.ts';
+import { isFeelNumber, isInteger } from '../../data/values/number.ts';
 import {
   childExpressions,
   type Conjunction,

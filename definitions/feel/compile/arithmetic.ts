@@ -6,8 +6,8 @@
  *
  * Source: DMN 1.5, 10.3.2.15, tables 56 to 60 and 62.
  */
-import { isFeelNumber, isInteger, toDecimal, type FeelNumber } from '../../values/number.ts';
-import { Temporal } from '../../values/value.ts';
+import { isFeelNumber, isInteger, toDecimal, type FeelNumber } from '../../data/values/number.ts';
+import { Temporal } from '../../data/values/value.ts';
 import type { Arithmetic, ArithmeticOperator, Negation } from '../ast.ts';
 import { add, divide, multiply, negate, subtract } from '../number-arithmetic.ts';
 import { power } from '../number-functions.ts';

@@ -7,7 +7,7 @@
  *
  * Source: DMN 1.5, 10.3.2.15, tables 52 to 55; for C2 the standard's conformance tests (0068).
  */
-import { Temporal } from '../../values/value.ts';
+import { Temporal } from '../../data/values/value.ts';
 import type {
   Between,
   Comparison,

@@ -12,8 +12,8 @@
  * Source: DMN 1.5, 10.3.2.9 (type conformance and conversion), 10.3.2.15, table 61 (instance of). There `list` and `context` alone are no types; here they are those of any list
  * and any context.
  */
-import { isFeelNumber } from '../../values/number.ts';
-import { Temporal, type TemporalKind } from '../../values/value.ts';
+import { isFeelNumber } from '../../data/values/number.ts';
+import { Temporal, type TemporalKind } from '../../data/values/value.ts';
 import { FeelFunction, FeelRange, type FeelValue } from '../runtime.ts';
 import { dateTimeOf, timeFrom } from '../temporal/functions.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';

@@ -7,7 +7,7 @@
  *
  * Source: DMN 1.5, 10.3.2.14, and the standard's conformance tests (0084): no letters, times or durations.
  */
-import { Temporal } from '../../values/value.ts';
+import { Temporal } from '../../data/values/value.ts';
 import type { Expression, IterationRange, Span } from '../ast.ts';
 import { FeelRange, type FeelValue } from '../runtime.ts';
 import { fieldsOf, temporalOf } from '../temporal/fields.ts';

@@ -9,7 +9,7 @@
  *
  * Source: DMN 1.5, 10.3.2.5; 10.3.2.15, table 68.
  */
-import { isFeelNumber } from '../../values/number.ts';
+import { isFeelNumber } from '../../data/values/number.ts';
 import type { Expression, Filter, Span } from '../ast.ts';
 import type { FeelValue } from '../runtime.ts';
 import { isList } from '../value-kind.ts';

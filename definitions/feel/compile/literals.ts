@@ -1,5 +1,5 @@
 /** Literals, lists, contexts and ranges. */
-import { setProperty } from '../../values/value.ts';
+import { setProperty } from '../../data/values/value.ts';
 import type { ContextLiteral, EqualityTest, Expression, ListLiteral, RangeLiteral } from '../ast.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../runtime.ts';
 import { kindOf, type ValueKind } from '../value-kind.ts';

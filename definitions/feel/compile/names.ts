@@ -1,6 +1,6 @@
 /** Names that stand for a value, and paths. */
-import { isCamundaObject } from '../../values/camunda-object.ts';
-import { Temporal } from '../../values/value.ts';
+import { isCamundaObject } from '../../data/values/camunda-object.ts';
+import { Temporal } from '../../data/values/value.ts';
 import type { Expression, InputValue, NameReference, Path } from '../ast.ts';
 import { isStrict } from '../camunda/juel-conversions.ts';
 import { deserialised, unreadableObject } from '../camunda/object-values.ts';

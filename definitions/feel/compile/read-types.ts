@@ -1,5 +1,5 @@
 /** Types as they are written, and the types of what expressions give, as far as the text tells. */
-import { Temporal } from '../../values/value.ts';
+import { Temporal } from '../../data/values/value.ts';
 import type { Arithmetic, Expression, FunctionDefinition, TypeExpression } from '../ast.ts';
 import { anyType, namedTypes, type FeelType, type FunctionType } from './conformance.ts';
 import { constantOf } from './constants.ts';

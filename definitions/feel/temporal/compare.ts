@@ -8,7 +8,7 @@
  * Source: DMN 1.5, 10.3.2.2 and tables 53 and 54. There a local time is said to take the other one's offset for `<`; as
  * that puts times in a circle and does not go together with `=` and `-`, C1 holds for all of them.
  */
-import type { Temporal } from '../../values/value.ts';
+import type { Temporal } from '../../data/values/value.ts';
 import { pointOf, timeOffset } from './date-time.ts';
 import { fieldsOf } from './fields.ts';
 import { textOf } from './print.ts';

@@ -1,5 +1,5 @@
 /** The fields of a `Temporal`: read from its text once, and remembered as long as it lives. */
-import { Temporal } from '../../values/value.ts';
+import { Temporal } from '../../data/values/value.ts';
 import { FeelEvaluationError } from '../errors.ts';
 import { fieldsFromText } from './parse.ts';
 import { textOf } from './print.ts';

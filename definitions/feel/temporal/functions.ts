@@ -7,8 +7,8 @@
  * Source: DMN 1.5, 10.3.4.1 (conversion), 10.3.4.9 (temporal functions), 10.3.4.12 (`now`, `today`); and the
  * standard's conformance tests where it is silent: a date's time is midnight of UTC.
  */
-import type { FeelNumber } from '../../values/number.ts';
-import type { Temporal } from '../../values/value.ts';
+import type { FeelNumber } from '../../data/values/number.ts';
+import type { Temporal } from '../../data/values/value.ts';
 import { toText } from '../number-text.ts';
 import * as calendar from './calendar.ts';
 import { dateTimeAtInstant, dateTimeAtLocal } from './date-time.ts';

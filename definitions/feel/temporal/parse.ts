@@ -10,7 +10,7 @@
  *
  * Source: DMN 1.5, 10.3.4.1 (the domains "date string" to "duration string").
  */
-import type { TemporalKind } from '../../values/value.ts';
+import type { TemporalKind } from '../../data/values/value.ts';
 import { dayNumber, isDate } from './calendar.ts';
 import { dateTimeAtInstant, dateTimeAtLocal, pointOf, type Point } from './date-time.ts';
 import {

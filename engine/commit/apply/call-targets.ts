@@ -1,12 +1,3 @@
-/**
- * The processes and decisions that calls reach, as the turns of one batch find them: by the models that the batch has
- * loaded, and by the deployments that were live as it began.
- *
- * T1 A process that was found stays found for the rest of the batch, whatever is deployed meanwhile.
- * T2 Calls never leave their tenant.
- */
-import { transportKindOf } from '../../../definitions/channels/transports.ts';
-import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import {
@@ -14,6 +5,15 @@ import {
   type ChannelDefinition,
   type PackageModel,
 } from '../../../definitions/model/package-model.ts';
+/**
+ * The processes and decisions that calls reach, as the turns of one batch find them: by the models that the batch has
+ * loaded, and by the deployments that were live as it began.
+ *
+ * T1 A process that was found stays found for the rest of the batch, whatever is deployed meanwhile.
+ * T2 Calls never leave their tenant.
+ */
+import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
+import type { Decision } from '../../../definitions/notations/dmn/decisions.ts';
 import { tagIn, type CalledKind } from '../../../definitions/package/calls.ts';
 import { inputViolation } from '../../codec/contract-checks.ts';
 import type { Scope, Snapshot } from '../../core/state/snapshot.ts';

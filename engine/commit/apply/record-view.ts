@@ -5,9 +5,9 @@
  * V1 A turn sees its own write as soon as it is accepted. Other turns see it once the turn is kept.
  * V2 A record is written only if this batch has read it for update.
  */
-import { toPlainJson } from '../../../definitions/values/plain-json.ts';
-import { encodeValue, parseWithValues } from '../../../definitions/values/value-codec.ts';
-import type { Value } from '../../../definitions/values/value.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+import { encodeValue, parseWithValues } from '../../../definitions/data/values/value-codec.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
 import type { Effect } from '../../core/state/effect.ts';
 import type { RecordReader } from '../../core/state/stimulus.ts';
 import {

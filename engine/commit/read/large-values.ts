@@ -10,9 +10,9 @@
  */
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { memorySize } from '../../../definitions/values/memory-size.ts';
-import { encodeValue, mayHaveTags } from '../../../definitions/values/value-codec.ts';
-import type { Value } from '../../../definitions/values/value.ts';
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
+import { encodeValue, mayHaveTags } from '../../../definitions/data/values/value-codec.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
 import { instanceSize } from '../../core/data/instance-size.ts';
 import {
   decodeLargeValue,

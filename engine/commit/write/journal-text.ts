@@ -3,7 +3,7 @@
  *
  * J1 Whatever an audited payload contains, the row can be written, and can be cast to `jsonb` in SQL.
  */
-import { toPlainJson } from '../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import type { JournalEntry } from '../../turns/instance-work.ts';
 
 /** Of all payloads of a turn together, in bytes: a row holds far more, but a turn may send ten thousand. A guess. */

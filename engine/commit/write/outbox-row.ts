@@ -5,7 +5,6 @@
 import { newId } from '../../../base/new-id.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { Settings } from '../../../config/settings.ts';
-import { pull } from '../../../definitions/channels/transports.ts';
 import {
   channelOfTask,
   type PackageModel,
@@ -14,6 +13,7 @@ import {
 import { backoffOfTask } from '../../../definitions/model/retry.ts';
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
+import { pull } from '../../../definitions/notations/channels/transports.ts';
 import { encodeBody } from '../../codec/codec.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
 import type { ServiceCatalog } from '../../deployments/service-catalog.ts';

@@ -2,10 +2,10 @@
  * The large values that an instance has once the commit is through, as its new tasks may refer to them: whole, or by one of
  * their main parts, such as `payload.order`. Values are known by their identity, so nothing is compared.
  */
-import { LargeValueMemo } from '../../../definitions/values/large-value-memo.ts';
-import { memorySize } from '../../../definitions/values/memory-size.ts';
-import { toPlainJson, toRememberedJson } from '../../../definitions/values/plain-json.ts';
-import { isContext, type Value } from '../../../definitions/values/value.ts';
+import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
+import { toPlainJson, toRememberedJson } from '../../../definitions/data/values/plain-json.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import { LARGE_VALUE_LENGTH } from '../../core/state/snapshot-codec.ts';
 import type { BodyValue } from '../../ports/transport.ts';
 import { valueIdOf } from '../../store/instances/values.ts';

@@ -1,6 +1,6 @@
 /** Encodes a task's body, and finds the instance's large values in it, so that the task's row can leave them out. */
-import { toPlainJson, toRememberedJson } from '../../../definitions/values/plain-json.ts';
-import { isContext, type Value } from '../../../definitions/values/value.ts';
+import { toPlainJson, toRememberedJson } from '../../../definitions/data/values/plain-json.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
 import type { BodyValue, SentContent } from '../../ports/transport.ts';
 import type { StoredValues } from './stored-values.ts';

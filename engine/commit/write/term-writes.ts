@@ -1,3 +1,5 @@
+import { firstNamesOf, leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
+import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * Keeps the index of searchable values in step with the snapshots.
  *
@@ -5,8 +7,6 @@
  * T2 A turn that changes none of those values writes nothing, and walks no variable that it has left alone.
  */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import { firstNamesOf, leafText, someLeafAt } from '../../../definitions/values/value-path.ts';
-import { ownProperty, type Value } from '../../../definitions/values/value.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { deleteTerms, insertTerms } from '../../store/instances/terms.ts';

@@ -5,7 +5,7 @@
  *    concurrent, so either order of two instances is correct.
  * T2 A throw creates no delivery for the throwing instance, because the core has already given it the signal.
  */
-import { encodeValue } from '../../../definitions/values/value-codec.ts';
+import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {

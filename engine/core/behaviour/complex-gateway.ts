@@ -1,5 +1,5 @@
+import type { Value } from '../../../definitions/data/values/value.ts';
 import type { ComplexGateway } from '../../../definitions/model/model.ts';
-import type { Value } from '../../../definitions/values/value.ts';
 import { holds } from '../data/evaluate.ts';
 import { addJoining, keepTaken, takeJoining, type LiveToken } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';

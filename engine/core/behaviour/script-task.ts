@@ -1,5 +1,5 @@
+import { isContext } from '../../../definitions/data/values/value.ts';
 import type { ScriptTask } from '../../../definitions/model/model.ts';
-import { isContext } from '../../../definitions/values/value.ts';
 import { evaluateCopy, evaluateVariables } from '../data/copied-values.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
 import { sendReply } from '../semantics/send.ts';

@@ -1,3 +1,5 @@
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { isContext, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * What the history may know of data: payloads of audited elements (`q:audit`), never what is sensitive.
  *
@@ -18,8 +20,6 @@ import type {
   SourceDefinition,
 } from '../../../definitions/model/model.ts';
 import { ANYTHING, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
-import { isFeelNumber } from '../../../definitions/values/number.ts';
-import { isContext, Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
 import { Redactions } from '../messages/redactions.ts';
 import type { HistoryEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';

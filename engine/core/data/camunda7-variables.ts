@@ -1,3 +1,4 @@
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * Variables that only a process of Camunda 7 has: the local variables of a worker's result, and the counts of a loop.
  *
@@ -5,7 +6,6 @@
  */
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { BUSINESS_KEY, isCalledInstance } from '../state/called-instance.ts';
 import type { InboundMessage } from '../state/inbound-message.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';

@@ -1,3 +1,10 @@
+import {
+  isContext,
+  ownProperty,
+  setProperty,
+  type Context,
+  type Value,
+} from '../../../definitions/data/values/value.ts';
 /**
  * Variable mappings and event payloads as Camunda 8 treats them.
  *
@@ -11,13 +18,6 @@
  * Source: Camunda 8 manual, "Variables"; BpmnVariableMappingBehavior.
  */
 import type { DataMapping, FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
-import {
-  isContext,
-  ownProperty,
-  setProperty,
-  type Context,
-  type Value,
-} from '../../../definitions/values/value.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { evaluateOver, resolve } from './evaluate.ts';

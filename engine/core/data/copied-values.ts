@@ -1,16 +1,16 @@
+import {
+  asObject,
+  elementClassOf,
+  isCamundaObject,
+  type CamundaObject,
+} from '../../../definitions/data/values/camunda-object.ts';
+import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * Expressions whose result becomes a variable. Expressions see only the content of a Camunda 7 `Object`, so these
  * functions give the result its Java class back.
  */
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { argumentValues, type Expression } from '../../../definitions/feel/ast.ts';
-import {
-  asObject,
-  elementClassOf,
-  isCamundaObject,
-  type CamundaObject,
-} from '../../../definitions/values/camunda-object.ts';
-import { isContext, ownProperty, type Value } from '../../../definitions/values/value.ts';
 import type { Step } from '../state/step.ts';
 import { evaluate, resolve, type Site } from './evaluate.ts';
 import { sizeOf } from './value-size.ts';

@@ -1,6 +1,6 @@
 /** The fairness key of a task: `task: fairness-key` or `concurrency-key` of channels.yaml, evaluated over the request's `payload` and `header`. */
-import { toPlainJson } from '../../../definitions/values/plain-json.ts';
-import { ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';

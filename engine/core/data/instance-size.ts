@@ -4,7 +4,7 @@
  *
  * A turn sees only some parts of an instance. So the snapshot keeps the size of all parts, and each turn adds its change.
  */
-import { memorySize } from '../../../definitions/values/memory-size.ts';
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { Effect } from '../state/effect.ts';
 import type { Part, Snapshot, Token } from '../state/snapshot.ts';
 

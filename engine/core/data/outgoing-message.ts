@@ -4,18 +4,18 @@
  */
 import { TARGET_HEADER } from '../../../base/broker-address.ts';
 import { encodeIn, namedCharset, withCharset } from '../../../base/http/charset.ts';
-import { transportKindOf } from '../../../definitions/channels/transports.ts';
+import { FormatError } from '../../../definitions/data/formats/format-error.ts';
+import { formatOf, xmlEncodingOf } from '../../../definitions/data/formats/media-format.ts';
+import type { CsvOptions } from '../../../definitions/data/formats/read-csv.ts';
+import { writeBody } from '../../../definitions/data/formats/write-body.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
-import { FormatError } from '../../../definitions/formats/format-error.ts';
-import { formatOf, xmlEncodingOf } from '../../../definitions/formats/media-format.ts';
-import type { CsvOptions } from '../../../definitions/formats/read-csv.ts';
-import { writeBody } from '../../../definitions/formats/write-body.ts';
 import type {
   ChannelDefinition,
   CloudEventDefinition,
   ComputedTarget,
 } from '../../../definitions/model/package-model.ts';
-import { isContext, type Value } from '../../../definitions/values/value.ts';
+import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';

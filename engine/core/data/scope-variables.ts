@@ -1,3 +1,12 @@
+import { contentOf, isCamundaObject } from '../../../definitions/data/values/camunda-object.ts';
+import {
+  isContext,
+  mergeContext,
+  ownProperty,
+  setProperty,
+  type Context,
+  type Value,
+} from '../../../definitions/data/values/value.ts';
 /**
  * Reading and writing variables over the chain of scopes.
  *
@@ -9,15 +18,6 @@
  * V3 A context that was handed out is never written to: the first write after that copies it.
  */
 import { isActivity } from '../../../definitions/model/model.ts';
-import { contentOf, isCamundaObject } from '../../../definitions/values/camunda-object.ts';
-import {
-  isContext,
-  mergeContext,
-  ownProperty,
-  setProperty,
-  type Context,
-  type Value,
-} from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 

@@ -1,5 +1,5 @@
 /** Checks what is sent to a pull channel against `task: input` of the channel. */
-import type { Value } from '../../../definitions/values/value.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { ChannelDirectory } from '../state/stimulus.ts';

@@ -1,3 +1,4 @@
+import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * The priority of what is sent to a channel on which workers take tasks: `task: priority` of channels.yaml, evaluated
  * as the message is made, over its `payload` and `header` alone.
@@ -10,7 +11,6 @@ import {
   MIN_TASK_PRIORITY,
   priorityFault,
 } from '../../../definitions/model/task-priority.ts';
-import { ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';

@@ -1,10 +1,10 @@
 /** When a timer of an instance is first due. */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { Temporal } from '../../../definitions/data/values/value.ts';
+import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../../definitions/model/time/local-time.ts';
+import { timeOfValue, WANTED_TIMES } from '../../../definitions/model/time/timer-text.ts';
+import { firstTimesOf, writtenTimeOf, type TimerTimes } from '../../../definitions/model/time/timer-times.ts';
 import type { TimerDefinition, TimerTime } from '../../../definitions/model/timer-definition.ts';
-import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../../definitions/time/local-time.ts';
-import { timeOfValue, WANTED_TIMES } from '../../../definitions/time/timer-text.ts';
-import { firstTimesOf, writtenTimeOf, type TimerTimes } from '../../../definitions/time/timer-times.ts';
-import { Temporal } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Step } from '../state/step.ts';
 import { evaluate, kindOf, type Site } from './evaluate.ts';

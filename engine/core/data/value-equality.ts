@@ -1,6 +1,6 @@
 /** Equality of values, as deep as they are. */
-import { equals, isFeelNumber } from '../../../definitions/values/number.ts';
-import { isContext, ownProperty, Temporal, type Value } from '../../../definitions/values/value.ts';
+import { equals, isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { isContext, ownProperty, Temporal, type Value } from '../../../definitions/data/values/value.ts';
 
 export function equalValues(left: Value, right: Value): boolean {
   if (left === right) return true;

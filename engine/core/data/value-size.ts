@@ -1,7 +1,7 @@
 /** How large a value is, so that a model that lets one grow without end fails instead of filling the memory. */
-import { LargeValueMemo } from '../../../definitions/values/large-value-memo.ts';
-import { isFeelNumber } from '../../../definitions/values/number.ts';
-import { Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
+import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 
 /**
  * The default cap of payloads, in bytes: what came in as a message can be given on. As JSON its values take

@@ -1,3 +1,10 @@
+import {
+  isContext,
+  ownProperty,
+  Temporal,
+  type Context,
+  type Value,
+} from '../../../definitions/data/values/value.ts';
 /** Decides whether an element takes a message that may be invalid, and works out the variables that describe it. */
 import type { TurnBudget } from '../../../definitions/feel.ts';
 import {
@@ -6,13 +13,6 @@ import {
   type MessageVariable,
 } from '../../../definitions/model/messaging.ts';
 import type { SourceDefinition } from '../../../definitions/model/model.ts';
-import {
-  isContext,
-  ownProperty,
-  Temporal,
-  type Context,
-  type Value,
-} from '../../../definitions/values/value.ts';
 import { decisionResult } from '../data/decide.ts';
 import { headerText } from '../data/evaluate.ts';
 import { lookUp } from '../data/scope-variables.ts';

@@ -1,3 +1,5 @@
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * The parts of a message that its redactors hide. They are kept in a sensitive variable, each as `{name: value}`. So their
  * copies are hidden like those of any sensitive value, and a value too short to be searched for is still known by its name.
@@ -8,10 +10,8 @@ import {
   type CompiledExpression,
   type TurnBudget,
 } from '../../../definitions/feel.ts';
-import { partOf } from '../../../definitions/templates/functions.ts';
-import { ALL_VARIABLES } from '../../../definitions/templates/template.ts';
-import { toPlainJson } from '../../../definitions/values/plain-json.ts';
-import { isContext, type Value } from '../../../definitions/values/value.ts';
+import { partOf } from '../../../definitions/notations/templates/functions.ts';
+import { ALL_VARIABLES } from '../../../definitions/notations/templates/template.ts';
 
 export const REDACTED = '[REDACTED]';
 

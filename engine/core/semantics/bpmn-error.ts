@@ -1,6 +1,6 @@
 /** Throwing BPMN errors and escalations: to the nearest event that catches the code. */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
-import type { Context } from '../../../definitions/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 import { auditText } from '../data/audit.ts';
 import { holdPayload } from '../data/camunda8-mappings.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';

@@ -1,3 +1,4 @@
+import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * Call activities: another process runs as a scope of this instance. BPMN 2.0.2 §10.3.6, §13.3.5.
  *
@@ -5,7 +6,6 @@
  */
 import { firstNodesOf, type CallActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
-import { ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { aliasText } from '../data/aliases.ts';
 import { bindingAt, whichIsMissing } from '../data/call-binding.ts';
 import { returnedVariables } from '../data/camunda7-variables.ts';

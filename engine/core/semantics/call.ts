@@ -4,8 +4,8 @@
  * A `registered:` function is the same call on an internal channel, so that there is one way to wait for work.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { isContext, setProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
-import { isContext, setProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
 import { isCamunda7, loopCounts } from '../data/camunda7-variables.ts';

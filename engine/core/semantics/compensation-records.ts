@@ -1,3 +1,4 @@
+import { mergeContext } from '../../../definitions/data/values/value.ts';
 /**
  * What can be compensated: kept when an activity completes, in order of completion.
  *
@@ -8,7 +9,6 @@
  * BPMN 2.0.2 §10.7.1, §13.5.5.
  */
 import type { Activity } from '../../../definitions/model/model.ts';
-import { mergeContext } from '../../../definitions/values/value.ts';
 import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
 import type { EventHandler } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';

@@ -1,9 +1,9 @@
+import type { Value } from '../../../definitions/data/values/value.ts';
 /**
  * Route coverage. The scope of a process counts how far it has come on each route. The covered routes of a process are one
  * record of a store that belongs to its deployment, so a mark is part of the turn's commit. It is locked only to be changed.
  */
 import { COVERAGE_VARIABLES, type CoverageTask } from '../../../definitions/model/coverage.ts';
-import type { Value } from '../../../definitions/values/value.ts';
 import { assign, processScopeOf } from '../data/scope-variables.ts';
 import type { RecordKey } from '../state/effect.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';

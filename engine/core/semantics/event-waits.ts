@@ -8,9 +8,9 @@ import type {
   SourceDefinition,
   StartEvent,
 } from '../../../definitions/model/model.ts';
+import type { TimerTimes } from '../../../definitions/model/time/timer-times.ts';
 import type { UserTaskFacts } from '../../../definitions/model/user-task.ts';
 import { channelOfMessage } from '../../../definitions/model/vendor-model.ts';
-import type { TimerTimes } from '../../../definitions/time/timer-times.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
 import { evaluateName, siteOf, type Site } from '../data/evaluate.ts';

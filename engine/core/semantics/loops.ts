@@ -9,10 +9,10 @@
  * O3 A run that fails is retried by itself; the others go on.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { numberLiteral } from '../../../definitions/data/values/number-literal.ts';
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { Activity, MultiInstanceLoop, StandardLoop } from '../../../definitions/model/model.ts';
-import { numberLiteral } from '../../../definitions/values/number-literal.ts';
-import { isFeelNumber } from '../../../definitions/values/number.ts';
-import type { Context, Value } from '../../../definitions/values/value.ts';
 import { copiedItems } from '../data/copied-values.ts';
 import { decides, evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assign, lookUp } from '../data/scope-variables.ts';

@@ -1,3 +1,4 @@
+import { mergeContext } from '../../../definitions/data/values/value.ts';
 /**
  * Compensation of activities inside sub-processes that have not completed (`q:compensate`, which flows use).
  *
@@ -10,7 +11,6 @@
  * N3 The records look like those of a completed sub-process or loop, so the snapshot format is the same.
  */
 import { enclosingIdsOf, type NestedCompensation } from '../../../definitions/model/compensation.ts';
-import { mergeContext } from '../../../definitions/values/value.ts';
 import { countCopy, ownContext } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';

@@ -1,8 +1,8 @@
 /** What happens when something that a token or a scope waits for has come. */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
-import { nextTimesOf } from '../../../definitions/time/timer-times.ts';
-import { isContext, type Value } from '../../../definitions/values/value.ts';
+import { nextTimesOf } from '../../../definitions/model/time/timer-times.ts';
 import { resultIn } from '../data/camunda7-variables.ts';
 import { holdPayload } from '../data/camunda8-mappings.ts';
 import { sourceOf } from '../data/correlation.ts';

@@ -1,3 +1,4 @@
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 /**
  * Decides whether the frames of a parallel multi-instance activity are stored as parts (S6), or in the snapshot.
  *
@@ -6,7 +7,6 @@
  * the part. That is harmless, because every turn has the snapshot.
  */
 import type { CallActivity } from '../../../definitions/model/model.ts';
-import { memorySize } from '../../../definitions/values/memory-size.ts';
 import { graphOf } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { collectsOutput } from '../state/loop-facts.ts';

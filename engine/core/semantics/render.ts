@@ -1,7 +1,7 @@
+import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 /** A task that renders a template. */
 import type { Rendering, ServiceTask } from '../../../definitions/model/model.ts';
-import { ALL_VARIABLES, RENDERED_TEXT } from '../../../definitions/templates/template.ts';
-import { ownProperty, type Value } from '../../../definitions/values/value.ts';
+import { ALL_VARIABLES, RENDERED_TEXT } from '../../../definitions/notations/templates/template.ts';
 import { evaluate, evaluateOver, resolve } from '../data/evaluate.ts';
 import { assign, visibleContext } from '../data/scope-variables.ts';
 import type { LiveToken } from '../state/live-state.ts';

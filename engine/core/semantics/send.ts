@@ -1,6 +1,6 @@
+import type { Value } from '../../../definitions/data/values/value.ts';
 /** What leaves an instance: messages into the outbox, replies to the request that started it. */
 import type { ReplyDefinition, SendDefinition } from '../../../definitions/model/model.ts';
-import type { Value } from '../../../definitions/values/value.ts';
 import { auditSend } from '../data/audit.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';

@@ -1,6 +1,6 @@
+import { isContext, mergeContext, type Value } from '../../../definitions/data/values/value.ts';
 /** Signals: to everyone who waits for them, in this instance at once. BPMN 2.0.2 §10.5.5, signal. */
 import type { ThrowDefinition } from '../../../definitions/model/model.ts';
-import { isContext, mergeContext, type Value } from '../../../definitions/values/value.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateName } from '../data/evaluate.ts';
 import { visibleContext, processScopeOf } from '../data/scope-variables.ts';

@@ -1,3 +1,4 @@
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * Reads and writes the records of data stores. BPMN 2.0.2 §10.4.1.
  *
@@ -7,7 +8,6 @@
  */
 import type { StoreReference } from '../../../definitions/model/data-store.ts';
 import { isActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { aliasText } from '../data/aliases.ts';
 import { evaluate } from '../data/evaluate.ts';
 import { countCopy } from '../data/scope-variables.ts';

@@ -1,3 +1,4 @@
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * The creation, assignment, update and completion of a user task, each after its listeners.
  *
@@ -15,7 +16,6 @@ import {
   USER_TASK_SETTINGS,
   type UserTaskFacts,
 } from '../../../definitions/model/user-task.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';

@@ -46,7 +46,7 @@ export interface ScopeFacts {
   readonly declared: readonly string[];
 }
 
-/** One for all graphs, as the models have theirs (`definitions/bpmn/shared-parts.ts`). */
+/** One for all graphs, as the models have theirs (`definitions/notations/bpmn/shared-parts.ts`). */
 const NONE: readonly never[] = [];
 
 const NO_SCOPE: ScopeFacts = { start: NONE, handlers: NONE, declared: NONE };

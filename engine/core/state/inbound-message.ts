@@ -1,6 +1,6 @@
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 /** A message as the core receives it. */
 import type { CompiledExpression } from '../../../definitions/feel.ts';
-import type { Context, Value } from '../../../definitions/values/value.ts';
 
 /** A decoded message. */
 export interface InboundMessage {

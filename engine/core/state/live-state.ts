@@ -7,7 +7,7 @@
  *    parts were loaded.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
+import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Graph } from './graph.ts';
 import type { CompensationGroup, LoopState, Part, Scope, Snapshot, Token, Wait } from './snapshot.ts';
 import type { InboundMessage } from './stimulus.ts';

@@ -1,5 +1,5 @@
 /** Where an instance begins instead of at its start event. */
-import type { Context } from '../../../definitions/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 
 /** Of one process. A guess, far above the parallel branches of a sensible model. */
 export const MAX_PLACED_ELEMENTS = 200;

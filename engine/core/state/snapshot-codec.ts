@@ -10,13 +10,13 @@
  *    `restoreValues` puts them back.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { memorySize } from '../../../definitions/values/memory-size.ts';
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import {
   parseWithValues,
   stringifyWithValues,
   formatUnknown,
-} from '../../../definitions/values/value-codec.ts';
-import type { Context, Value } from '../../../definitions/values/value.ts';
+} from '../../../definitions/data/values/value-codec.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { Part, Scope, Snapshot } from './snapshot.ts';
 
 /**

@@ -13,9 +13,9 @@
  * Optional properties are absent, not null, when they say nothing: most snapshots have none of them.
  */
 import type { TraceContext } from '../../../base/trace-context.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { Schedule } from '../../../definitions/model/time/timer-times.ts';
 import type { TaskListenerEvent, UserTaskFacts } from '../../../definitions/model/user-task.ts';
-import type { Schedule } from '../../../definitions/time/timer-times.ts';
-import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { InboundMessage } from './inbound-message.ts';
 
 export type InstanceStatus = 'running' | 'completed' | 'terminated' | 'failed';

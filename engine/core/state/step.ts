@@ -8,9 +8,9 @@
  * W4 What an absent part holds is never guessed at: whatever would need it throws `NeedsParts`.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import type { Context, Value } from '../../../definitions/values/value.ts';
 import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { calledInstanceEffect, isCalledInstance } from './called-instance.ts';

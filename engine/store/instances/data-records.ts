@@ -7,7 +7,7 @@
  *    inserts it meanwhile makes the write answer false: whoever comes second reads what the first one wrote.
  * R3 A record never holds null: writing null deletes it, and a record that is not there reads as null.
  *
- * What a record holds is text here: a value with its types, by `definitions/values/value-codec.ts`. In a
+ * What a record holds is text here: a value with its types, by `definitions/data/values/value-codec.ts`. In a
  * package's own table it is plain JSON.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';

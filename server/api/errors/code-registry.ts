@@ -7,15 +7,15 @@ import { serviceCodes } from '../../../channels/pull/services/codes.ts';
 import { streamCodes } from '../../../channels/pull/streams/codes.ts';
 import { workerCodes } from '../../../channels/pull/workers/codes.ts';
 import { configCodes } from '../../../config/codes.ts';
-import { bpmnCodes } from '../../../definitions/bpmn/codes.ts';
-import { channelsCodes } from '../../../definitions/channels/codes.ts';
+import { lintCodes } from '../../../definitions/checks/lint/codes.ts';
 import { definitionsCodes } from '../../../definitions/codes.ts';
-import { dialectCodes } from '../../../definitions/dialects/codes.ts';
-import { dmnCodes } from '../../../definitions/dmn/codes.ts';
-import { flowsCodes } from '../../../definitions/flows/codes.ts';
-import { lintCodes } from '../../../definitions/lint-checks/codes.ts';
-import { scenarioCodes } from '../../../definitions/scenarios/codes.ts';
-import { xmlCodes } from '../../../definitions/xml/codes.ts';
+import { xmlCodes } from '../../../definitions/data/xml/codes.ts';
+import { bpmnCodes } from '../../../definitions/notations/bpmn/codes.ts';
+import { channelsCodes } from '../../../definitions/notations/channels/codes.ts';
+import { dmnCodes } from '../../../definitions/notations/dmn/codes.ts';
+import { flowsCodes } from '../../../definitions/notations/flows/codes.ts';
+import { scenarioCodes } from '../../../definitions/package/scenarios/codes.ts';
+import { dialectCodes } from '../../../definitions/vendors/codes.ts';
 import { coreCodes } from '../../../engine/core/state/codes.ts';
 import { deploymentCodes } from '../../../engine/deployments/codes.ts';
 import { relayCodes } from '../../../engine/relay/codes.ts';
@@ -29,14 +29,14 @@ import { serverCodes } from './codes.ts';
 export const codeTables: ReadonlyArray<readonly [folder: string, table: CodeTable]> = [
   ['config', configCodes],
   ['definitions', definitionsCodes],
-  ['definitions/xml', xmlCodes],
-  ['definitions/bpmn', bpmnCodes],
-  ['definitions/dialects', dialectCodes],
-  ['definitions/dmn', dmnCodes],
-  ['definitions/flows', flowsCodes],
-  ['definitions/channels', channelsCodes],
-  ['definitions/lint-checks', lintCodes],
-  ['definitions/scenarios', scenarioCodes],
+  ['definitions/data/xml', xmlCodes],
+  ['definitions/notations/bpmn', bpmnCodes],
+  ['definitions/vendors', dialectCodes],
+  ['definitions/notations/dmn', dmnCodes],
+  ['definitions/notations/flows', flowsCodes],
+  ['definitions/notations/channels', channelsCodes],
+  ['definitions/checks/lint', lintCodes],
+  ['definitions/package/scenarios', scenarioCodes],
   ['engine/core/state', coreCodes],
   ['engine/store/driver', storeCodes],
   ['engine/turns', intakeCodes],

@@ -10,7 +10,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Unpack } from '../../../channels/http/content-encoding.ts';
-import { toPlainJsonContent } from '../../../definitions/values/plain-json.ts';
+import { toPlainJsonContent } from '../../../definitions/data/values/plain-json.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { problemOf } from '../errors/problem.ts';
 import type { Answer, AnswerBody } from './answer.ts';

@@ -5,8 +5,8 @@ import {
   parseExactJson,
   parseExactJsonAround,
   type ExactJsonResult,
-} from '../../../definitions/values/exact-json.ts';
-import type { JsonPath } from '../../../definitions/values/json-faults.ts';
+} from '../../../definitions/data/values/exact-json.ts';
+import type { JsonPath } from '../../../definitions/data/values/json-faults.ts';
 import type { Exchange } from './exchange.ts';
 import { hasBody } from './read-body.ts';
 

@@ -1,7 +1,7 @@
 /** Erasing an instance, and all instances of a person. */
 import { EngineError } from '../../../base/engine-error.ts';
+import { MAX_PATH_LENGTH } from '../../../definitions/data/values/value-path.ts';
 import { LABEL, LABEL_RULE } from '../../../definitions/package/identity.ts';
-import { MAX_PATH_LENGTH } from '../../../definitions/values/value-path.ts';
 import { covers } from '../../../engine/ports/scope.ts';
 import { jsonAnswer } from '../http/answer.ts';
 import { instanceParams } from './path-parameters.ts';

@@ -1,7 +1,7 @@
 /** The zod schemas of query parameters. One that is absent reaches the handler as null, an integer as its default. */
 import { z } from 'zod';
 import { isUuid } from '../../../base/new-id.ts';
-import { isValuePath, PATH_RULE } from '../../../definitions/values/value-path.ts';
+import { isValuePath, PATH_RULE } from '../../../definitions/data/values/value-path.ts';
 import { MAX_CURSOR_CHARACTERS } from '../../../engine/store/queries/list.ts';
 import { orNull, refuse } from './request-fields.ts';
 

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { isBase64 } from '../../../base/base64.ts';
 import { lengthViolation, type Limit, type Violation } from '../../../channels/pull/task-limits.ts';
-import type { Context } from '../../../definitions/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 import { isJsonObject } from '../http/parse-request.ts';
 
 export function object<Shape extends z.ZodRawShape>(shape: Shape): z.ZodObject<Shape, z.core.$strict> {

@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { parseInstant } from '../../../base/iso8601.ts';
 import { MAX_NAME_LENGTH } from '../../../channels/pull/task-limits.ts';
-import type { Context } from '../../../definitions/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 import { MAX_PLACED_ELEMENTS, type Position } from '../../../engine/core/state/position.ts';
 import { list, object, refuse, text, variables } from './request-fields.ts';
 

@@ -8,7 +8,7 @@
  * U3 While authentication is off every caller has all grants, and may say who they are.
  */
 import { EngineError } from '../../../base/engine-error.ts';
-import type { Context } from '../../../definitions/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 import { checkForm } from '../../../engine/codec/form-check.ts';
 import { MAX_FIELD_ERRORS } from '../../../engine/codec/form-components.ts';
 import type { RowOrigins } from '../../../engine/codec/form-rows.ts';

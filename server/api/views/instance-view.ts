@@ -1,3 +1,4 @@
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * The operator's view of an instance.
  *
@@ -9,7 +10,6 @@
  */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
-import { isContext, type Context, type Value } from '../../../definitions/values/value.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
 import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';

@@ -1,10 +1,10 @@
 /** How steps, contracts and replay previews are shown. */
 import { isUtf8 } from 'node:buffer';
 import { formatDuration } from '../../../base/iso8601.ts';
+import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';
 import { serviceOf } from '../../../definitions/model/service-policy.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
 import { contractDigest, contractDocumentOf } from '../../../definitions/package/contract-document.ts';
-import { parseExactJson } from '../../../definitions/values/exact-json.ts';
 import { splitVersion, type ReplayPreview, type Upgrade } from '../../../engine/runs/replay.ts';
 import type { ServedChannel } from '../../../engine/runs/run-channels.ts';
 import type { Execution, StepRow } from '../../../engine/store/queries/runs.ts';

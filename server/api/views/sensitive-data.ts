@@ -1,7 +1,7 @@
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 /** What is sensitive in one instance, read for a view of something else: a task, an incident, an error message. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
-import type { Context, Value } from '../../../definitions/values/value.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';

@@ -1,9 +1,9 @@
 /** The operator's view of a parked task. */
 import { isUtf8 } from 'node:buffer';
 import { formatDuration } from '../../../base/iso8601.ts';
+import { parseExactJson, parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
-import { parseExactJson, parseExactJsonText } from '../../../definitions/values/exact-json.ts';
-import type { Value } from '../../../definitions/values/value.ts';
 import type { TaskRow, TaskSummary } from '../../../engine/store/queries/tasks.ts';
 import { bodyFormOf } from '../http/media-type.ts';
 import type { SensitiveData } from './sensitive-data.ts';

@@ -4,8 +4,8 @@
  *
  * T1 An event that no turn wrote appears on exactly one page: the one between whose turns it happened.
  */
-import { defaultJsonLimits, parseExactJsonText } from '../../../definitions/values/exact-json.ts';
-import { MAX_VALUE_DEPTH } from '../../../definitions/values/value.ts';
+import { defaultJsonLimits, parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
+import { MAX_VALUE_DEPTH } from '../../../definitions/data/values/value.ts';
 import type { HistoryTurnRow, InstanceIncidentRow } from '../../../engine/store/queries/instances.ts';
 import type { TaskSummary } from '../../../engine/store/queries/tasks.ts';
 

@@ -72,7 +72,7 @@ export async function timingsOf(
       trend,
     };
   };
-  const { labelOf } = await import('../../../definitions/diagram/process-diagram.ts');
+  const { labelOf } = await import('../../../definitions/package/diagram/process-diagram.ts');
   const elements = [...nodes.values()]
     .filter(({ id }) => measured.has(id))
     .map((node) => ({

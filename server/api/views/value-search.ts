@@ -1,3 +1,7 @@
+import { numberLiteral, readNumberLiteral } from '../../../definitions/data/values/number-literal.ts';
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 /**
  * Finds the rows of a list whose instance holds a value. See docs/reference/search.md.
  *
@@ -8,10 +12,6 @@
  * F3 One request works for a bounded time, and holds one chunk of instances in memory.
  */
 import { sensitiveNameIn } from '../../../definitions/package/searchable.ts';
-import { numberLiteral, readNumberLiteral } from '../../../definitions/values/number-literal.ts';
-import { isFeelNumber } from '../../../definitions/values/number.ts';
-import { leafText, someLeafAt } from '../../../definitions/values/value-path.ts';
-import type { Context } from '../../../definitions/values/value.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import { READ_CHUNK_BYTES } from '../../../engine/store/instances/values.ts';
 import type { InstanceRow, InstanceSummary } from '../../../engine/store/queries/instances.ts';

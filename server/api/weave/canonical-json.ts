@@ -1,4 +1,4 @@
-import { toPlainJson } from '../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { isJsonObject } from '../http/parse-request.ts';
 
 /** JSON with sorted keys. The protocol compares a repeated request by its meaning, while receipts compare bytes. */

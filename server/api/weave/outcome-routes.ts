@@ -1,6 +1,6 @@
 /** Completions and failures of the Weave worker protocol. Every outcome that is taken answers with a receipt. */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { InexactJson } from '../../../definitions/values/exact-json.ts';
+import { InexactJson } from '../../../definitions/data/values/exact-json.ts';
 import type { TaskReceipt } from '../../../engine/ports/task-completion.ts';
 import { taskRefusal } from '../../../engine/tasks/refusals.ts';
 import { tasksFor } from '../caller-tasks.ts';

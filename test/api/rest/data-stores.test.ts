@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { encodeValue } from '../../../definitions/values/value-codec.ts';
-import { Temporal } from '../../../definitions/values/value.ts';
+import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
+import { Temporal } from '../../../definitions/data/values/value.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { putDataRecord } from '../../../engine/store/queries/records.ts';
 import {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
-import { encodeValue } from '../../../definitions/values/value-codec.ts';
+import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
 import { DeadLetters, type LetterCorrection } from '../../../engine/intake/dead-letters.ts';
 import { insertDeadLetters, type DeadLetterWrite } from '../../../engine/store/dead-letters.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';

@@ -1,8 +1,8 @@
 /** A CSV file as one message for each row. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { defaultCsvOptions } from '../../../definitions/formats/read-csv.ts';
-import { MAX_ROW_BYTES, splitCsv } from '../../../definitions/formats/split-csv.ts';
+import { defaultCsvOptions } from '../../../definitions/data/formats/read-csv.ts';
+import { MAX_ROW_BYTES, splitCsv } from '../../../definitions/data/formats/split-csv.ts';
 import { decodeBody } from '../../../engine/codec/codec.ts';
 
 describe('splitting a CSV file', () => {

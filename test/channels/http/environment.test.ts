@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { lintFiles } from '../../../definitions/lint/lint.ts';
+import { lintFiles } from '../../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { withEnvironment } from '../../../definitions/package/with-environment.ts';
 import { filesOf } from '../../definitions/scenarios/scenario-package.ts';

@@ -1,3 +1,5 @@
+import { attributeOf } from '../../../definitions/data/xml/document.ts';
+import { readXml } from '../../../definitions/data/xml/read-xml.ts';
 /**
  * A file of the corpus as a file of ours: the settings of its source engine become BPMN, q elements and FEEL.
  *
@@ -11,8 +13,6 @@
  *    id) and an alias that all messages of a scenario carry, as that engine finds the wait by the instance.
  */
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
-import { attributeOf } from '../../../definitions/xml/document.ts';
-import { readXml } from '../../../definitions/xml/read-xml.ts';
 import { templateToFeel, toFeel } from './expression-text.ts';
 import {
   childOf,

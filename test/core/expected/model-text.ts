@@ -1,6 +1,6 @@
+import type { XmlElement } from '../../../definitions/data/xml/document.ts';
 /** BPMN elements that can be changed, and their text: only what executes, the drawing and the prose left out. */
-import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../../definitions/bpmn/namespaces.ts';
-import type { XmlElement } from '../../../definitions/xml/document.ts';
+import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../../definitions/notations/bpmn/namespaces.ts';
 
 export interface ModelElement {
   /** The local name of BPMN's namespace, or with the prefix `q:`. */

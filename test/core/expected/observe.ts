@@ -1,7 +1,7 @@
+import type { Value } from '../../../definitions/data/values/value.ts';
 /** What the scenarios look at, read off a snapshot with its parts. */
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import type { Value } from '../../../definitions/values/value.ts';
 import type {
   CompensationRecord,
   Scope,

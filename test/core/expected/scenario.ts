@@ -2,7 +2,7 @@
  * The words in which the rows of EXPECTED.md are written down as data: what is done, and what is then so.
  * `run-scenario.ts` gives them their meaning.
  */
-import type { Context } from '../../../definitions/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 
 export interface Scenario {
   /** The row of EXPECTED.md. */

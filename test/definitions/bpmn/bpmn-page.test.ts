@@ -1,7 +1,7 @@
 /** `docs/reference/bpmn.md`. That it is up to date is checked with the other generated pages: test/arch/codes.test.ts. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { bpmnElements, FLOW_NODES } from '../../../definitions/bpmn/elements.ts';
+import { bpmnElements, FLOW_NODES } from '../../../definitions/notations/bpmn/elements.ts';
 import { elementNotes, restrictedAttributes } from '../../../tools/docs/bpmn-notes.ts';
 import { bpmnPage } from '../../../tools/docs/bpmn-page.ts';
 import { probeEvents, probeProcess } from '../../../tools/docs/bpmn-probes.ts';

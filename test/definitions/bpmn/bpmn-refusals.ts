@@ -1,5 +1,5 @@
 /** One row for every way in which a BPMN file is refused: `▮` marks where each finding must point. */
-import type { BpmnCode } from '../../../definitions/bpmn/codes.ts';
+import type { BpmnCode } from '../../../definitions/notations/bpmn/codes.ts';
 import { graphRefusals } from './graph-refusals.ts';
 import { definitions, extensions, processWith } from './marked-file.ts';
 import type { RefusalRow } from './refusal-row.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
-import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
+import { DecisionDirectory } from '../../../definitions/notations/dmn/decision-directory.ts';
 import { compileText, extensions, fileOf, processWith } from './marked-file.ts';
 import { nodeIn } from './model-of.ts';
 

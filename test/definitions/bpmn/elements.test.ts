@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { nearestName } from '../../../base/nearest-name.ts';
-import { bpmnElements, FLOW_NODES, isEventDefinition } from '../../../definitions/bpmn/elements.ts';
-import { qElements } from '../../../definitions/bpmn/q-elements.ts';
+import { bpmnElements, FLOW_NODES, isEventDefinition } from '../../../definitions/notations/bpmn/elements.ts';
+import { qElements } from '../../../definitions/notations/bpmn/q-elements.ts';
 
 /** Of BPMN20.xsd and Semantic.xsd, version 2.0.2: global elements whose type is not abstract. */
 const GLOBAL_ELEMENTS = `

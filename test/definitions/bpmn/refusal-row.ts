@@ -1,5 +1,5 @@
-import type { BpmnCode } from '../../../definitions/bpmn/codes.ts';
-import type { DialectCode } from '../../../definitions/dialects/codes.ts';
+import type { BpmnCode } from '../../../definitions/notations/bpmn/codes.ts';
+import type { DialectCode } from '../../../definitions/vendors/codes.ts';
 
 export interface RefusalRow {
   readonly title: string;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { bpmnCodes } from '../../../definitions/bpmn/codes.ts';
+import { bpmnCodes } from '../../../definitions/notations/bpmn/codes.ts';
 import { activityRefusals } from './activity-refusals.ts';
 import { bpmnRefusals } from './bpmn-refusals.ts';
 import { eventRefusals } from './event-refusals.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ActivityData } from '../../../definitions/model/model.ts';
 import {
   MAX_SHARED_EXPRESSIONS,
   sharedExpression,
   withSharedParts,
-} from '../../../definitions/bpmn/shared-parts.ts';
-import type { ActivityData } from '../../../definitions/model/model.ts';
+} from '../../../definitions/notations/bpmn/shared-parts.ts';
 import { nodeIn } from './model-of.ts';
 
 const task = (channel: string) =>

@@ -1,10 +1,10 @@
 /** Channels that models use and `channels.yaml` does not declare. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { addImplicitChannels } from '../../../definitions/channels/implicit-channels.ts';
-import type { ChannelRequest } from '../../../definitions/dialects/dialect-context.ts';
 import { compileExpression } from '../../../definitions/feel.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
+import { addImplicitChannels } from '../../../definitions/notations/channels/implicit-channels.ts';
+import type { ChannelRequest } from '../../../definitions/vendors/dialect-context.ts';
 
 const identity = { tenant: 't', module: 'm', version: '1' };
 const place = { file: 'bpmn/a.bpmn', line: 3, column: 1 };

@@ -1,7 +1,7 @@
 /** The keys of channels on brokers and folders. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { readChannels } from '../../../definitions/channels/read-channels.ts';
+import { readChannels } from '../../../definitions/notations/channels/read-channels.ts';
 
 const read = (...channels) =>
   readChannels(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readChannels, type ChannelsReading } from '../../../definitions/channels/read-channels.ts';
+import { readChannels, type ChannelsReading } from '../../../definitions/notations/channels/read-channels.ts';
 
 const identity = { tenant: 'acme', module: 'scoring', version: '1.0.0' };
 const ceilings = { maxLockDurationMs: 3_600_000, maxRetries: 1_000, maxRetryTimeoutMs: 86_400_000 };

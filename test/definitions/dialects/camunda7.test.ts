@@ -1,8 +1,8 @@
 /** What a file of Camunda 7 or a fork means. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import type { Value } from '../../../definitions/data/values/value.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
-import type { Value } from '../../../definitions/values/value.ts';
 import { mappingsOf, nodeOf } from '../bpmn/model-of.ts';
 import { assertCalls, compileVendor, instanceOf, node, vendorFile, vendorProcess } from './vendor-file.ts';
 

@@ -1,8 +1,8 @@
 /** JUEL's type conversions and Camunda 7's Object values. The results follow Camunda 7's JUEL sources. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { translateJuel } from '../../../definitions/dialects/juel/translate.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
+import { translateJuel } from '../../../definitions/vendors/juel/translate.ts';
 import { feelOf, NOW_MS } from './juel-run.ts';
 
 const object = (objectTypeName, value, serializationDataFormat = 'application/json') => ({

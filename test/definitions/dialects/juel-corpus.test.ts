@@ -7,10 +7,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { translateJuel } from '../../../definitions/dialects/juel/translate.ts';
+import type { XmlElement } from '../../../definitions/data/xml/document.ts';
+import { readXml } from '../../../definitions/data/xml/read-xml.ts';
 import { compileExpression } from '../../../definitions/feel.ts';
-import type { XmlElement } from '../../../definitions/xml/document.ts';
-import { readXml } from '../../../definitions/xml/read-xml.ts';
+import { translateJuel } from '../../../definitions/vendors/juel/translate.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 

@@ -1,8 +1,8 @@
 /** JUEL texts and the FEEL that is made of them, by hand. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { translateJuel } from '../../../definitions/dialects/juel/translate.ts';
-import { Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
+import { Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { translateJuel } from '../../../definitions/vendors/juel/translate.ts';
 import { evaluateFeel, evaluateJuel, feelOf, NOW_MS } from './juel-run.ts';
 
 describe('JUEL texts are written in FEEL', () => {

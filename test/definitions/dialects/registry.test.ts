@@ -1,8 +1,8 @@
 /** The tables of the vendors' extensions, and the page that is made of them. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { dialectRegistries } from '../../../definitions/dialects/check-names.ts';
-import { findRow } from '../../../definitions/dialects/registry.ts';
+import { dialectRegistries } from '../../../definitions/vendors/check-names.ts';
+import { findRow } from '../../../definitions/vendors/registry.ts';
 import { modelsPage } from '../../../tools/docs/models-page.ts';
 
 describe('the registry of extensions', () => {

@@ -5,6 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
+import { attributeOf, type XmlElement } from '../../../definitions/data/xml/document.ts';
+import { readXml } from '../../../definitions/data/xml/read-xml.ts';
 import { fromText } from '../../../definitions/feel/number-text.ts';
 import type { FeelContext, FeelValue } from '../../../definitions/feel/runtime.ts';
 import {
@@ -14,8 +16,6 @@ import {
   timeFrom,
 } from '../../../definitions/feel/temporal/functions.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
-import { attributeOf, type XmlElement } from '../../../definitions/xml/document.ts';
-import { readXml } from '../../../definitions/xml/read-xml.ts';
 
 export interface TckFolder {
   /** `compliance-level-3/0001-filter` */

@@ -1,3 +1,4 @@
+import { isFeelNumber, toDecimal, type FeelNumber } from '../../../definitions/data/values/number.ts';
 /**
  * Whether a result is the one that a test case of the TCK expects.
  *
@@ -8,7 +9,6 @@ import { Evaluation } from '../../../definitions/feel/compile/evaluation.ts';
 import { sameValues } from '../../../definitions/feel/equality.ts';
 import type { FeelContext, FeelValue } from '../../../definitions/feel/runtime.ts';
 import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
-import { isFeelNumber, toDecimal, type FeelNumber } from '../../../definitions/values/number.ts';
 
 /** Fractions of so many digits are what an engine with doubles has computed. */
 const DIGITS_OF_DOUBLE = 15;

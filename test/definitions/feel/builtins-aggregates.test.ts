@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import type { FeelNumber } from '../../../definitions/data/values/number.ts';
 import { compareValues } from '../../../definitions/feel/order.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import { isList } from '../../../definitions/feel/value-kind.ts';
-import type { FeelNumber } from '../../../definitions/values/number.ts';
 import {
   anyText,
   assertSame,

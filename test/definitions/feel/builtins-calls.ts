@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
+import { isFeelNumber, type FeelNumber } from '../../../definitions/data/values/number.ts';
+import { Temporal } from '../../../definitions/data/values/value.ts';
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { builtins } from '../../../definitions/feel/builtins/index.ts';
 import { fromText, toText } from '../../../definitions/feel/number-text.ts';
@@ -13,8 +15,6 @@ import {
   type Signature,
 } from '../../../definitions/feel/runtime.ts';
 import { isList } from '../../../definitions/feel/value-kind.ts';
-import { isFeelNumber, type FeelNumber } from '../../../definitions/values/number.ts';
-import { Temporal } from '../../../definitions/values/value.ts';
 import { anyTemporal, at, NOW_MS } from './temporal-values.ts';
 
 export interface Warned {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { Temporal } from '../../../definitions/data/values/value.ts';
 import { FeelRange, type FeelValue } from '../../../definitions/feel/runtime.ts';
-import { Temporal } from '../../../definitions/values/value.ts';
 import {
   anyNumber,
   anyText,

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { compare } from '../../../definitions/data/values/number.ts';
 import { builtins, refusedBuiltins } from '../../../definitions/feel/builtins/index.ts';
 import { add, multiply } from '../../../definitions/feel/number-arithmetic.ts';
-import { compare } from '../../../definitions/values/number.ts';
 import {
   anyNumber,
   assertSame,

@@ -1,10 +1,10 @@
 /** Camunda's FEEL beyond the examples in tools/docs/feel-examples.tsv, and that standard FEEL has none of it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { feelDialectOf } from '../../../definitions/dialects/feel-dialect.ts';
+import { readXml } from '../../../definitions/data/xml/read-xml.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
 import { defaultCostLimits } from '../../../definitions/feel/budget.ts';
-import { readXml } from '../../../definitions/xml/read-xml.ts';
+import { feelDialectOf } from '../../../definitions/vendors/feel-dialect.ts';
 
 const variables = { 'first name': 'Ann', order: { 'total-net': 5, in: 1 }, $ref: 2, a: 7, b: 3, 'a-b': 0 };
 

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { attributeOf, type XmlElement } from '../../../definitions/data/xml/document.ts';
+import { readXml } from '../../../definitions/data/xml/read-xml.ts';
 import {
   checkExpression,
   checkUnaryTests,
@@ -16,8 +18,6 @@ import {
 } from '../../../definitions/feel/check/static-type.ts';
 import { namedTypes } from '../../../definitions/feel/compile/conformance.ts';
 import { parseExpression, parseUnaryTests } from '../../../definitions/feel/parse-expression.ts';
-import { attributeOf, type XmlElement } from '../../../definitions/xml/document.ts';
-import { readXml } from '../../../definitions/xml/read-xml.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { readTckFolders, type TckFolder } from '../dmn/tck-cases.ts';

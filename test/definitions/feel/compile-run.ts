@@ -1,3 +1,5 @@
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { Temporal } from '../../../definitions/data/values/value.ts';
 /** Runs expressions for the tests of the compiler, and writes values so that tables can be read. */
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { Evaluation, type Warning } from '../../../definitions/feel/compile/evaluation.ts';
@@ -14,8 +16,6 @@ import {
 } from '../../../definitions/feel/runtime.ts';
 import { temporalFromText } from '../../../definitions/feel/temporal/functions.ts';
 import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
-import { isFeelNumber } from '../../../definitions/values/number.ts';
-import { Temporal } from '../../../definitions/values/value.ts';
 
 /** 2026-03-01T10:00:00Z */
 export const NOW_MS = 1_772_359_200_000;

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import {
   compileExpression,
   FeelEvaluationError,
@@ -11,7 +12,6 @@ import {
   TurnBudgetError,
 } from '../../../definitions/feel.ts';
 import { defaultCostLimits } from '../../../definitions/feel/budget.ts';
-import { Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
 
 const { evaluationUnits, turnUnits } = defaultCostLimits;
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { compare, equals, type FeelNumber } from '../../../definitions/data/values/number.ts';
 import { absolute, multiply, negate, subtract } from '../../../definitions/feel/number-arithmetic.ts';
 import {
   exponential,
@@ -13,7 +14,6 @@ import {
   squareRoot,
 } from '../../../definitions/feel/number-functions.ts';
 import { toText } from '../../../definitions/feel/number-text.ts';
-import { compare, equals, type FeelNumber } from '../../../definitions/values/number.ts';
 import {
   assertCanonical,
   exact,

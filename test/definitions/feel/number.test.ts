@@ -3,8 +3,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Decimal } from 'decimal.js';
 import fc from 'fast-check';
+import {
+  canonical,
+  compare,
+  equals,
+  isFeelNumber,
+  isInteger,
+} from '../../../definitions/data/values/number.ts';
 import { fromText, toText } from '../../../definitions/feel/number-text.ts';
-import { canonical, compare, equals, isFeelNumber, isInteger } from '../../../definitions/values/number.ts';
 import {
   assertCanonical,
   exact,

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import {
   compileExpression,
   defaultCostLimits,
   FeelEvaluationError,
   TurnBudget,
 } from '../../../definitions/feel.ts';
-import type { Context, Value } from '../../../definitions/values/value.ts';
 
 function evaluate(text: string, scope: Context = {}): Value {
   return compileExpression(text).evaluate((name) => scope[name], new TurnBudget(0));

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import type { FeelNumber } from '../../../definitions/data/values/number.ts';
+import type { Temporal } from '../../../definitions/data/values/value.ts';
 import { fromText, toText } from '../../../definitions/feel/number-text.ts';
 import {
   absoluteDuration,
@@ -19,8 +21,6 @@ import {
 } from '../../../definitions/feel/temporal/compare.ts';
 import { yearsMonthsBetween } from '../../../definitions/feel/temporal/functions.ts';
 import { temporalProperty } from '../../../definitions/feel/temporal/properties.ts';
-import type { FeelNumber } from '../../../definitions/values/number.ts';
-import type { Temporal } from '../../../definitions/values/value.ts';
 import {
   anyDate,
   anyDaysTime,

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { Temporal } from '../../../definitions/data/values/value.ts';
 import { subtractTemporals } from '../../../definitions/feel/temporal/arithmetic.ts';
 import {
   compareTemporals,
@@ -9,7 +10,6 @@ import {
   isSameTemporal,
   type Order,
 } from '../../../definitions/feel/temporal/compare.ts';
-import { Temporal } from '../../../definitions/values/value.ts';
 import {
   anyDate,
   anyDaysTime,

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { Temporal, type TemporalKind } from '../../../definitions/data/values/value.ts';
 import { fromText, toText } from '../../../definitions/feel/number-text.ts';
 import {
   dateOf,
@@ -14,8 +16,6 @@ import {
   weekOfYear,
 } from '../../../definitions/feel/temporal/functions.ts';
 import { temporalProperty, type PropertyValue } from '../../../definitions/feel/temporal/properties.ts';
-import { isFeelNumber } from '../../../definitions/values/number.ts';
-import { Temporal, type TemporalKind } from '../../../definitions/values/value.ts';
 import { anyDaysTime, anyLocalDateTime, anyTemporal, anyYearsMonths, at, NOW_MS } from './temporal-values.ts';
 
 const names: Readonly<Record<TemporalKind, readonly string[]>> = {

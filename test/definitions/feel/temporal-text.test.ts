@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import type { FeelNumber } from '../../../definitions/data/values/number.ts';
+import { Temporal } from '../../../definitions/data/values/value.ts';
 import { fromText } from '../../../definitions/feel/number-text.ts';
 import { fieldsOf, temporalOf } from '../../../definitions/feel/temporal/fields.ts';
 import {
@@ -18,8 +20,6 @@ import {
 } from '../../../definitions/feel/temporal/functions.ts';
 import { fieldsFromText } from '../../../definitions/feel/temporal/parse.ts';
 import { textOf } from '../../../definitions/feel/temporal/print.ts';
-import type { FeelNumber } from '../../../definitions/values/number.ts';
-import { Temporal } from '../../../definitions/values/value.ts';
 import { anyTemporal, at, textOrNull } from './temporal-values.ts';
 
 /** What a text is read as; `true`: as it is. */

@@ -1,6 +1,7 @@
 /** Dates, times and durations for the tests of `definitions/feel/temporal`. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import type { Temporal } from '../../../definitions/data/values/value.ts';
 import { dayNumber, MAX_YEAR } from '../../../definitions/feel/temporal/calendar.ts';
 import {
   dateTimeAtInstant,
@@ -18,7 +19,6 @@ import {
   type Fields,
   type Zone,
 } from '../../../definitions/feel/temporal/shapes.ts';
-import type { Temporal } from '../../../definitions/values/value.ts';
 
 /** 2026-07-01T12:00:00Z */
 export const NOW_MS = 1_782_907_200_000;

@@ -1,10 +1,10 @@
 /** The ids of what is made. I1, I2: see build/ids.ts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildDocument } from '../../../definitions/flows/build/document.ts';
-import { compileFlowTree } from '../../../definitions/flows/compile-flow.ts';
-import type { Steps } from '../../../definitions/flows/flow.ts';
-import { attributeOf } from '../../../definitions/xml/document.ts';
+import { attributeOf } from '../../../definitions/data/xml/document.ts';
+import { buildDocument } from '../../../definitions/notations/flows/build/document.ts';
+import { compileFlowTree } from '../../../definitions/notations/flows/compile-flow.ts';
+import type { Steps } from '../../../definitions/notations/flows/flow.ts';
 import {
   all,
   any,

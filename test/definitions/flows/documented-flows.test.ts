@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
-import { flowsCodes } from '../../../definitions/flows/codes.ts';
-import { compileFlow } from '../../../definitions/flows/compile-flow.ts';
-import { derivedId } from '../../../definitions/flows/step-ids.ts';
+import { flowsCodes } from '../../../definitions/notations/flows/codes.ts';
+import { compileFlow } from '../../../definitions/notations/flows/compile-flow.ts';
+import { derivedId } from '../../../definitions/notations/flows/step-ids.ts';
 import { testDecisions } from '../bpmn/test-decisions.ts';
 import { read, withSteps } from './flow-texts.ts';
 

@@ -1,9 +1,9 @@
 /** Flows that are compiled and run, as tables: see `scenario.ts` of the core. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compileFlowTree, type FlowOptions } from '../../../definitions/flows/compile-flow.ts';
-import type { Flow, Steps } from '../../../definitions/flows/flow.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { compileFlowTree, type FlowOptions } from '../../../definitions/notations/flows/compile-flow.ts';
+import type { Flow, Steps } from '../../../definitions/notations/flows/flow.ts';
 import { Instance, type InstanceOptions } from '../../core/instance.ts';
 import { play, type Row } from '../../core/scenario.ts';
 import { flow, type FlowOptions as TreeOptions } from '../../support/flow-builder.ts';

@@ -1,6 +1,6 @@
 /** Flows that are right, one for each thing that the notation can say: the reader takes them, and so does the schema. */
-import type { FlowReading } from '../../../definitions/flows/read/read-flow.ts';
-import { readFlow } from '../../../definitions/flows/read/read-flow.ts';
+import type { FlowReading } from '../../../definitions/notations/flows/read/read-flow.ts';
+import { readFlow } from '../../../definitions/notations/flows/read/read-flow.ts';
 
 export function read(text: string, path = 'flows/test.yaml'): FlowReading {
   return readFlow({ path, content: new TextEncoder().encode(text) });

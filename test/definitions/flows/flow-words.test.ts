@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { findingCodes } from '../../../definitions/lint/finding-codes.ts';
-import { remedyOf } from '../../../definitions/lint/format.ts';
-import { lintFiles } from '../../../definitions/lint/lint.ts';
+import { findingCodes } from '../../../definitions/package/lint/finding-codes.ts';
+import { remedyOf } from '../../../definitions/package/lint/format.ts';
+import { lintFiles } from '../../../definitions/package/lint/lint.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 
 const FOREIGN =

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
-import { buildDocument } from '../../../definitions/flows/build/document.ts';
-import { compileFlow } from '../../../definitions/flows/compile-flow.ts';
-import { bpmnToFlows, flowToBpmn } from '../../../definitions/flows/convert/convert.ts';
-import { writeBpmn } from '../../../definitions/flows/convert/write-bpmn.ts';
-import { readFlow } from '../../../definitions/flows/read/read-flow.ts';
+import { buildDocument } from '../../../definitions/notations/flows/build/document.ts';
+import { compileFlow } from '../../../definitions/notations/flows/compile-flow.ts';
+import { bpmnToFlows, flowToBpmn } from '../../../definitions/notations/flows/convert/convert.ts';
+import { writeBpmn } from '../../../definitions/notations/flows/convert/write-bpmn.ts';
+import { readFlow } from '../../../definitions/notations/flows/read/read-flow.ts';
 import { Instance } from '../../core/instance.ts';
 
 const file = (text, path = 'flows/subscription.yaml') => ({ path, content: new TextEncoder().encode(text) });

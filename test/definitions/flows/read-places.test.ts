@@ -1,8 +1,8 @@
 /** Where the texts of a flow say that they are. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Flow } from '../../../definitions/flows/flow.ts';
-import type { Written } from '../../../definitions/xml/source-text.ts';
+import type { Written } from '../../../definitions/data/xml/source-text.ts';
+import type { Flow } from '../../../definitions/notations/flows/flow.ts';
 import { rightFlows, read } from './flow-texts.ts';
 
 function isWritten(value: object): value is Written {

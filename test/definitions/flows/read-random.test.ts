@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { stringify } from 'yaml';
-import { readFlow, type FlowReading } from '../../../definitions/flows/read/read-flow.ts';
-import { verbRows } from '../../../definitions/flows/read/vocabulary.ts';
+import { readFlow, type FlowReading } from '../../../definitions/notations/flows/read/read-flow.ts';
+import { verbRows } from '../../../definitions/notations/flows/read/vocabulary.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { rightFlows } from './flow-texts.ts';
 

@@ -1,7 +1,7 @@
 /** What right flows are read as. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { Flow } from '../../../definitions/flows/flow.ts';
+import type { Flow } from '../../../definitions/notations/flows/flow.ts';
 import { read, rightStarts, rightSteps, withSteps } from './flow-texts.ts';
 
 function flowOf(text: string, path?: string): Flow {

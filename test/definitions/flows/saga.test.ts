@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { compileBpmn, type BpmnResult } from '../../../definitions/compile-bpmn.ts';
-import { compileFlow } from '../../../definitions/flows/compile-flow.ts';
-import { bpmnToFlows, flowToBpmn } from '../../../definitions/flows/convert/convert.ts';
-import { lintFile } from '../../../definitions/lint/file.ts';
+import { compileFlow } from '../../../definitions/notations/flows/compile-flow.ts';
+import { bpmnToFlows, flowToBpmn } from '../../../definitions/notations/flows/convert/convert.ts';
+import { lintFile } from '../../../definitions/package/lint/file.ts';
 import { Instance } from '../../core/instance.ts';
 
 type File = ReturnType<typeof file>;

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { stringify } from 'yaml';
-import { partsOf } from '../../../definitions/flows/flow-parts.ts';
-import type { Flow, Step, Steps } from '../../../definitions/flows/flow.ts';
-import { slug } from '../../../definitions/flows/step-ids.ts';
+import { partsOf } from '../../../definitions/notations/flows/flow-parts.ts';
+import type { Flow, Step, Steps } from '../../../definitions/notations/flows/flow.ts';
+import { slug } from '../../../definitions/notations/flows/step-ids.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { read, withSteps } from './flow-texts.ts';
 

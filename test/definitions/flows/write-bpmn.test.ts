@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { buildDocument } from '../../../definitions/flows/build/document.ts';
-import { writeBpmn } from '../../../definitions/flows/convert/write-bpmn.ts';
-import { readFlow } from '../../../definitions/flows/read/read-flow.ts';
-import { attributeOf, type XmlElement } from '../../../definitions/xml/document.ts';
-import { readXml } from '../../../definitions/xml/read-xml.ts';
+import { attributeOf, type XmlElement } from '../../../definitions/data/xml/document.ts';
+import { readXml } from '../../../definitions/data/xml/read-xml.ts';
+import { buildDocument } from '../../../definitions/notations/flows/build/document.ts';
+import { writeBpmn } from '../../../definitions/notations/flows/convert/write-bpmn.ts';
+import { readFlow } from '../../../definitions/notations/flows/read/read-flow.ts';
 import { call, flow, set } from '../../support/flow-builder.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 

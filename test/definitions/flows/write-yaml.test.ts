@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { writeYaml } from '../../../definitions/flows/convert/write-yaml.ts';
-import { readFlow } from '../../../definitions/flows/read/read-flow.ts';
+import { writeYaml } from '../../../definitions/notations/flows/convert/write-yaml.ts';
+import { readFlow } from '../../../definitions/notations/flows/read/read-flow.ts';
 import { call, choose, end, flow, set } from '../../support/flow-builder.ts';
 
 /** The text of the flow that `text` is. */

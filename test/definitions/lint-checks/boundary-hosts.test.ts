@@ -1,6 +1,6 @@
 /** Boundary events that cannot occur where they are. */
 import { describe, it } from 'node:test';
-import { checkBoundaryHosts } from '../../../definitions/lint-checks/boundary-hosts.ts';
+import { checkBoundaryHosts } from '../../../definitions/checks/lint/boundary-hosts.ts';
 import type { CatchDefinition } from '../../../definitions/model/model.ts';
 import {
   boundary,

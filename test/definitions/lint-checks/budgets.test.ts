@@ -1,7 +1,7 @@
 /** Times and sizes that contradict each other or the operator's. */
 import { describe, it } from 'node:test';
-import { checkBudgets } from '../../../definitions/lint-checks/budgets.ts';
-import type { OperatorLimits } from '../../../definitions/lint-checks/lint-check.ts';
+import { checkBudgets } from '../../../definitions/checks/lint/budgets.ts';
+import type { OperatorLimits } from '../../../definitions/checks/lint/lint-check.ts';
 import type { TaskPolicy } from '../../../definitions/model/package-model.ts';
 import { call, start } from '../../support/model-builder.ts';
 import { processModel } from '../../support/process-model.ts';

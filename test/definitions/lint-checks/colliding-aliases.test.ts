@@ -1,7 +1,7 @@
 /** Aliases whose values meet. */
 import { describe, it } from 'node:test';
+import { checkAliases } from '../../../definitions/checks/lint/colliding-aliases.ts';
 import { compileExpression } from '../../../definitions/feel.ts';
-import { checkAliases } from '../../../definitions/lint-checks/colliding-aliases.ts';
 import type { AliasDefinition, ProcessDefinition } from '../../../definitions/model/model.ts';
 import {
   boundary,

@@ -1,6 +1,6 @@
 /** Timers whose expression always gives the same. */
 import { describe, it } from 'node:test';
-import { checkConstantTimers } from '../../../definitions/lint-checks/constant-timers.ts';
+import { checkConstantTimers } from '../../../definitions/checks/lint/constant-timers.ts';
 import { catchEvent, start } from '../../support/model-builder.ts';
 import { timer, timerCycleOf, timerDate, timerMs } from '../../support/model-parts.ts';
 import { processModel } from '../../support/process-model.ts';

@@ -1,6 +1,6 @@
 /** Where a path stops, and circles that nothing leaves. */
 import { describe, it } from 'node:test';
-import { checkDeadEnds } from '../../../definitions/lint-checks/dead-ends.ts';
+import { checkDeadEnds } from '../../../definitions/checks/lint/dead-ends.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import {
   adHoc,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { checkDeadJoins } from '../../../definitions/lint-checks/dead-joins.ts';
+import { checkDeadJoins } from '../../../definitions/checks/lint/dead-joins.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import {

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { checkBoundaryHosts } from '../../../definitions/lint-checks/boundary-hosts.ts';
-import { checkDeadEnds } from '../../../definitions/lint-checks/dead-ends.ts';
-import { checkDeadJoins } from '../../../definitions/lint-checks/dead-joins.ts';
-import { checkTransientVariables } from '../../../definitions/lint-checks/transient-variables.ts';
-import { checkUnjoinedBranches } from '../../../definitions/lint-checks/unjoined-branches.ts';
+import { checkBoundaryHosts } from '../../../definitions/checks/lint/boundary-hosts.ts';
+import { checkDeadEnds } from '../../../definitions/checks/lint/dead-ends.ts';
+import { checkDeadJoins } from '../../../definitions/checks/lint/dead-joins.ts';
+import { checkTransientVariables } from '../../../definitions/checks/lint/transient-variables.ts';
+import { checkUnjoinedBranches } from '../../../definitions/checks/lint/unjoined-branches.ts';
 import type { CatchDefinition, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { conditionVariable } from '../../core/block-leaves.ts';
 import { blockModel } from '../../core/block-models.ts';

@@ -1,8 +1,8 @@
 /** When the checks of lint run, and that each of them does. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { lintCodes } from '../../../definitions/lint-checks/codes.ts';
-import { lintFiles } from '../../../definitions/lint/lint.ts';
+import { lintCodes } from '../../../definitions/checks/lint/codes.ts';
+import { lintFiles } from '../../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { packageFiles } from '../../support/packages.ts';
 

@@ -1,6 +1,6 @@
 /** Waits that nothing can end. */
 import { describe, it } from 'node:test';
-import { checkMessageWaits } from '../../../definitions/lint-checks/message-waits.ts';
+import { checkMessageWaits } from '../../../definitions/checks/lint/message-waits.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import {
   boundary,

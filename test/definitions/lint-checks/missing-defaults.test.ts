@@ -1,6 +1,6 @@
 /** Gateways and activities that fail when no condition holds. */
 import { describe, it } from 'node:test';
-import { checkMissingDefaults } from '../../../definitions/lint-checks/missing-defaults.ts';
+import { checkMissingDefaults } from '../../../definitions/checks/lint/missing-defaults.ts';
 import { complex, end, exclusive, inclusive, start, task } from '../../support/model-builder.ts';
 import { processModel, type NodeSpec } from '../../support/process-model.ts';
 import { assertProcess } from './lint-outline.ts';

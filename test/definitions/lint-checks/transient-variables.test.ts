@@ -1,7 +1,7 @@
 /** Transient variables that are read when they are gone. */
 import { describe, it } from 'node:test';
+import { checkTransientVariables } from '../../../definitions/checks/lint/transient-variables.ts';
 import { compileExpression } from '../../../definitions/feel.ts';
-import { checkTransientVariables } from '../../../definitions/lint-checks/transient-variables.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import {
   adHoc,

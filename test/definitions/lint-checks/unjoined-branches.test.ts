@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { checkUnjoinedBranches } from '../../../definitions/lint-checks/unjoined-branches.ts';
+import { checkUnjoinedBranches } from '../../../definitions/checks/lint/unjoined-branches.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import {

@@ -1,7 +1,7 @@
 /** Variables and channels that nothing uses. */
 import { describe, it } from 'node:test';
-import { checkUnusedChannels } from '../../../definitions/lint-checks/unused-channels.ts';
-import { checkUnusedVariables } from '../../../definitions/lint-checks/unused-variables.ts';
+import { checkUnusedChannels } from '../../../definitions/checks/lint/unused-channels.ts';
+import { checkUnusedVariables } from '../../../definitions/checks/lint/unused-variables.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import {
   call,

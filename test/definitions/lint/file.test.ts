@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { lintFile } from '../../../definitions/lint/file.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
+import { lintFile } from '../../../definitions/package/lint/file.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { flows, packageFiles, start } from '../../support/packages.ts';
 

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
-import { formatFindings } from '../../../definitions/lint/format.ts';
-import { lintPackage, sortFindings } from '../../../definitions/lint/lint.ts';
 import { folderNameOf, readPackageFolder } from '../../../definitions/package/folder.ts';
+import { formatFindings } from '../../../definitions/package/lint/format.ts';
+import { lintPackage, sortFindings } from '../../../definitions/package/lint/lint.ts';
 
 let root = '';
 

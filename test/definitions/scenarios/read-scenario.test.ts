@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { readScenario, readScenarios } from '../../../definitions/scenarios/read-scenario.ts';
-import type { Scenario } from '../../../definitions/scenarios/scenario.ts';
+import { readScenario, readScenarios } from '../../../definitions/package/scenarios/read-scenario.ts';
+import type { Scenario } from '../../../definitions/package/scenarios/scenario.ts';
 import { call, flows, packageFiles } from '../../support/packages.ts';
 import { filesOf, modelOf, namedTexts } from './scenario-package.ts';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
-import { parseTimerText } from '../../../definitions/time/timer-text.ts';
-import { firstTimesOf, nextTimesOf } from '../../../definitions/time/timer-times.ts';
+import { parseTimerText } from '../../../definitions/model/time/timer-text.ts';
+import { firstTimesOf, nextTimesOf } from '../../../definitions/model/time/timer-times.ts';
 import { firstTimes } from '../../../engine/deployments/start-timer-times.ts';
 
 const CAMUNDA7 = 'xmlns:camunda="http://camunda.org/schema/1.0/bpmn"';

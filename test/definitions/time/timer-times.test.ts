@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { DateTime } from 'luxon';
+import { Temporal } from '../../../definitions/data/values/value.ts';
+import { parseTimerText, timeOfValue, timerKindOf } from '../../../definitions/model/time/timer-text.ts';
+import { firstTimesOf, nextTimesOf, type FirstTime } from '../../../definitions/model/time/timer-times.ts';
 import type { TimerDialect, TimerKind } from '../../../definitions/model/timer-definition.ts';
-import { parseTimerText, timeOfValue, timerKindOf } from '../../../definitions/time/timer-text.ts';
-import { firstTimesOf, nextTimesOf, type FirstTime } from '../../../definitions/time/timer-times.ts';
-import { Temporal } from '../../../definitions/values/value.ts';
 
 const shown = (ms: number) => new Date(ms).toISOString().replace(/(:00)?\.000Z$/, '');
 

@@ -6,9 +6,9 @@ import {
   parseExactJson,
   parseExactJsonText,
   type ExactJsonResult,
-} from '../../../definitions/values/exact-json.ts';
-import { findJsonFault } from '../../../definitions/values/json-faults.ts';
-import { canonical, Decimal128 } from '../../../definitions/values/number.ts';
+} from '../../../definitions/data/values/exact-json.ts';
+import { findJsonFault } from '../../../definitions/data/values/json-faults.ts';
+import { canonical, Decimal128 } from '../../../definitions/data/values/number.ts';
 
 const encoder = new TextEncoder();
 

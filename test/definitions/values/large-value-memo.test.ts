@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { knownMemorySize, memorySize } from '../../../definitions/data/values/memory-size.ts';
+import { toPlainJson, toPlainJsonBytes } from '../../../definitions/data/values/plain-json.ts';
+import { decodeValue, encodeValue } from '../../../definitions/data/values/value-codec.ts';
 import { compileExpression, defaultCostLimits, TurnBudget } from '../../../definitions/feel.ts';
-import { knownMemorySize, memorySize } from '../../../definitions/values/memory-size.ts';
-import { toPlainJson, toPlainJsonBytes } from '../../../definitions/values/plain-json.ts';
-import { decodeValue, encodeValue } from '../../../definitions/values/value-codec.ts';
 import { isTooLarge, sizeOf } from '../../../engine/core/data/value-size.ts';
 import { anyValue } from '../../support/any-value.ts';
 

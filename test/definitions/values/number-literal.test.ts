@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { parseExactJsonText } from '../../../definitions/values/exact-json.ts';
+import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import {
   numberLiteral,
   readDoubleLiteral,
   readNumberLiteral,
-} from '../../../definitions/values/number-literal.ts';
-import { Decimal128, equals } from '../../../definitions/values/number.ts';
-import { toPlainJson } from '../../../definitions/values/plain-json.ts';
-import { encodeValue, parseWithValues } from '../../../definitions/values/value-codec.ts';
-import type { Value } from '../../../definitions/values/value.ts';
+} from '../../../definitions/data/values/number-literal.ts';
+import { Decimal128, equals } from '../../../definitions/data/values/number.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+import { encodeValue, parseWithValues } from '../../../definitions/data/values/value-codec.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
 import { anyNumber, anyNumberLiteral } from '../../support/any-value.ts';
 
 /** A literal's decimal value as a fraction of integers: written independently of the code under test. */

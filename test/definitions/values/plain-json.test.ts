@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { EngineError } from '../../../base/engine-error.ts';
-import { compare, Decimal128, isFeelNumber } from '../../../definitions/values/number.ts';
-import { toPlainJson, withDoubles } from '../../../definitions/values/plain-json.ts';
-import { Temporal, type Value } from '../../../definitions/values/value.ts';
+import { compare, Decimal128, isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { toPlainJson, withDoubles } from '../../../definitions/data/values/plain-json.ts';
+import { Temporal, type Value } from '../../../definitions/data/values/value.ts';
 import { anyNumber, anyValue } from '../../support/any-value.ts';
 
 const long = new Decimal128('12345678901234567890.12');

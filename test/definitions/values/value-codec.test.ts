@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { EngineError } from '../../../base/engine-error.ts';
-import { Decimal128 } from '../../../definitions/values/number.ts';
+import { Decimal128 } from '../../../definitions/data/values/number.ts';
 import {
   decodeValue,
   encodeValue,
   parseWithValues,
   stringifyWithValues,
-} from '../../../definitions/values/value-codec.ts';
-import { Temporal, type Value } from '../../../definitions/values/value.ts';
+} from '../../../definitions/data/values/value-codec.ts';
+import { Temporal, type Value } from '../../../definitions/data/values/value.ts';
 import { anyValue } from '../../support/any-value.ts';
 
 function nested(depth: number): Value {

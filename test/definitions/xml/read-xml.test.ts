@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { xmlBounds } from '../../../definitions/xml/bounds.ts';
-import { type XmlCode, xmlCodes } from '../../../definitions/xml/codes.ts';
+import { xmlBounds } from '../../../definitions/data/xml/bounds.ts';
+import { type XmlCode, xmlCodes } from '../../../definitions/data/xml/codes.ts';
 import {
   attributeOf,
   findAttribute,
   type XmlDocument,
   type XmlElement,
-} from '../../../definitions/xml/document.ts';
-import { readXml, xmlSteps } from '../../../definitions/xml/read-xml.ts';
-import { readBoolean } from '../../../definitions/xml/schema-values.ts';
+} from '../../../definitions/data/xml/document.ts';
+import { readXml, xmlSteps } from '../../../definitions/data/xml/read-xml.ts';
+import { readBoolean } from '../../../definitions/data/xml/schema-values.ts';
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 const latin1 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { composeYaml } from '../../../definitions/yaml/document.ts';
+import { composeYaml } from '../../../definitions/data/yaml/document.ts';
 
 const limits = { maxDepth: 16 };
 

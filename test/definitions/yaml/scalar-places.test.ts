@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { isScalar, parseDocument, stringify, visit, type Scalar } from 'yaml';
-import { offsetInScalar } from '../../../definitions/yaml/scalar-places.ts';
+import { offsetInScalar } from '../../../definitions/data/yaml/scalar-places.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 
 /** The first scalar whose value is text, but for keys. */

@@ -1,6 +1,8 @@
 /** All that is checked of one input, and what it was found to be. Runs in a process of its own (`feel-child.ts`). */
 import { isDeepStrictEqual } from 'node:util';
 import { deepFreeze } from '../../../base/deep-freeze.ts';
+import { decodeValue, encodeValue } from '../../../definitions/data/values/value-codec.ts';
+import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import {
   defaultCostLimits,
   type CompiledExpression,
@@ -12,8 +14,6 @@ import { Meter } from '../../../definitions/feel/budget.ts';
 import { builtins } from '../../../definitions/feel/builtins/index.ts';
 import { Evaluation } from '../../../definitions/feel/compile/evaluation.ts';
 import { compileTestProgram } from '../../../definitions/feel/compile/program.ts';
-import { decodeValue, encodeValue } from '../../../definitions/values/value-codec.ts';
-import { ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { CallWatch } from '../call-watch.ts';
 import { failureOf, FuzzFailure, type Failure } from '../fuzz-failure.ts';
 import type { Judgement } from '../judgement.ts';

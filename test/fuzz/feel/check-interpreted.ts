@@ -1,3 +1,4 @@
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 /** Compiled code against the interpreter of the tests (../../support/feel-interpreter.ts), where that ends soon enough. */
 import type { Expression, TypeExpression, UnaryTests } from '../../../definitions/feel/ast.ts';
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
@@ -7,7 +8,6 @@ import { compileProgram, compileTestProgram } from '../../../definitions/feel/co
 import { FeelEvaluationError } from '../../../definitions/feel/errors.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
-import type { Context, Value } from '../../../definitions/values/value.ts';
 import { lookupIn, show } from '../../definitions/feel/compile-run.ts';
 import { environmentOf, type Interpreter } from '../../support/feel-interpreter.ts';
 import { interpreted } from '../../support/interpreted.ts';

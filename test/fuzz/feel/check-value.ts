@@ -1,8 +1,8 @@
-/** What every value that an expression gives must be (definitions/values/value.ts). */
+import { canonical, isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { Temporal } from '../../../definitions/data/values/value.ts';
+/** What every value that an expression gives must be (definitions/data/values/value.ts). */
 import { fromText, toText } from '../../../definitions/feel/number-text.ts';
 import { temporalFromText } from '../../../definitions/feel/temporal/functions.ts';
-import { canonical, isFeelNumber } from '../../../definitions/values/number.ts';
-import { Temporal } from '../../../definitions/values/value.ts';
 
 /** A sentence on what is wrong with a value; null: nothing. */
 export function faultOfValue(root: unknown): string | null {

@@ -1,6 +1,6 @@
 /** One input of the fuzz run of FEEL: a text, and all that it is evaluated over. The bytes of it say everything. */
-import { decodeValue, encodeValue } from '../../../definitions/values/value-codec.ts';
-import { isContext, type Context, type Value } from '../../../definitions/values/value.ts';
+import { decodeValue, encodeValue } from '../../../definitions/data/values/value-codec.ts';
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 
 export interface FeelInput {
   /** Read as an expression, and as unary tests. */

@@ -1,3 +1,4 @@
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 /**
  * Values of variables: of every type, odd, deep, wide and huge, under the names that a text speaks of.
  *
@@ -5,7 +6,6 @@
  */
 import { fromText } from '../../../definitions/feel/number-text.ts';
 import { temporalFromText } from '../../../definitions/feel/temporal/functions.ts';
-import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { Random } from '../random.ts';
 
 /** A text that no expression has: what is said of data must not hold it. */

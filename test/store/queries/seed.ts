@@ -1,6 +1,6 @@
 /** Rows for the operators' queries, written as the engine would leave them. */
 import { createHash } from 'node:crypto';
-import type { Context } from '../../../definitions/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 import { encodeSnapshot } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';

@@ -5,8 +5,8 @@
  * L2 Concurrent uploads do not undo each other: an upload that was overtaken is assembled again.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
-import { dialectCodes } from '../../../../definitions/dialects/codes.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { dialectCodes } from '../../../../definitions/vendors/codes.ts';
 import type { Deployed } from '../../../../engine/deployments/deployer.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';

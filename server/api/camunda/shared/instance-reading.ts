@@ -1,6 +1,6 @@
+import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 /** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
-import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
 import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../../engine/core/state/snapshot.ts';

@@ -13,11 +13,9 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { runInSlices } from '../../../../base/steps.ts';
 import type { Settings } from '../../../../config/settings.ts';
-import type { Runner } from '../../../../definitions/dialects/dialect-context.ts';
-import type { TranslateOptions } from '../../../../definitions/dialects/translate.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
-import { parseForm } from '../../../../definitions/forms/parse-form.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
+import { parseForm } from '../../../../definitions/notations/forms/parse-form.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import {
   identityOfFolderName,
@@ -26,6 +24,8 @@ import {
 } from '../../../../definitions/package/identity.ts';
 import { pathFault } from '../../../../definitions/package/layout.ts';
 import { savedPackageSteps } from '../../../../definitions/package/standard-names.ts';
+import type { Runner } from '../../../../definitions/vendors/dialect-context.ts';
+import type { TranslateOptions } from '../../../../definitions/vendors/translate.ts';
 
 export interface UploadedFile {
   /** As the client named it; may hold folders. */

@@ -2,7 +2,7 @@
  * The business key is the process variable `businessKey`, in this API as in the others. JUEL's `execution.processBusinessKey`
  * and `camunda:in businessKey` use that variable too. It is registered as an alias of the same name, for lookups.
  */
-import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
+import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 import type { CamundaFields } from './camunda-request.ts';
 import { requestInvalid } from './camunda-request.ts';
 

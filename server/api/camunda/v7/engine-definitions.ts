@@ -1,7 +1,7 @@
 /** The `process-definition` routes: list deployed processes and start them. */
 import { quoteText } from '../../../../base/quote-text.ts';
+import type { Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
-import type { Context } from '../../../../definitions/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';

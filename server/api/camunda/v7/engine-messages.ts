@@ -13,9 +13,9 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { traceOf } from '../../../../base/trace-context.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
+import type { Context } from '../../../../definitions/data/values/value.ts';
 import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-import type { Context } from '../../../../definitions/values/value.ts';
 import {
   requireChannel,
   requireTenant,

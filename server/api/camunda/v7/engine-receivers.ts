@@ -2,10 +2,10 @@
 import { isUuid } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { TraceContext } from '../../../../base/trace-context.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
+import type { Context } from '../../../../definitions/data/values/value.ts';
 import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/model.ts';
 import { channelsOfMessage, type PackageModel } from '../../../../definitions/model/package-model.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-import type { Context } from '../../../../definitions/values/value.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments, type LiveDeploymentRow } from '../../../../engine/store/deployments.ts';
 import {

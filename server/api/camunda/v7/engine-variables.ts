@@ -7,8 +7,8 @@
  * V3 A write works like `POST /sutra/instances/{id}/variables`: it is a turn, with a reason in the history.
  */
 import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
+import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
-import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
 import { bytesAnswer, jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { formParts, notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';

@@ -7,10 +7,10 @@
 import { traceOf } from '../../../../base/trace-context.ts';
 import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
+import { isContext, type Context, type Value } from '../../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { CODE_HEADER } from '../../../../definitions/model/vendor-model.ts';
-import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
-import { isContext, type Context, type Value } from '../../../../definitions/values/value.ts';
 import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
 import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
 import { readTaskErrors } from '../../../../engine/store/queries/compat-tasks.ts';

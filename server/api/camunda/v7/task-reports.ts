@@ -7,7 +7,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import type { Failure } from '../../../../channels/pull/task-service.ts';
-import { mergeContext, type Context } from '../../../../definitions/values/value.ts';
+import { mergeContext, type Context } from '../../../../definitions/data/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { LockProof, TaskBpmnError, TaskCompletion } from '../../../../engine/ports/task-completion.ts';
 import { readTaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';

@@ -4,7 +4,7 @@
  * W1 What a client sets comes back with its type and its value, numbers with all their digits.
  * W2 The process sees the plainest form that there is: a Long is a number, a Json what it holds, a Date a text that FEEL's
  *    `date and time` reads. Only what has no such form is a context with a mark: Bytes, File, Object, Xml, foreign types.
- *    Expressions see into an Object that is serialised as JSON (definitions/values/camunda-object.ts).
+ *    Expressions see into an Object that is serialised as JSON (definitions/data/values/camunda-object.ts).
  * W3 The type is in the value where it can be (its natural type, or the mark). Else a note goes with it, `Long 5`, which
  *    holds as long as the value is that one: whoever sets another value sets its natural type.
  *
@@ -13,12 +13,12 @@
  */
 import { isBase64 } from '../../../../base/base64.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import { TYPE_TAG } from '../../../../definitions/values/camunda-object.ts';
-import { parseExactJsonText } from '../../../../definitions/values/exact-json.ts';
-import { readNumberLiteral } from '../../../../definitions/values/number-literal.ts';
-import { compare, isFeelNumber, type FeelNumber } from '../../../../definitions/values/number.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-import { isContext, Temporal, type Context, type Value } from '../../../../definitions/values/value.ts';
+import { TYPE_TAG } from '../../../../definitions/data/values/camunda-object.ts';
+import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
+import { readNumberLiteral } from '../../../../definitions/data/values/number-literal.ts';
+import { compare, isFeelNumber, type FeelNumber } from '../../../../definitions/data/values/number.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
+import { isContext, Temporal, type Context, type Value } from '../../../../definitions/data/values/value.ts';
 import { requestInvalid } from './camunda-request.ts';
 import { camundaDate } from './engine-ids.ts';
 

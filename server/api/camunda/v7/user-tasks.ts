@@ -1,7 +1,7 @@
 /** Camunda 7's `task` resource: user tasks. */
 import { isUuid } from '../../../../base/new-id.ts';
+import { parseZonedTime } from '../../../../definitions/model/time/calendar-text.ts';
 import { isUserName } from '../../../../definitions/model/user-task.ts';
-import { parseZonedTime } from '../../../../definitions/time/calendar-text.ts';
 import type {
   UserTaskFilter,
   UserTaskPageRequest,

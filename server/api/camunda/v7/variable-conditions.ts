@@ -2,10 +2,15 @@
  * Conditions on variables. In a query's URL they are `name_operator_value` with commas between, in a body objects with
  * `name`, `operator` and `value`; in a message's correlation keys typed values that are equal.
  */
-import { numberLiteral, readNumberLiteral } from '../../../../definitions/values/number-literal.ts';
-import { compare, isFeelNumber } from '../../../../definitions/values/number.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-import { ownProperty, Temporal, type Context, type Value } from '../../../../definitions/values/value.ts';
+import { numberLiteral, readNumberLiteral } from '../../../../definitions/data/values/number-literal.ts';
+import { compare, isFeelNumber } from '../../../../definitions/data/values/number.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
+import {
+  ownProperty,
+  Temporal,
+  type Context,
+  type Value,
+} from '../../../../definitions/data/values/value.ts';
 import { isLike, MAX_PATTERN_CHARACTERS } from '../shared/like.ts';
 import { CamundaFields } from './camunda-request.ts';
 

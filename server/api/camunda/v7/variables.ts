@@ -7,8 +7,13 @@
  * V2 A transient variable is kept as any other: what is not to be stored is for the model to say.
  */
 import { quoteText } from '../../../../base/quote-text.ts';
-import { contentOf, isCamundaObject, TYPE_TAG } from '../../../../definitions/values/camunda-object.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../../../definitions/values/value.ts';
+import { contentOf, isCamundaObject, TYPE_TAG } from '../../../../definitions/data/values/camunda-object.ts';
+import {
+  isContext,
+  ownProperty,
+  type Context,
+  type Value,
+} from '../../../../definitions/data/values/value.ts';
 import { isDefault, requestInvalid } from './camunda-request.ts';
 import { markOf, readTyped, writeTyped, type CamundaVariable } from './typed-values.ts';
 

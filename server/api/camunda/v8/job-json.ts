@@ -6,8 +6,8 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
-import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { clientIdOfTask } from '../shared/instance-ids.ts';
 import type { Definition } from './definitions.ts';

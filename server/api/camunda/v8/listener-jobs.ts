@@ -1,12 +1,12 @@
 /** The jobs of task listeners: what an activation says of the user task, and the `result` of a completion. */
 import { isUuid } from '../../../../base/new-id.ts';
+import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
+import type { Context } from '../../../../definitions/data/values/value.ts';
 import {
   CORRECTED_SETTINGS,
   LISTENER_HEADER,
   LISTENER_RESULT,
 } from '../../../../definitions/model/user-task.ts';
-import { parseExactJsonText } from '../../../../definitions/values/exact-json.ts';
-import type { Context } from '../../../../definitions/values/value.ts';
 import { corrected } from '../../../../engine/core/semantics/task-changes.ts';
 import { ElementFailure } from '../../../../engine/core/state/element-failure.ts';
 import type { TaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';

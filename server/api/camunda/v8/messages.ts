@@ -5,7 +5,7 @@
  *    module gets it first, by the rules of its channel.
  * M2 A publication with a `timeToLive` is delivered, kept or refused. One without is dropped if nobody waits, as in Camunda.
  * M3 `messageId` is the dedup key: while the message is buffered, and for `sutra.inbox.retention` once it is received.
- * M4 The correlation key travels as a header beside the variables (definitions/dialects/messages.ts).
+ * M4 The correlation key travels as a header beside the variables (definitions/vendors/messages.ts).
  * M5 The request needs the credentials of every receiver's channel that has `auth`, before anything is delivered.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
@@ -13,11 +13,11 @@ import { formatDuration } from '../../../../base/iso8601.ts';
 import { newId } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { traceOf } from '../../../../base/trace-context.ts';
-import { channelNameFault } from '../../../../definitions/bpmn/q-values.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { channelsOfMessage } from '../../../../definitions/model/package-model.ts';
 import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';
+import { channelNameFault } from '../../../../definitions/notations/bpmn/q-values.ts';
 import { LABEL } from '../../../../definitions/package/identity.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';

@@ -1,7 +1,7 @@
 /** Camunda 8's `process-instances` resource: search, state and cancellation. */
 import { EngineError } from '../../../../base/engine-error.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-import { ownProperty } from '../../../../definitions/values/value.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
+import { ownProperty } from '../../../../definitions/data/values/value.ts';
 import type { FoundInstance } from '../../../../engine/store/queries/compat-search.ts';
 import { UUID_PART } from '../../../../engine/store/queries/list.ts';
 import { jsonAnswer } from '../../http/answer.ts';

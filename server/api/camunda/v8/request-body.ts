@@ -9,8 +9,8 @@
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
-import type { Context } from '../../../../definitions/values/value.ts';
+import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
+import type { Context } from '../../../../definitions/data/values/value.ts';
 import { mendText } from '../../http/json-body.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { isJsonObject } from '../../http/parse-request.ts';

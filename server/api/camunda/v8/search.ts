@@ -1,6 +1,6 @@
 /** Makes the search of a Camunda 8 resource from a table of its filters and orders. The rows are those of `shared/lists`. */
 import { createHash } from 'node:crypto';
-import { parseZonedTime } from '../../../../definitions/time/calendar-text.ts';
+import { parseZonedTime } from '../../../../definitions/model/time/calendar-text.ts';
 import type {
   Cell,
   Condition,

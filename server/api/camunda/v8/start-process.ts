@@ -5,7 +5,7 @@
  * P2 With `awaitCompletion`, an error while waiting does not undo the start: the instance is not cancelled.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { Context } from '../../../../definitions/values/value.ts';
+import type { Context } from '../../../../definitions/data/values/value.ts';
 import type { Requester } from '../../../../engine/intake/process-starts.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';

@@ -1,12 +1,12 @@
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
+import type { Value } from '../../../../definitions/data/values/value.ts';
+import { parseZonedTime } from '../../../../definitions/model/time/calendar-text.ts';
 /** Camunda 8's `user-tasks` resource. Only open tasks exist, so every task is in the state `CREATED`. */
 import {
   CORRECTED_SETTINGS,
   isUserName,
   USER_TASK_SETTINGS,
 } from '../../../../definitions/model/user-task.ts';
-import { parseZonedTime } from '../../../../definitions/time/calendar-text.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-import type { Value } from '../../../../definitions/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type {
   UserTaskFilter,

@@ -1,5 +1,5 @@
 /** Camunda 8's `variables` resource. A value is its JSON text, and is never truncated. */
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { notFound } from '../shared/camunda-route.ts';
 import { findOne, isIn, type Criterion } from '../shared/lists/listing.ts';

@@ -1,8 +1,8 @@
 /** What an operation is asked to do: the body of its request, which is stored and parsed again for each step. */
 import { z } from 'zod';
-import { parseExactJsonText } from '../../../../definitions/values/exact-json.ts';
-import { isFeelNumber } from '../../../../definitions/values/number.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
+import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
 import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
 import type { Exchange } from '../../http/exchange.ts';

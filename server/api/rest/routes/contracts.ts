@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { invalidField, storageViolation } from '../../../../channels/pull/task-limits.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { TaskResolution } from '../../../../engine/ports/task-completion.ts';
 import { mustRaiseFormat } from '../../../../engine/store/format/format.ts';

@@ -1,8 +1,8 @@
 /** Routes that read and correct data store records. They need the admin key: a record may hold sensitive values. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
-import { encodeValue, parseWithValues } from '../../../../definitions/values/value-codec.ts';
-import type { Value } from '../../../../definitions/values/value.ts';
+import { encodeValue, parseWithValues } from '../../../../definitions/data/values/value-codec.ts';
+import type { Value } from '../../../../definitions/data/values/value.ts';
 import { MAX_ALIAS_LENGTH } from '../../../../engine/core/data/aliases.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';

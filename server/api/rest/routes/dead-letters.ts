@@ -2,9 +2,9 @@
 import { isUtf8 } from 'node:buffer';
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
-import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-import { parseWithValues } from '../../../../definitions/values/value-codec.ts';
+import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
+import { parseWithValues } from '../../../../definitions/data/values/value-codec.ts';
 import type { LetterCorrection } from '../../../../engine/intake/dead-letters.ts';
 import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
 import {

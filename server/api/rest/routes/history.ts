@@ -1,7 +1,7 @@
 /** The route for an instance's history, in either order. It also works after the instance has been deleted. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
-import { jsonSize } from '../../../../definitions/values/exact-json.ts';
+import { jsonSize } from '../../../../definitions/data/values/exact-json.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import {
   MAX_HISTORY_PAGE_BYTES,

@@ -2,9 +2,9 @@
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
-import type { ProcessDiagram } from '../../../../definitions/diagram/process-diagram.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import type { ProcessDiagram } from '../../../../definitions/package/diagram/process-diagram.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { countByElement, countLiveInstances } from '../../../../engine/store/queries/statistics.ts';
@@ -78,7 +78,8 @@ export const processRoutes: readonly RestRoute[] = [
     handle: async (call, services) => {
       const { model, process } = await requireProcess(services, call.params);
       // An engine that is never asked for a diagram does not load the layout library.
-      const { diagramOf, labelOf } = await import('../../../../definitions/diagram/process-diagram.ts');
+      const { diagramOf, labelOf } =
+        await import('../../../../definitions/package/diagram/process-diagram.ts');
       const diagram = await getOrAdd(diagrams, process, () => diagramOf(process, model.files));
       const elements = [...process.nodes.values()].map((node) => {
         const { id, kind, parentId, outgoing } = node;

@@ -1,7 +1,7 @@
 /** Routes that start or wake instances without a channel: by process id, by signal, and by evaluating conditions. */
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
-import type { Value } from '../../../../definitions/values/value.ts';
+import type { Value } from '../../../../definitions/data/values/value.ts';
 import { idempotencyKeyOf } from '../../../../engine/codec/dedup.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';

@@ -2,9 +2,9 @@
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
+import type { Value } from '../../../../definitions/data/values/value.ts';
 import { MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../../../../definitions/model/backoff.ts';
 import { isLabel, LABEL_RULE } from '../../../../definitions/package/identity.ts';
-import type { Value } from '../../../../definitions/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { orNull } from '../request-fields.ts';
 import { count, duration } from '../tasks/task-requests.ts';

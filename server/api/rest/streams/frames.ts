@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { streamError } from '../../../../channels/pull/streams/codes.ts';
-import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
+import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
 import { parseWith, type FieldError } from '../../http/parse-request.ts';
 import { list, object } from '../request-fields.ts';
 import { MAX_CHANNELS } from '../tasks/fetch-route.ts';

@@ -3,7 +3,7 @@ import { InvariantError } from '../../../../base/invariant-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import type { PushTasks, Stream } from '../../../../channels/pull/streams/stream.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { mendText } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';

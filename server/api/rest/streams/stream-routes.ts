@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { onFirstUse } from '../../../../base/load-package.ts';
 import { newId } from '../../../../base/new-id.ts';
 import { streamError } from '../../../../channels/pull/streams/codes.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { readInstance } from '../../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import type { Query } from '../../../../engine/store/streams/queries.ts';

@@ -1,7 +1,7 @@
 /** The routes for a lock that a worker holds: extend, unlock and progress. Every heartbeat is one of these calls. */
 import { z } from 'zod';
 import { invalidField } from '../../../../channels/pull/task-limits.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { HeldLock } from '../../../../engine/store/tasks/lock.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { invalidField, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import type { Failure, FailureOutcome } from '../../../../channels/pull/task-service.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import {
   FAILURE_KINDS,
   type TaskAnswer,

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { InvariantError } from '../../../../base/invariant-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import type { Limit, Violation } from '../../../../channels/pull/task-limits.ts';
-import { InexactJson, parseExactJsonText } from '../../../../definitions/values/exact-json.ts';
+import { InexactJson, parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
 import type { Log } from '../../../../engine/telemetry/observe.ts';
 import { problemOf } from '../../errors/problem.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { z } from 'zod';
 import { invalidField } from '../../../../channels/pull/task-limits.ts';
-import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { TaskCompletion } from '../../../../engine/ports/task-completion.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { base64, orNull } from '../request-fields.ts';

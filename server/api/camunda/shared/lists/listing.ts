@@ -6,7 +6,7 @@
  *    read too much is refused, never cut short. Without an order it stops reading when its page is full.
  */
 import { heapLimits } from '../../../../../base/heap-limits.ts';
-import { memorySize } from '../../../../../definitions/values/memory-size.ts';
+import { memorySize } from '../../../../../definitions/data/values/memory-size.ts';
 import { MAX_RUNS } from '../../../../../engine/core/semantics/loops.ts';
 import {
   incidentTable,

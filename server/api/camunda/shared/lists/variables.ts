@@ -3,8 +3,8 @@
  * Sensitive variables and those that hold their values are left out before any filter sees them.
  */
 import { createHash } from 'node:crypto';
-import { TYPE_TAG } from '../../../../../definitions/values/camunda-object.ts';
-import { ownProperty, type Value } from '../../../../../definitions/values/value.ts';
+import { TYPE_TAG } from '../../../../../definitions/data/values/camunda-object.ts';
+import { ownProperty, type Value } from '../../../../../definitions/data/values/value.ts';
 import type { FoundInstance } from '../../../../../engine/store/queries/compat-search.ts';
 import { activityInstanceIdOf } from '../active-elements.ts';
 import { insideInstances } from './listing.ts';

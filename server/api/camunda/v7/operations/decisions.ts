@@ -1,6 +1,6 @@
 /** The `decision-definition` routes: list deployed decisions and evaluate them. */
 import { EngineError } from '../../../../../base/engine-error.ts';
-import { Temporal, type Context, type Value } from '../../../../../definitions/values/value.ts';
+import { Temporal, type Context, type Value } from '../../../../../definitions/data/values/value.ts';
 import type { Scope } from '../../../../../engine/ports/scope.ts';
 import { jsonAnswer, type Answer } from '../../../http/answer.ts';
 import type { Services } from '../../../services.ts';

@@ -1,6 +1,6 @@
+import type { Context } from '../../../../../definitions/data/values/value.ts';
 /** Changes of a user task: its settings, its candidates, and the variables that it sees. */
 import { USER_TASK_SETTINGS, type UserTaskFacts } from '../../../../../definitions/model/user-task.ts';
-import type { Context } from '../../../../../definitions/values/value.ts';
 import { requirePlace } from '../../../../../engine/deployments/scope-checks.ts';
 import type { UserTaskRow } from '../../../../../engine/store/queries/user-tasks.ts';
 import type { BodyReader, Method } from '../../../http/route.ts';

@@ -1,6 +1,6 @@
+import type { Value } from '../../../../../definitions/data/values/value.ts';
 /** `variable-instance` for live instances, and `history/variable-instance` for ended ones too. Both have the last values. */
 import { hasBehaviour } from '../../../../../definitions/edition.ts';
-import type { Value } from '../../../../../definitions/values/value.ts';
 import type { Services } from '../../../services.ts';
 import { exists } from '../../shared/lists/listing.ts';
 import { variables, type FoundVariable } from '../../shared/lists/variables.ts';

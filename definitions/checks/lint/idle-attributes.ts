@@ -1,0 +1,152 @@
+/** Attributes and keys that are accepted and do nothing where they stand. An author who wrote a dedup key on a wait relies on it in vain. */
+import type { Finding, Place } from '../../../base/engine-error.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import {
+  messageTriggersOf,
+  startPointsOf,
+  type AliasDefinition,
+  type FlowNode,
+  type ProcessDefinition,
+  type ReplyDefinition,
+} from '../../model/model.ts';
+import type { PackageModel } from '../../model/package-model.ts';
+import { transportKindOf } from '../../notations/channels/transports.ts';
+import { warning, type LintCheck, type ProcessCheck } from './lint-check.ts';
+
+/** @param reasons false where one does not apply */
+function idleAt(place: Place, ...reasons: readonly (string | false)[]): readonly Finding[] {
+  return reasons.flatMap((reason) =>
+    reason === false ? [] : [warning('SUTRA.LINT.ATTRIBUTE_WITHOUT_EFFECT', place, reason)],
+  );
+}
+
+function repliesOf({ nodes }: ProcessDefinition): readonly ReplyDefinition[] {
+  return [...nodes.values()].flatMap((node) => ('reply' in node && node.reply !== null ? [node.reply] : []));
+}
+
+export const checkIdleAttributes: ProcessCheck = (process) => {
+  const startIds = new Set(startPointsOf(process).map(({ nodeId }) => nodeId));
+  const nodes = [...process.nodes.values()];
+  const aliasesAt = (isStart: boolean): readonly AliasDefinition[] =>
+    nodes
+      .flatMap((node) => (startIds.has(node.id) === isStart ? messageTriggersOf(node) : []))
+      .flatMap(({ aliases }) => aliases);
+  const atWaits = aliasesAt(false);
+  const multiNames = new Set(atWaits.flatMap(({ name, isMulti }) => (isMulti ? [name] : [])));
+  const startPlaces = new Set(aliasesAt(true).map(({ place }) => place));
+  const lent = new Set(atWaits.flatMap(({ place }) => (startPlaces.has(place) ? [place] : [])));
+  const typed = [...process.variables.values()].find(({ type }) => type !== null);
+  return [
+    ...nodes.flatMap((node) => idleAtSources(node, startIds.has(node.id), multiNames, lent)),
+    ...repliesOf(process).flatMap(({ place, hasContinue }) =>
+      idleAt(
+        place,
+        hasContinue === true &&
+          'The setting continue has no effect: a process always goes on after a reply; remove it',
+      ),
+    ),
+    ...idleAt(
+      process.place,
+      typed !== undefined &&
+        `The type of variable ${quoteText(typed.name)} has no effect, like that of any other; to check values, give their channel a schema`,
+    ),
+  ];
+};
+
+/**
+ * @param multiNames the aliases that are `multi` at a wait
+ * @param lent the places of the start's aliases that also find a wait without an alias of its own
+ */
+function idleAtSources(
+  node: FlowNode,
+  isStart: boolean,
+  multiNames: ReadonlySet<string>,
+  lent: ReadonlySet<Place>,
+): readonly Finding[] {
+  const isCall = node.kind === 'serviceTask' || node.kind === 'businessRuleTask';
+  // Behind an instantiating gateway, an element may both start and wait.
+  const isOnlyStart = isStart && node.kind === 'startEvent';
+  return messageTriggersOf(node).flatMap(({ source, aliases }) => [
+    ...idleAt(
+      source.place,
+      source.dataClass !== null &&
+        'The setting dataClass has no effect; to hide a value, declare its variable sensitive',
+      !isStart &&
+        source.dedupKey !== null &&
+        'The setting dedupKey has an effect only where a process starts; write dedup-key on the channel',
+      !isStart &&
+        source.ack !== null &&
+        'The setting ack has an effect only where a process starts; write ack-mode on the channel',
+      isCall &&
+        source.mergesPayload &&
+        'The setting merge has no effect on a call: without q:output, the properties of an answer always become variables',
+    ),
+    ...aliases
+      .filter(({ place }) => !lent.has(place))
+      .flatMap(({ place, name, onConflict, isUnique, isMulti, messageExpression }) =>
+        idleAt(
+          place,
+          onConflict === 'correlate' &&
+            !(isStart && isUnique) &&
+            'The setting onConflict has an effect only on a unique alias where a process starts',
+          isOnlyStart &&
+            isMulti &&
+            !multiNames.has(name) &&
+            'The setting multi has no effect at a start; write it where the process waits',
+          isOnlyStart &&
+            messageExpression !== null &&
+            'The setting message has no effect at a start; write it where the process waits',
+        ),
+      ),
+  ]);
+}
+
+/** What only the channels and the processes together show. */
+export const checkIdleKeys: LintCheck = (model) => {
+  const processes = [...model.processes.values()];
+  const starting = new Set(
+    processes
+      .flatMap(startPointsOf)
+      .flatMap(({ event }) => (event.kind === 'message' ? event.source.channel : [])),
+  );
+  return [
+    ...[...model.channels.values()].flatMap(({ name, place, isBroadcast, maxConcurrentInstances }) => {
+      const reason = `has no effect, because no process starts on channel ${quoteText(name)}; remove it`;
+      return starting.has(name)
+        ? []
+        : idleAt(
+            place,
+            isBroadcast && `The key broadcast ${reason}`,
+            maxConcurrentInstances !== null && `The key max-concurrent-instances ${reason}`,
+          );
+    }),
+    ...processes.flatMap((process) => idleReplies(process, model)),
+  ];
+};
+
+function idleReplies(process: ProcessDefinition, { channels }: PackageModel): readonly Finding[] {
+  const points = startPointsOf(process);
+  const sources = points.flatMap(({ event }) => (event.kind === 'message' ? [event.source] : []));
+  const canReply = (name: string): boolean => transportKindOf(channels.get(name))?.canReply !== false;
+  const isAwaited = sources.some(
+    ({ channel, ack }) => canReply(channel) && (ack ?? channels.get(channel)?.ackMode) !== 'on-persist',
+  );
+  // A process with another kind of start may be called by one whose sender waits.
+  const isUnheard = process.start.length === 0 && sources.length === points.length && !isAwaited;
+  return [
+    ...sources.flatMap(({ place, channel, ack }) =>
+      idleAt(
+        place,
+        ack === 'on-complete' &&
+          !canReply(channel) &&
+          `The setting ack has no effect, because no sender on channel ${quoteText(channel)} waits for an answer; remove it`,
+      ),
+    ),
+    ...(isUnheard ? repliesOf(process) : []).flatMap(({ place }) =>
+      idleAt(
+        place,
+        'This reply has no effect, because no sender waits for it; start the process on an HTTP or broker channel with ack-mode: on-complete',
+      ),
+    ),
+  ];
+}

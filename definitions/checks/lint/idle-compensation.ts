@@ -1,0 +1,164 @@
+/** Compensation that does nothing: a throw event with nothing to undo, and handlers that no event runs. */
+import { enclosingIdsOf, type CompensationThrow } from '../../model/compensation.ts';
+import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import { Concurrency } from './concurrency.ts';
+import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
+import { flowsOf, scopesOf, thatReach, type ScopeGraph } from './scope-graph.ts';
+
+export const checkCompensation: ProcessCheck = (process) => {
+  const nodes = [...process.nodes.values()];
+  if (
+    !nodes.some((node) => resultsOf(node).some(({ kind }) => kind === 'compensation' || kind === 'cancel'))
+  ) {
+    return nodes.filter(catchesCompensation).map(({ place }) => {
+      const message =
+        'This compensation never runs, because the process never asks for it; add a compensation throw event where a failure is handled';
+      return warning('SUTRA.LINT.COMPENSATION_NEVER_RUNS', place, message);
+    });
+  }
+  const reach = new Reach(process);
+  return nodes.flatMap((node) =>
+    resultsOf(node).flatMap((result) => {
+      if (result.kind !== 'compensation' || reach.findsSomething(node, result)) return [];
+      const remedy =
+        result.nested === undefined && node.incoming.length > 0 && reach.isAfterInterruption(node)
+          ? 'an interrupted sub-process is not compensated, so throw from an event sub-process inside it'
+          : 'move it after the work that it should undo, in the same scope';
+      const message = `${labelOf(node)} undoes nothing: nothing that it reaches and that can be compensated has finished by then; ${remedy}`;
+      return [warning('SUTRA.LINT.COMPENSATION_EMPTY', node.place, message)];
+    }),
+  );
+};
+
+/** Follows the rules of the core, and says "nothing" only when that holds for every run. */
+class Reach {
+  readonly #process: ProcessDefinition;
+  readonly #scopes: ReadonlyMap<string, ScopeGraph>;
+  readonly #concurrency = new Map<string, Concurrency | null>();
+
+  constructor(process: ProcessDefinition) {
+    this.#process = process;
+    this.#scopes = new Map(scopesOf(process).map((scope) => [scope.id, scope]));
+  }
+
+  findsSomething(thrower: FlowNode, thrown: CompensationThrow): boolean {
+    const lastId = this.#outermostScopeId(thrower, thrown);
+    let isPastLast = false;
+    for (
+      let at: FlowNode | undefined = thrower;
+      at !== undefined;
+      at = this.#process.nodes.get(at.parentId)
+    ) {
+      if (isPastLast && !isEventSubProcess(at)) break;
+      if (this.#findsInScope(at, thrown)) return true;
+      isPastLast ||= at.parentId === lastId;
+    }
+    return false;
+  }
+
+  /** Whether the boundary event of a sub-process with compensation inside leads to the node. */
+  isAfterInterruption(at: FlowNode): boolean {
+    const scope = this.#scopes.get(at.parentId);
+    return [...(scope === undefined ? [] : thatReach(scope, [at.id]))].some((id) => {
+      const node = this.#process.nodes.get(id);
+      const host = node?.kind === 'boundaryEvent' ? this.#process.nodes.get(node.attachedToId) : undefined;
+      return host !== undefined && this.#childrenOf(host).some((child) => this.#leavesRecord(child, null));
+    });
+  }
+
+  #outermostScopeId({ id, parentId }: FlowNode, { activityId, nested }: CompensationThrow): string {
+    if (nested === undefined) return parentId;
+    const around = enclosingIdsOf(this.#process, activityId ?? nested.insideIds.at(-1) ?? id);
+    return enclosingIdsOf(this.#process, id).find((scopeId) => around.includes(scopeId)) ?? parentId;
+  }
+
+  /** @param at the throw event, or the sub-process of this scope that contains it */
+  #findsInScope(at: FlowNode, { activityId, nested }: CompensationThrow): boolean {
+    const scope = this.#scopes.get(at.parentId);
+    if (scope === undefined) return true;
+    const before = thatReach(scope, [at.id]);
+    return [...scope.nodes.values()].some((node) => {
+      const isInside = nested !== undefined && this.#leavesRecordEarly(node, activityId);
+      if (!isInside && !this.#leavesRecord(node, activityId)) return false;
+      if (isInside && before.has(node.id)) return true;
+      const isBefore = flowsOf(this.#process, node.outgoing).some(({ targetId }) => before.has(targetId));
+      return isBefore || this.#mayRunBeside(scope, node, at);
+    });
+  }
+
+  #mayRunBeside(scope: ScopeGraph, node: FlowNode, at: FlowNode): boolean {
+    if (scope.isAdHoc || at.incoming.length === 0 || node.outgoing.length === 0) return true;
+    if (!this.#concurrency.has(scope.id)) this.#concurrency.set(scope.id, Concurrency.of(scope));
+    const concurrency = this.#concurrency.get(scope.id) ?? null;
+    return node.outgoing.some((one) =>
+      at.incoming.some((other) => concurrency?.areConcurrent(one, other) ?? true),
+    );
+  }
+
+  /** Whether the node, once completed, leaves something of `activityId` (null: of anything) to undo. */
+  #leavesRecord(node: FlowNode, activityId: string | null): boolean {
+    const wantedId = activityId === node.id ? null : activityId;
+    // A handler on a sub-process takes the place of the handlers inside.
+    if (this.#hasHandler(node)) return wantedId === null;
+    return this.#childrenOf(node).some(
+      (child) => this.#leavesRecord(child, wantedId) || this.#leavesRecordEarly(child, wantedId),
+    );
+  }
+
+  /** The same for a sub-process that still runs or was interrupted. */
+  #leavesRecordEarly(node: FlowNode, activityId: string | null): boolean {
+    const wantedId = activityId === node.id ? null : activityId;
+    const children = this.#childrenOf(node);
+    const isSequence = isActivity(node) && node.loop === null && !children.some(startsBranch);
+    return children.some(
+      (child) =>
+        this.#leavesRecordEarly(child, wantedId) ||
+        (this.#leavesRecord(child, wantedId) && !(isSequence && this.#isLast(child))),
+    );
+  }
+
+  /** Whether only the end of its scope comes after the node. */
+  #isLast(node: FlowNode): boolean {
+    if (isActivity(node) && node.boundaryEventIds.length > (this.#hasHandler(node) ? 1 : 0)) return false;
+    return flowsOf(this.#process, node.outgoing).every(({ targetId }) => {
+      const next = this.#process.nodes.get(targetId);
+      return next?.kind === 'endEvent' && next.results.length === 0;
+    });
+  }
+
+  #hasHandler(node: FlowNode): boolean {
+    if (!isActivity(node)) return false;
+    const events = node.boundaryEventIds.flatMap((id) => this.#process.nodes.get(id) ?? []);
+    const starts = this.#childrenOf(node)
+      .filter(isEventSubProcess)
+      .flatMap((each) => this.#childrenOf(each));
+    return (
+      events.some(catchesCompensation) ||
+      starts.some((each) => each.kind === 'startEvent' && catchesCompensation(each))
+    );
+  }
+
+  #childrenOf(node: FlowNode): readonly FlowNode[] {
+    return node.kind === 'subProcess' ? node.children.flatMap((id) => this.#process.nodes.get(id) ?? []) : [];
+  }
+}
+
+function resultsOf(node: FlowNode): Extract<FlowNode, { kind: 'endEvent' }>['results'] {
+  return node.kind === 'endEvent' || node.kind === 'intermediateThrowEvent' ? node.results : [];
+}
+
+function catchesCompensation(node: FlowNode): boolean {
+  return 'triggers' in node && node.triggers.some(({ kind }) => kind === 'compensation');
+}
+
+function isEventSubProcess(node: FlowNode): boolean {
+  return node.kind === 'subProcess' && node.variant.kind === 'event';
+}
+
+/** Whether the node may put a second token into its scope. */
+function startsBranch(node: FlowNode): boolean {
+  if (node.kind === 'boundaryEvent') return !node.isInterrupting && !catchesCompensation(node);
+  if (node.kind === 'exclusiveGateway' || node.kind === 'eventBasedGateway') return false;
+  if (isActivity(node) && node.incoming.length === 0) return !node.isForCompensation;
+  return node.outgoing.length > 1;
+}

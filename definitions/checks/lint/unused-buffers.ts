@@ -1,0 +1,27 @@
+/** Channels with a `buffer` on which nothing waits. A start event takes its message at once, and needs no buffer. */
+import { quoteText } from '../../../base/quote-text.ts';
+import { messageTriggersOf } from '../../model/model.ts';
+import { messageWaitsOf } from './channel-uses.ts';
+import { warning, type LintCheck } from './lint-check.ts';
+
+export const checkUnusedBuffers: LintCheck = ({ channels, processes }) => {
+  const waitedOn = new Set<string>();
+  for (const process of processes.values()) {
+    const starts = new Set(messageWaitsOf(process).flatMap(({ node, isStart }) => (isStart ? [node] : [])));
+    for (const node of process.nodes.values()) {
+      if (!starts.has(node)) for (const { source } of messageTriggersOf(node)) waitedOn.add(source.channel);
+      // A call that has an alias can be answered early, on its own channel.
+      const isCall = node.kind === 'serviceTask' || node.kind === 'businessRuleTask';
+      if (isCall && node.implementation.kind === 'channel') waitedOn.add(node.implementation.channel);
+    }
+  }
+  return [...channels.values()]
+    .filter(({ name, bufferMs }) => bufferMs !== undefined && !waitedOn.has(name))
+    .map(({ name, place }) =>
+      warning(
+        'SUTRA.LINT.BUFFER_UNUSED',
+        place,
+        `No model waits for a message on channel ${quoteText(name)}, so its buffer is never used; remove it`,
+      ),
+    );
+};

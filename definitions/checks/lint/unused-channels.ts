@@ -1,0 +1,26 @@
+/**
+ * Channels of channels.yaml that no model uses.
+ *
+ * Where the data say to which channel is sent, any channel that takes messages out may be meant.
+ */
+import { quoteText } from '../../../base/quote-text.ts';
+import { channelUsesOf } from './channel-uses.ts';
+import { warning, type LintCheck } from './lint-check.ts';
+
+export const checkUnusedChannels: LintCheck = (model) => {
+  // The channels of a package without a model are for jobs.
+  if (model.processes.size + model.decisions.models.length === 0) return [];
+  const { told, asked, taken, isOpen } = channelUsesOf(model);
+  return [...model.channels.values()]
+    .filter(({ name, direction }) => {
+      if (told.has(name) || asked.has(name) || taken.has(name)) return false;
+      return direction === 'inbound' || !isOpen;
+    })
+    .map(({ name, place }) =>
+      warning(
+        'SUTRA.LINT.CHANNEL_UNUSED',
+        place,
+        `No model uses channel ${quoteText(name)}; let a process receive from it, send to it or call it, or remove it`,
+      ),
+    );
+};

@@ -1,0 +1,72 @@
+/** What a JSON Schema says about types. CSV and XML have only text, and need it to tell numbers, booleans and lists. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+
+type Schema = Readonly<Record<string, unknown>>;
+
+function isSchema(value: unknown): value is Schema {
+  return typeof value === 'object' && value !== null;
+}
+
+export class Shape {
+  /** Says nothing. */
+  static readonly any = new Shape(null, []);
+
+  /** The names of the declared properties, in their order. */
+  readonly names: readonly string[];
+  readonly #root: unknown;
+  /** The schemas that apply here, with those behind `$ref`, `allOf`, `anyOf` and `oneOf`. */
+  readonly #parts = new Set<Schema>();
+  readonly #types: ReadonlySet<unknown>;
+  readonly #properties = new Map<string, Shape>();
+  #items: Shape | undefined;
+
+  /** @param names their order, where that of an object's keys will not do: it puts numbers first */
+  constructor(root: unknown, schemas: readonly unknown[] = [root], names?: readonly string[]) {
+    this.#root = root;
+    for (const schema of schemas.filter(isSchema)) this.#parts.add(schema);
+    // The iterator of a set also visits what is added meanwhile.
+    for (const { $ref, allOf, anyOf, oneOf } of this.#parts) {
+      for (const inner of [referred(root, $ref), allOf, anyOf, oneOf].flat().filter(isSchema))
+        this.#parts.add(inner);
+    }
+    this.#types = new Set(this.#under('type').flat());
+    this.names = names ?? [
+      ...new Set(
+        this.#under('properties')
+          .filter(isSchema)
+          .flatMap((each) => Object.keys(each)),
+      ),
+    ];
+  }
+
+  is(type: 'array' | 'boolean' | 'null' | 'number' | 'object' | 'string'): boolean {
+    return this.#types.has(type) || (type === 'number' && this.#types.has('integer'));
+  }
+
+  get items(): Shape {
+    return (this.#items ??= new Shape(this.#root, this.#under('items')));
+  }
+
+  property(name: string): Shape {
+    if (!this.names.includes(name)) return Shape.any;
+    const schemas = (): unknown[] =>
+      this.#under('properties')
+        .filter(isSchema)
+        .map((each) => each[name]);
+    return getOrAdd(this.#properties, name, () => new Shape(this.#root, schemas()));
+  }
+
+  #under(keyword: string): unknown[] {
+    return [...this.#parts].map((part) => part[keyword]);
+  }
+}
+
+/** Follows a JSON pointer within the file. */
+function referred(root: unknown, reference: unknown): unknown {
+  if (typeof reference !== 'string' || !reference.startsWith('#')) return null;
+  const steps = reference
+    .split('/')
+    .slice(1)
+    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+  return steps.reduce((found, step) => (isSchema(found) ? found[step] : null), root);
+}

@@ -1,0 +1,52 @@
+/**
+ * Bytes of an XML file to a document, or to the faults that keep it from being one.
+ *
+ * X1 It never throws for bad input; what it cannot read, it reports with code, line and column.
+ * X2 Prefixes carry no meaning: every name is a namespace and a local name.
+ */
+import type { Finding } from '../../../base/engine-error.ts';
+import { runAtOnce, type Steps } from '../../../base/steps.ts';
+import type { PackageFile } from '../../package-file.ts';
+import { xmlBounds } from './bounds.ts';
+import { decodeXmlBytes, type XmlFault } from './decode-bytes.ts';
+import { ParsedXmlDocument, type XmlDocument } from './document.ts';
+import { LineIndex } from './line-index.ts';
+import { TreeBuilder, type IsCollapsed } from './tree-builder.ts';
+import { checkWellFormed } from './well-formed.ts';
+
+export type { IsCollapsed };
+
+export type XmlResult =
+  | { readonly document: XmlDocument; readonly findings: readonly [] }
+  | { readonly document: null; readonly findings: readonly Finding[] };
+
+/**
+ * Reads one file of a package. `document` is null if and only if there are findings. `isCollapsed` is asked with the
+ * namespace of an element and one of its attributes. Default: every value is as it was written.
+ */
+export function readXml(file: PackageFile, isCollapsed: IsCollapsed = () => false): XmlResult {
+  return runAtOnce(xmlSteps(file, isCollapsed));
+}
+
+export function* xmlSteps(file: PackageFile, isCollapsed: IsCollapsed): Steps<XmlResult> {
+  const { path, content } = file;
+  if (content.byteLength > xmlBounds.maxBytes) {
+    const message = `the file has ${content.byteLength} bytes, the limit is ${xmlBounds.maxBytes}`;
+    return refuse([{ code: 'SUTRA.XML.TOO_LARGE', message, place: { file: path, line: 1, column: 1 } }]);
+  }
+  const decoded = decodeXmlBytes(content, path);
+  if (!decoded.ok) {
+    return refuse([decoded.fault]);
+  }
+  const lines = new LineIndex(decoded.text);
+  const tree = new TreeBuilder(isCollapsed);
+  const faults = yield* checkWellFormed(decoded.text, path, lines, tree);
+  if (faults.length > 0 || tree.root === null) {
+    return refuse(faults);
+  }
+  return { document: new ParsedXmlDocument(path, tree.root, decoded.text, lines), findings: [] };
+}
+
+function refuse(faults: readonly XmlFault[]): XmlResult {
+  return { document: null, findings: faults.map((fault) => ({ ...fault, severity: 'error' })) };
+}

@@ -1,0 +1,126 @@
+import { expressionsIn } from '../../checks/lint/variable-reads.ts';
+import { writesOf } from '../../checks/lint/variable-writes.ts';
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+/** What a process means without saying it at each element: the key of its waits, and variables that no element declares. */
+import { compileExpression, type CompiledExpression } from '../../feel.ts';
+import { enclosingIdsOf } from '../../model/compensation.ts';
+import { MESSAGE_VARIABLES, type MessageVariable } from '../../model/messaging.ts';
+import {
+  messageTriggersOf,
+  type AliasDefinition,
+  type FlowNode,
+  type ProcessDefinition,
+  type SubProcess,
+} from '../../model/model.ts';
+import type { GraphDraft } from './graph.ts';
+import { hasOrKeeps, qChild, type ReadContext } from './read/context.ts';
+
+/** An alias that gives null stands for the value that the instance has registered under its name. */
+const REGISTERED = compileExpression('null');
+
+export function withImplied(
+  context: ReadContext,
+  element: XmlElement,
+  graph: GraphDraft,
+  process: ProcessDefinition,
+): ProcessDefinition {
+  const alias = startAliasOf(process);
+  const declared = new Set(
+    qChild(element, 'variables')?.children.map((variable) => attributeOf(variable, 'name')),
+  );
+  const [nodes, variables] = [new Map(process.nodes), new Map(process.variables)];
+  for (const node of process.nodes.values()) {
+    const site = graph.nodes.get(node.id)?.element ?? element;
+    if (node.kind === 'subProcess') {
+      const shared = [...node.variables].filter(([name]) =>
+        isShared(context, graph, process, node, name, declared.has(name)),
+      );
+      if (
+        shared.length === 0 ||
+        !hasOrKeeps(context, site, 'declared-data-objects', 'its data objects are gone after it')
+      )
+        continue;
+      for (const [name, declaration] of shared) variables.set(name, variables.get(name) ?? declaration);
+      const own = [...node.variables].filter(([name]) => !shared.some(([other]) => other === name));
+      nodes.set(node.id, Object.freeze({ ...node, variables: new Map(own) }));
+    } else if (alias !== null && lacksAlias(process, node)) {
+      if (hasOrKeeps(context, site, 'start-aliases', 'the alias of the start event does not find this wait'))
+        nodes.set(node.id, Object.freeze(withAlias(node, alias)));
+    }
+  }
+  const messageVariables = messageVariablesOf(process, context.isOriginalFormat);
+  return { ...process, nodes, variables, ...(messageVariables.length > 0 && { messageVariables }) };
+}
+
+function startAliasOf({ id, nodes }: ProcessDefinition): AliasDefinition | null {
+  const starts = [...nodes.values()].filter(({ kind, parentId }) => kind === 'startEvent' && parentId === id);
+  for (const { source, aliases } of starts.flatMap(messageTriggersOf)) {
+    const alias = aliases.find(({ onConflict }) => onConflict === 'correlate');
+    if (alias === undefined) continue;
+    const own = alias.messageExpression ?? alias.expression;
+    const evaluate: CompiledExpression['evaluate'] = (lookup, turn) =>
+      own.evaluate((name) => lookup(name === source.variable ? 'payload' : name), turn);
+    return { ...alias, expression: REGISTERED, messageExpression: { ...own, evaluate } };
+  }
+  return null;
+}
+
+/** The answer of a call has the key of its request. */
+function lacksAlias({ id }: ProcessDefinition, node: FlowNode): boolean {
+  const isStart =
+    (node.kind === 'startEvent' && node.parentId === id) ||
+    (node.kind === 'receiveTask' && node.instantiates);
+  return (
+    !isStart &&
+    !('implementation' in node) &&
+    messageTriggersOf(node).some(({ aliases }) => aliases.length === 0)
+  );
+}
+
+function withAlias(node: FlowNode, alias: AliasDefinition): FlowNode {
+  if (node.kind === 'receiveTask' || node.kind === 'userTask') return { ...node, aliases: [alias] };
+  if (!('triggers' in node)) return node;
+  const triggers = node.triggers.map((each) =>
+    each.kind === 'message' && each.aliases.length === 0 ? { ...each, aliases: [alias] } : each,
+  );
+  return { ...node, triggers };
+}
+
+/**
+ * Whether a variable of a sub-process is the process's own. In the original format all are. Otherwise it is one that
+ * `q:variables` declares too, and that would be null for ever outside. Runs side by side always keep theirs.
+ */
+function isShared(
+  context: ReadContext,
+  graph: GraphDraft,
+  process: ProcessDefinition,
+  { id, loop }: SubProcess,
+  name: string,
+  isDeclared: boolean,
+): boolean {
+  if (loop?.kind === 'multiInstance' && !loop.isSequential) return false;
+  if (context.isOriginalFormat) return true;
+  if (!isDeclared || process.start.length > 0) return false;
+  return [...process.nodes.values()].every((node) => {
+    const { before, after, isOpen } = writesOf(node);
+    return (
+      enclosingIdsOf(graph, node.id).includes(id) ||
+      !(isOpen || before.includes(name) || after.includes(name))
+    );
+  });
+}
+
+/** They are kept only if something reads them: a template, or in the original format any expression. */
+function messageVariablesOf(
+  { nodes, flows }: ProcessDefinition,
+  isOriginalFormat: boolean,
+): readonly MessageVariable[] {
+  const readers = isOriginalFormat
+    ? [...nodes.values(), ...flows.values()].flatMap(expressionsIn)
+    : [...nodes.values()].flatMap((node) =>
+        node.kind === 'serviceTask' && node.implementation.kind === 'template'
+          ? [node.implementation.template]
+          : [],
+      );
+  return MESSAGE_VARIABLES.filter((name) => readers.some(({ names }) => names.includes(name)));
+}

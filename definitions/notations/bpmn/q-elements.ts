@@ -1,0 +1,317 @@
+/**
+ * The q: vocabulary as a table: every element, where it stands, its attributes and their types.
+ *
+ * Q1 What is not in this table does not exist, and a file that uses it is refused.
+ * Q2 What is in it and is not executed is refused with its own code, never ignored.
+ */
+import { USER_TASK_SETTING_NAMES } from '../../model/user-task.ts';
+
+export type QAttributeKind =
+  /** Any text that is not blank. */
+  | 'text'
+  /** The name of a process variable. */
+  | 'variable'
+  /** The name of a channel. */
+  | 'channel'
+  | 'header-name'
+  | 'media-type'
+  | 'boolean'
+  /** FEEL; compiled where it is read. */
+  | 'expression'
+  /** A value, or FEEL after `=`; checked where it is read. */
+  | 'setting'
+  /** ISO-8601, longer than nothing. */
+  | 'duration'
+  | 'positive-integer'
+  /** A decimal number of at least 1. */
+  | 'coefficient'
+  | 'on-conflict'
+  | 'on-validation'
+  | 'reply-mode'
+  | 'on-no-match'
+  | 'binding'
+  | 'result-form'
+  | 'all-or-none'
+  | 'ack';
+
+export interface QAttributeRow {
+  readonly kind: QAttributeKind;
+  readonly isRequired: boolean;
+  readonly isExecuted: boolean;
+  /** The only BPMN elements on which it means something; null: wherever its element may stand. */
+  readonly owners: readonly string[] | null;
+}
+
+export interface QElementRow {
+  readonly isExecuted: boolean;
+  /** BPMN elements whose extensionElements it may stand in; null: any. */
+  readonly owners: readonly string[] | null;
+  /** q elements it may stand in. */
+  readonly parents: readonly string[];
+  /** BPMN elements on which it may stand more than once. */
+  readonly repeatableOn: readonly string[] | 'all';
+  /** Null: not examined. */
+  readonly attributes: Readonly<Record<string, QAttributeRow>> | null;
+  /** Pairs that exclude each other. */
+  readonly exclusive: readonly (readonly [string, string])[];
+}
+
+function required(kind: QAttributeKind): QAttributeRow {
+  return { kind, isRequired: true, isExecuted: true, owners: null };
+}
+
+function optional(kind: QAttributeKind): QAttributeRow {
+  return { kind, isRequired: false, isExecuted: true, owners: null };
+}
+
+function later(kind: QAttributeKind): QAttributeRow {
+  return { kind, isRequired: false, isExecuted: false, owners: null };
+}
+
+const ROW: QElementRow = {
+  isExecuted: true,
+  owners: [],
+  parents: [],
+  repeatableOn: [],
+  attributes: {},
+  exclusive: [],
+};
+
+/** Of a later issue, with contents of its own. */
+const UNREAD: QElementRow = {
+  ...ROW,
+  isExecuted: false,
+  owners: null,
+  repeatableOn: 'all',
+  attributes: null,
+};
+
+/** Tasks that call: whatever decides is reached as whatever works. */
+const CALLS = ['serviceTask', 'businessRuleTask'];
+const CATCHES = ['startEvent', 'intermediateCatchEvent', 'boundaryEvent'];
+const THROWS = ['intermediateThrowEvent', 'endEvent'];
+/** An event with several definitions gives each its own: readers refuse what is on the wrong one. */
+const MESSAGE = 'messageEventDefinition';
+const SIGNAL = 'signalEventDefinition';
+const WAITS = [...CATCHES, MESSAGE, 'receiveTask', 'userTask', ...CALLS];
+const TASKS = [...CALLS, 'sendTask', 'receiveTask', 'userTask', 'scriptTask', 'task', 'manualTask'];
+
+/** For the messages of a `q:source`, in it or beside it; on the process, for all that have none of their own. */
+const RULE: QElementRow = { ...ROW, owners: ['process', ...WAITS], parents: ['source'] };
+
+export const qElements: Readonly<Record<string, QElementRow>> = {
+  source: {
+    ...ROW,
+    owners: WAITS,
+    attributes: {
+      channel: required('channel'),
+      name: optional('variable'),
+      merge: optional('boolean'),
+      messageTypeValue: optional('text'),
+      messageTypePattern: optional('text'),
+      dedupKey: optional('expression'),
+      ack: optional('ack'),
+      dataClass: optional('text'),
+    },
+    exclusive: [
+      ['messageTypeValue', 'messageTypePattern'],
+      ['name', 'merge'],
+    ],
+  },
+  alias: {
+    ...ROW,
+    owners: WAITS,
+    repeatableOn: 'all',
+    attributes: {
+      name: required('text'),
+      expression: required('expression'),
+      message: optional('expression'),
+      unique: optional('boolean'),
+      onConflict: optional('on-conflict'),
+      multi: optional('boolean'),
+    },
+  },
+  send: {
+    ...ROW,
+    owners: [...THROWS, MESSAGE, 'sendTask', 'serviceTask'],
+    attributes: {
+      channel: optional('channel'),
+      destination: optional('expression'),
+      contentType: optional('media-type'),
+      body: optional('expression'),
+    },
+    exclusive: [['channel', 'destination']],
+  },
+  reply: {
+    ...ROW,
+    owners: [...TASKS, 'callActivity', ...THROWS],
+    attributes: {
+      contentType: optional('media-type'),
+      body: optional('expression'),
+      continue: optional('boolean'),
+      mode: optional('reply-mode'),
+    },
+  },
+  header: {
+    ...ROW,
+    owners: CALLS,
+    parents: ['send', 'reply'],
+    repeatableOn: 'all',
+    attributes: { name: required('header-name'), value: required('expression') },
+  },
+  param: {
+    ...ROW,
+    owners: [...CALLS, 'callActivity'],
+    repeatableOn: 'all',
+    attributes: { name: required('text'), expression: required('expression') },
+  },
+  output: {
+    ...ROW,
+    owners: [...CALLS, 'scriptTask', 'callActivity', ...CATCHES, SIGNAL],
+    repeatableOn: ['callActivity'],
+    attributes: {
+      variable: required('variable'),
+      expression: { ...optional('expression'), owners: ['callActivity'] },
+    },
+  },
+  signal: { ...ROW, owners: [...THROWS, SIGNAL], attributes: { body: required('expression') } },
+  loop: {
+    ...ROW,
+    owners: ['multiInstanceLoopCharacteristics'],
+    attributes: {
+      collection: optional('expression'),
+      item: optional('variable'),
+      output: optional('variable'),
+      outputItem: optional('variable'),
+    },
+  },
+  call: {
+    ...ROW,
+    owners: ['callActivity', 'businessRuleTask'],
+    attributes: {
+      binding: optional('binding'),
+      version: optional('expression'),
+      versionTag: optional('expression'),
+      input: { ...optional('all-or-none'), owners: ['callActivity'] },
+      output: { ...optional('all-or-none'), owners: ['callActivity'] },
+      result: { ...optional('result-form'), owners: ['businessRuleTask'] },
+    },
+  },
+  userTask: {
+    ...ROW,
+    owners: ['userTask'],
+    attributes: {
+      ...Object.fromEntries(USER_TASK_SETTING_NAMES.map((name) => [name, optional('setting')])),
+      form: optional('text'),
+    },
+    exclusive: [['form', 'formKey']],
+  },
+  local: { ...ROW, owners: [...TASKS, 'callActivity'] },
+  caught: {
+    ...ROW,
+    owners: ['errorEventDefinition', 'escalationEventDefinition'],
+    attributes: {
+      code: optional('variable'),
+      message: { ...optional('variable'), owners: ['errorEventDefinition'] },
+    },
+  },
+  throw: {
+    ...ROW,
+    owners: CALLS,
+    repeatableOn: 'all',
+    attributes: { code: required('text'), when: required('expression') },
+  },
+  compensate: {
+    ...ROW,
+    owners: ['compensateEventDefinition'],
+    attributes: { inside: optional('text'), keep: optional('text') },
+  },
+  timeout: { ...ROW, owners: CALLS, attributes: { duration: required('duration') } },
+  variables: { ...ROW, owners: ['process'] },
+  variable: {
+    ...ROW,
+    parents: ['variables'],
+    repeatableOn: 'all',
+    attributes: {
+      name: required('variable'),
+      type: optional('text'),
+      schema: later('text'),
+      source: later('text'),
+      transient: optional('boolean'),
+      sensitive: optional('boolean'),
+      subjectKey: optional('boolean'),
+    },
+  },
+  retry: {
+    ...ROW,
+    owners: CALLS,
+    attributes: {
+      // The task's policy, whose values are checked where they are read. It shares `maxDelay` with the call's.
+      preset: optional('text'),
+      attempts: optional('text'),
+      delay: optional('text'),
+      multiplier: optional('text'),
+      jitter: optional('text'),
+      maxAttempts: optional('positive-integer'),
+      initialDelay: optional('duration'),
+      backoffCoefficient: optional('coefficient'),
+      maxDelay: optional('duration'),
+      nonRetryableCodes: optional('text'),
+    },
+  },
+  store: {
+    ...ROW,
+    owners: ['dataStoreReference'],
+    attributes: {
+      key: required('expression'),
+      forUpdate: optional('boolean'),
+      field: optional('text'),
+      expect: optional('expression'),
+    },
+  },
+  dispatch: {
+    ...ROW,
+    owners: ['callActivity'],
+    attributes: { default: optional('text'), onNoMatch: optional('on-no-match') },
+    exclusive: [['default', 'onNoMatch']],
+  },
+  case: {
+    ...ROW,
+    parents: ['dispatch'],
+    repeatableOn: 'all',
+    attributes: { when: required('expression'), calledElement: required('text') },
+  },
+  audit: {
+    ...ROW,
+    owners: [
+      'process',
+      ...CATCHES,
+      ...THROWS,
+      ...TASKS,
+      ...['callActivity', 'subProcess', 'transaction', 'adHocSubProcess'],
+    ],
+    attributes: { payload: required('boolean') },
+  },
+  validators: RULE,
+  complexValidator: {
+    ...ROW,
+    parents: ['validators'],
+    repeatableOn: 'all',
+    attributes: { source: required('text') },
+  },
+  simpleValidator: UNREAD,
+  redactors: RULE,
+  redactor: { ...ROW, parents: ['redactors'], repeatableOn: 'all', attributes: { ref: required('text') } },
+  onValidation: { ...RULE, attributes: { mode: required('on-validation'), errorCode: optional('text') } },
+  process: UNREAD,
+  coverage: {
+    ...ROW,
+    owners: ['process'],
+    repeatableOn: 'all',
+    attributes: { path: required('text'), flows: required('setting') },
+  },
+};
+
+export function qElementRow(localName: string): QElementRow | null {
+  return Object.hasOwn(qElements, localName) ? (qElements[localName] ?? null) : null;
+}

@@ -1,0 +1,32 @@
+import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
+/** `q:call`: which version a call activity or a business rule task calls. */
+import type { CallBinding } from '../../../model/call-binding.ts';
+import type { ReadContext } from './context.ts';
+
+/** @param call null: the element has none */
+export function readBinding({ expressions, report }: ReadContext, call: XmlElement | null): CallBinding {
+  if (call === null) return 'caller';
+  const kind = attributeOf(call, 'binding');
+  for (const name of ['version', 'versionTag']) {
+    const attribute = findAttribute(call, name);
+    if (attribute !== null && kind !== name) {
+      report.attributeError(
+        'SUTRA.Q.VALUE_INVALID',
+        call,
+        attribute,
+        `${name} is only read with binding="${name}"`,
+      );
+    } else if (attribute === null && kind === name) {
+      report.error('SUTRA.Q.ATTRIBUTE_MISSING', call, `the call is bound by ${name}, and names none; add it`);
+    }
+  }
+  if (kind !== 'version' && kind !== 'versionTag') return kind === 'latest' ? 'latest' : 'caller';
+  const expression = expressions.attribute(call, kind);
+  if (expression === null) return 'caller';
+  const { tree } = expression;
+  // A written value tells at deployment which version must be kept.
+  return {
+    kind,
+    value: tree.kind === 'string' ? tree.value : tree.kind === 'number' ? tree.text : expression,
+  };
+}

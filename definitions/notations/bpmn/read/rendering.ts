@@ -1,0 +1,110 @@
+import { defaultJsonLimits, parseExactJson } from '../../../data/values/exact-json.ts';
+import { isContext, type Value } from '../../../data/values/value.ts';
+import type { XmlElement } from '../../../data/xml/document.ts';
+/** Tasks that render a template of the package. */
+import { FeelEvaluationError, compileExpression, type CompiledExpression } from '../../../feel.ts';
+import type { Rendering, ServiceTask } from '../../../model/model.ts';
+import { formatOfContentType } from '../../templates/escaping.ts';
+import { RENDERED_TEXT } from '../../templates/template.ts';
+import type { ActivityBase } from '../node-base.ts';
+import { qChild, requireBehaviour, type ReadContext } from './context.ts';
+import { findTemplate } from './package-files.ts';
+import { readOutputVariable, readParams, readReply, rejectQ, requireSend } from './q.ts';
+
+const TEXT = compileExpression(RENDERED_TEXT);
+
+/** A service task whose implementation is a file of `templates/`. */
+export function readTemplateTask(
+  context: ReadContext,
+  element: XmlElement,
+  base: ActivityBase,
+  name: string,
+): ServiceTask | null {
+  requireBehaviour(context, element, 'templates');
+  rejectQ(
+    context,
+    element,
+    ['source', 'alias', 'header', 'timeout', 'retry', 'throw'],
+    'a template is rendered at once',
+  );
+  const reply = readReply(context, element);
+  const send = qChild(element, 'send') === null ? null : requireSend(context, element);
+  const [first, second] = [reply, send].flatMap((each) =>
+    each?.body === null ? (each.contentType ?? []) : [],
+  );
+  if (
+    first !== undefined &&
+    second !== undefined &&
+    formatOfContentType(first) !== formatOfContentType(second)
+  )
+    rejectQ(
+      context,
+      element,
+      ['send'],
+      'the text is escaped for the content type of its q:reply; use a task for each',
+    );
+  const template = findTemplate(context, element, ['templates', name], first ?? null);
+  if (template === null) return null;
+  const { expression, contentType } = template;
+  const body = formatOfContentType(contentType) === 'json' ? asJson(TEXT, expression.text) : TEXT;
+  const withText = <Message extends Pick<NonNullable<typeof send>, 'body' | 'contentType'>>(
+    message: Message | null,
+  ): Message | null =>
+    message?.body === null ? { ...message, body, contentType: message.contentType ?? contentType } : message;
+  const rendering = {
+    template: expression,
+    gives: 'text',
+    send: withText(send),
+    isReply: reply?.body === null,
+  } as const;
+  return { ...taskOf(context, element, base, rendering), reply: withText(reply) };
+}
+
+/** A script task whose text is a file of `scripts/`. It runs as the service task that renders that file. */
+export function readTemplateScript(
+  context: ReadContext,
+  element: XmlElement,
+  base: ActivityBase,
+  name: string,
+): ServiceTask | null {
+  const found = findTemplate(context, element, ['scripts', name], 'application/json');
+  if (found === null) return null;
+  const template = asJson(found.expression, found.expression.text, true);
+  return taskOf(context, element, base, { template, gives: 'variables', send: null, isReply: false });
+}
+
+function taskOf(
+  context: ReadContext,
+  element: XmlElement,
+  base: ActivityBase,
+  rendering: Omit<Rendering, 'kind'>,
+): ServiceTask {
+  return {
+    ...base,
+    kind: 'serviceTask',
+    implementation: { kind: 'template', ...rendering },
+    params: readParams(context, element),
+    outputVariable: readOutputVariable(element),
+    headers: [],
+    contentType: null,
+    responseSource: null,
+    aliases: [],
+    timeoutMs: null,
+    retry: null,
+    throws: [],
+    reply: readReply(context, element),
+  };
+}
+
+/** The value that the text of the expression spells. */
+function asJson(expression: CompiledExpression, file: string, mustBeObject = false): CompiledExpression {
+  const evaluate: CompiledExpression['evaluate'] = (lookup, turn) => {
+    const text = expression.evaluate(lookup, turn);
+    const bytes = Buffer.from(typeof text === 'string' ? text : '');
+    turn.spend(bytes.length);
+    const parsed = parseExactJson(bytes, defaultJsonLimits);
+    if (parsed.ok && (!mustBeObject || isContext(parsed.value as Value))) return parsed.value as Value;
+    throw new FeelEvaluationError(`the rendered text is no JSON${mustBeObject ? ' object' : ''}`);
+  };
+  return { ...expression, text: file, evaluate };
+}

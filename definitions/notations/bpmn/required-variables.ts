@@ -1,0 +1,66 @@
+/**
+ * Variables that an expression cannot do without. FEEL reads a missing variable as null; JUEL does not.
+ *
+ * Translated JUEL is joined into larger texts, so its names are known by the places at which the author wrote them.
+ */
+import type { Place } from '../../../base/engine-error.ts';
+import { type CompiledExpression, FeelEvaluationError } from '../../feel.ts';
+import { freeNamesOf } from '../../feel/compile/free-names.ts';
+
+/** What a missing variable makes of the expression. With `null` it is read as null, and with `asked` its absence is the answer. */
+export type WhenMissing = 'fails' | 'false' | 'null' | 'asked';
+
+class MissingVariable extends FeelEvaluationError {}
+
+export class RequiredVariables {
+  readonly #places = new Map<string, WhenMissing>();
+
+  readonly #isVariableOnly: boolean;
+
+  /** @param isVariableOnly no function, message or count of a loop stands for a name that was added */
+  constructor(isVariableOnly = false) {
+    this.#isVariableOnly = isVariableOnly;
+  }
+
+  add(place: Place, whenMissing: WhenMissing): void {
+    this.#places.set(keyOf(place), whenMissing);
+  }
+
+  /** A name that is also read in another way, as in `execution.getVariable('a') != null and a > 1`, stays optional. */
+  enforce(expression: CompiledExpression, placeAt: (offset: number) => Place): CompiledExpression {
+    if (this.#places.size === 0) return expression;
+    const required = new Set(expression.names);
+    const variables = new Set(this.#isVariableOnly ? expression.names : []);
+    const asked = new Set<string>();
+    let isCondition = false;
+    for (const { name, from, isCalled } of freeNamesOf(expression.tree)) {
+      // The translation may call a function of the same name.
+      if ((isCalled && this.#isVariableOnly) || !(required.has(name) || variables.has(name))) continue;
+      const whenMissing = this.#places.get(keyOf(placeAt(from)));
+      if (whenMissing !== 'fails' && whenMissing !== 'false') required.delete(name);
+      if (whenMissing === undefined) variables.delete(name);
+      if (whenMissing === 'asked') asked.add(name);
+      isCondition ||= whenMissing === 'false';
+    }
+    if (required.size + variables.size === 0) return expression;
+    const evaluate: CompiledExpression['evaluate'] = (lookup, turn, onWarning) => {
+      const find: typeof lookup = (name) => {
+        const value = lookup(name, variables.has(name));
+        if (value !== undefined) return value;
+        if (required.has(name)) throw new MissingVariable(`the variable ${name} does not exist`);
+        return variables.has(name) && !asked.has(name) ? null : undefined;
+      };
+      try {
+        return expression.evaluate(find, turn, onWarning);
+      } catch (error) {
+        if (isCondition && error instanceof MissingVariable) return false;
+        throw error;
+      }
+    };
+    return { ...expression, evaluate };
+  }
+}
+
+function keyOf({ line, column }: Place): string {
+  return `${line ?? 0}:${column ?? 0}`;
+}

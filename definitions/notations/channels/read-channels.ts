@@ -1,0 +1,436 @@
+/**
+ * `channels.yaml` to checked channel definitions.
+ *
+ * H1 Every fault of the file is reported, each with line and column; one does not hide the others.
+ * H2 A channel whose name and transport are right is in the result even when other keys are wrong, so that
+ *    a model that names it is not reported as well. A result with error findings is never deployed.
+ * H3 No message shows what stands under `auth`, nor a URL.
+ */
+import type { Finding, Place } from '../../../base/engine-error.ts';
+import { nearest } from '../../../base/nearest.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import type { ChannelExpression } from '../../checks/expressions/expression-use.ts';
+import { messageNames } from '../../checks/expressions/payload-types.ts';
+import { YamlFile, type YamlCodes, type YamlEntry } from '../../data/yaml/reader.ts';
+import { hasBehaviour, type Edition } from '../../edition.ts';
+import type { CompiledExpression } from '../../feel.ts';
+import { checkExpression } from '../../feel/check/check-expression.ts';
+import { anyType } from '../../feel/check/static-type.ts';
+import type {
+  ChannelDefinition,
+  Codec,
+  PackageFile,
+  PackageIdentity,
+  ServiceSeed,
+} from '../../model/package-model.ts';
+import { HEADER_NAME, readAuth } from './auth.ts';
+import { listensAt, resolveBind } from './bind.ts';
+import { hostBind, readLogin, readBroker } from './read-broker.ts';
+import { readConnector } from './read-connector.ts';
+import { readDuration } from './read-duration.ts';
+import { brokerFormats, readFormats } from './read-formats.ts';
+import { readHttpClient } from './read-http-client.ts';
+import { bootstrapBind, readKafka } from './read-kafka.ts';
+import { readServices } from './read-services.ts';
+import { schemaNameOf } from './task-contract.ts';
+import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
+import { transportKeys, transportKindOf, transportKinds, type TransportKind } from './transports.ts';
+import { replaceVariables, type PackageRules } from './variables.ts';
+
+export type { TaskCeilings } from './task-policy.ts';
+
+export interface ChannelsReading {
+  readonly channels: ReadonlyMap<string, ChannelDefinition>;
+  /** Absent: none. */
+  readonly services?: readonly ServiceSeed[];
+  readonly findings: readonly Finding[];
+  /** False when the file declares a channel that could not be read: then models cannot be held against it. */
+  readonly isComplete: boolean;
+  /** Of the channels, with their places. */
+  readonly expressions: readonly ChannelExpression[];
+}
+
+const yamlCodes: YamlCodes = {
+  yamlInvalid: 'SUTRA.CHANNELS.YAML_INVALID',
+  keyUnknown: 'SUTRA.CHANNELS.KEY_UNKNOWN',
+  keyMissing: 'SUTRA.CHANNELS.KEY_MISSING',
+  valueInvalid: 'SUTRA.CHANNELS.VALUE_INVALID',
+};
+
+const channelKeys = [
+  'name',
+  'transport',
+  'direction',
+  'bind',
+  'codec',
+  'schema',
+  'csv',
+  'charset',
+  'cloudevents-mode',
+  'ack-mode',
+  'dedup-key',
+  'idempotency-key-header',
+  'broadcast',
+  'payload-cap-bytes',
+  ...transportKeys,
+] as const;
+
+/** Transports of the protocol that this build does not contain. */
+const notBuiltInTransports = ['amqp', 'jms', 'stomp', 'redis'];
+const codecs = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv', 'form'] as const satisfies readonly Codec[];
+/** Formats that people ask for, and for which the engine has no decoder. */
+const notBuiltInCodecs: readonly string[] = ['avro', 'protobuf', 'cbor', 'msgpack'];
+/** They frame a request or carry its credentials. */
+const RESERVED_HEADER = /^(?:content-.*|host|connection|transfer-encoding|authorization|cookie)$/i;
+const CODEC_URN = 'urn:sutra:codec:';
+
+export const MAX_CHANNELS = 1_000;
+export const MAX_CHANNEL_NAME_LENGTH = 255;
+const MAX_INSTANCES = 1_000_000_000;
+const MAX_PAYLOAD_CAP_BYTES = 1_073_741_824;
+
+/** Reads `file`. Without `ceilings` the task policies are checked for their own sense only. */
+export function readChannels(
+  file: PackageFile,
+  identity: PackageIdentity,
+  ceilings: TaskCeilings | null = null,
+  edition?: Edition,
+  rules: PackageRules = {},
+): ChannelsReading {
+  const yaml = new YamlFile(file, yamlCodes);
+  const channels = new Map<string, ChannelDefinition>();
+  const root = yaml.root('channels.yaml');
+  if (root === null) return { channels, findings: yaml.findings, isComplete: false, expressions: [] };
+  root.refuseUnknownKeys(['channels', 'services']);
+  if (!root.has('channels')) root.missing('channels');
+  const findingCount = yaml.findings.length;
+  const entries = root.entries('channels', (index) => `channel ${index + 1}`) ?? [];
+  let isComplete = root.has('channels') && yaml.findings.length === findingCount;
+  if (entries.length > MAX_CHANNELS) {
+    root.error(
+      yamlCodes.valueInvalid,
+      `there are ${entries.length} channels; the limit is ${MAX_CHANNELS}`,
+      'channels',
+    );
+    return { channels, findings: yaml.findings, isComplete: false, expressions: [] };
+  }
+  const expressions: ChannelExpression[] = [];
+  for (const entry of entries) {
+    const before = yaml.findings.length;
+    const { names: variables, hasStandIn } = replaceVariables(entry, rules);
+    const channel = new ChannelReader(entry, identity, ceilings, edition, rules).read();
+    if (channel === null) {
+      isComplete = false;
+      continue;
+    }
+    if (channels.has(channel.name)) {
+      const message = `the channel name ${quoteText(channel.name)} is used twice`;
+      entry.error('SUTRA.CHANNELS.NAME_DUPLICATE', message, 'name');
+      continue;
+    }
+    if (!hasStandIn) refuseSharedBind(entry, channel, channels);
+    const fault = yaml.findings.slice(before).find(({ severity }) => severity === 'error');
+    const unresolved = fault && { unresolved: fault.message.replace(/\.$/, '') };
+    channels.set(channel.name, variables.length === 0 ? channel : { ...channel, variables, ...unresolved });
+    expressions.push(...expressionsOf(entry, channel));
+  }
+  const services = readServices(root, isComplete ? channels : null, ceilings?.maxRetries, edition);
+  return { channels, services, findings: yaml.findings, isComplete, expressions };
+}
+
+function expressionsOf(entry: YamlEntry, { name, dedupKey, task }: ChannelDefinition): ChannelExpression[] {
+  const placed: ChannelExpression[] = [];
+  const place = (
+    role: ChannelExpression['role'],
+    expression: CompiledExpression | null,
+    from: YamlEntry | undefined,
+    key: string,
+  ): void => {
+    if (expression === null || from === undefined) return;
+    const placeAt = (offset: number): Place => from.placeInExpression(key, expression, offset);
+    placed.push({ role, channel: name, expression, placeAt });
+  };
+  place('dedupKey', dedupKey, entry, 'dedup-key');
+  if (task !== null) place('priority', task.priority, entry.entry('task', 'task'), 'priority');
+  if (task?.keyLimit)
+    place('concurrencyKey', task.fairnessKey ?? null, entry.entry('task', 'task'), 'concurrency-key');
+  else if (task?.fairnessKey)
+    place('fairnessKey', task.fairnessKey, entry.entry('task', 'task'), 'fairness-key');
+  return placed;
+}
+
+function refuseSharedBind(
+  entry: YamlEntry,
+  channel: ChannelDefinition,
+  channels: ReadonlyMap<string, ChannelDefinition>,
+): void {
+  if (channel.direction === 'outbound') return;
+  for (const other of channels.values()) {
+    if (other.direction === 'outbound' || listensAt(other) !== listensAt(channel) || other.bind === '')
+      continue;
+    const message = `the channels ${quoteText(other.name)} and ${quoteText(channel.name)} are both bound to ${quoteText(listensAt(other))}`;
+    entry.error('SUTRA.CHANNELS.BIND_DUPLICATE', message, 'bind');
+  }
+}
+
+/** What is wrong with a channel's name, or null. */
+function nameFault(name: string): string | null {
+  if (name.trim() === '') return 'a channel name must not be blank';
+  if (name.length > MAX_CHANNEL_NAME_LENGTH) {
+    return `a channel name has ${name.length} characters; the limit is ${MAX_CHANNEL_NAME_LENGTH}`;
+  }
+  if (name !== name.trim()) return `the channel name ${quoteText(name)} begins or ends with white space`;
+  if (/[\p{Cc}\p{Surrogate}]/u.test(name))
+    return `the channel name ${quoteText(name)} holds a control character`;
+  return null;
+}
+
+class ChannelReader {
+  readonly #entry: YamlEntry;
+  readonly #identity: PackageIdentity;
+  readonly #ceilings: TaskCeilings | null;
+  readonly #edition: Edition | undefined;
+  readonly #rules: PackageRules;
+
+  constructor(
+    entry: YamlEntry,
+    identity: PackageIdentity,
+    ceilings: TaskCeilings | null,
+    edition: Edition | undefined,
+    rules: PackageRules,
+  ) {
+    this.#rules = rules;
+    this.#entry = entry;
+    this.#identity = identity;
+    this.#ceilings = ceilings;
+    this.#edition = edition;
+  }
+
+  /** Null when the name or the transport is wrong; the rest of its keys is checked all the same. */
+  read(): ChannelDefinition | null {
+    const entry = this.#entry;
+    entry.refuseUnknownKeys(channelKeys);
+    const name = this.#name();
+    const transport = this.#transport();
+    const bound = this.#bind(name, transport);
+    const { codec, schemaName } = this.#codec();
+    const defaultAck = transport?.defaultAck ?? 'on-persist';
+    const bufferMs = readDuration(entry, 'buffer', '', 1, this.#ceilings?.maxBufferMs);
+    const connector = readConnector(entry, bound.bind);
+    const formats = readFormats(
+      entry,
+      { name: name ?? '', codec, ...bound },
+      transport,
+      this.#identity,
+      this.#edition,
+    );
+    const channel = {
+      direction: bound.direction,
+      bind: bound.bind,
+      codec,
+      schemaName: this.#schemaName(schemaName),
+      ackMode: entry.choice('ack-mode', ['on-persist', 'on-complete'] as const) ?? defaultAck,
+      ...(this.#rules.isOriginalFormat === true && { answersAtWait: true as const }),
+      dedupKey: this.#dedupKey(),
+      ...this.#keyHeader(),
+      isBroadcast: entry.boolean('broadcast') ?? false,
+      maxConcurrentInstances: entry.integer('max-concurrent-instances', 1, MAX_INSTANCES) ?? null,
+      payloadCapBytes: entry.integer('payload-cap-bytes', 1, MAX_PAYLOAD_CAP_BYTES) ?? null,
+      auth: readLogin(entry) ?? readAuth(entry, this.#edition),
+      keepsDeadLetters:
+        entry.boolean('dead-letters') ?? (transport?.broker !== undefined && bound.direction !== 'outbound'),
+      task: readTaskPolicy(entry, this.#ceilings, this.#edition),
+      place: entry.place,
+      ...(connector === null ? {} : { connector }),
+      ...formats,
+      ...(bufferMs === null ? {} : { bufferMs }),
+    } satisfies Omit<ChannelDefinition, 'name' | 'transport'>;
+    if (transport !== null) this.#warnOfIdleKeys(transport, channel);
+    if (transport !== null) this.#refuseMisplacedKeys(transport, bound.direction);
+    const { broker, computedTarget } = readBroker(entry, transport, channel, this.#identity, this.#edition);
+    const kafka = transport?.broker?.isPartitioned && readKafka(entry, channel, this.#edition);
+    const client = transport?.bindForm === 'address' && readHttpClient(entry, channel, this.#edition);
+    if (name === null || transport === null) return null;
+    return {
+      name,
+      transport: transport.name,
+      ...channel,
+      ...client,
+      ...(broker && { broker: { ...broker, ...kafka, ...brokerFormats(formats, this.#edition) } }),
+      ...(computedTarget && { computedTarget }),
+    };
+  }
+
+  #name(): string | null {
+    const entry = this.#entry;
+    if (!entry.has('name')) entry.missing('name');
+    const name = entry.text('name');
+    if (name === undefined) return null;
+    const fault = nameFault(name);
+    if (fault === null) return name;
+    entry.error('SUTRA.CHANNELS.NAME_INVALID', fault, 'name');
+    return null;
+  }
+
+  #transport(): TransportKind | null {
+    const entry = this.#entry;
+    if (!entry.has('transport')) entry.missing('transport');
+    const text = entry.text('transport');
+    if (text === undefined) return null;
+    const transport = transportKindOf({ transport: text });
+    if (transport !== undefined) return transport;
+    const transports = transportKinds.map(({ name }) => name);
+    if (notBuiltInTransports.includes(text)) {
+      const message = `the transport ${text} is not built in yet; use ${transports.join(', ')}`;
+      entry.error('SUTRA.CHANNELS.TRANSPORT_NOT_BUILT_IN', message, 'transport');
+    } else {
+      const message = `there is no transport ${quoteText(text)}; the nearest is ${nearest(text, transports) ?? ''}`;
+      entry.error('SUTRA.CHANNELS.TRANSPORT_UNKNOWN', message, 'transport');
+    }
+    return null;
+  }
+
+  #bind(name: string | null, transport: TransportKind | null): Pick<ChannelDefinition, 'bind' | 'direction'> {
+    const entry = this.#entry;
+    const direction = entry.choice('direction', ['inbound', 'outbound', 'both'] as const);
+    const spelled = transport?.broker?.isPartitioned ? bootstrapBind(entry) : hostBind(entry);
+    const bind = entry.text('bind') ?? spelled;
+    const unknown = { bind: '', direction: direction ?? 'both' } as const;
+    if (name === null || transport === null || (entry.has('bind') && bind === undefined)) return unknown;
+    const { isOriginalFormat } = this.#rules;
+    if (
+      transport.broker &&
+      !entry.has('direction') &&
+      !hasBehaviour({ edition: this.#edition }, 'original-format')
+    )
+      entry.missing('direction');
+    const result = resolveBind({ transport, name, bind, direction, isOriginalFormat }, this.#identity);
+    if (result.ok) return result;
+    if (result.fault === 'direction') {
+      entry.error('SUTRA.CHANNELS.DIRECTION_INVALID', result.message, 'direction');
+    } else if (result.fault === 'missing') {
+      entry.error('SUTRA.CHANNELS.KEY_MISSING', result.message);
+    } else {
+      entry.error('SUTRA.CHANNELS.BIND_INVALID', result.message, 'bind');
+    }
+    return unknown;
+  }
+
+  #codec(): Pick<ChannelDefinition, 'codec' | 'schemaName'> {
+    const entry = this.#entry;
+    const none = { codec: null, schemaName: null };
+    const text = entry.text('codec');
+    if (text === undefined) return none;
+    const name = text.startsWith(CODEC_URN) ? text.slice(CODEC_URN.length) : text;
+    const codec = codecs.find((candidate) => candidate === name);
+    if (codec !== undefined) return { codec, schemaName: null };
+    if (notBuiltInCodecs.includes(name)) {
+      entry.error(
+        'SUTRA.CHANNELS.CODEC_NOT_BUILT_IN',
+        `the codec ${name} is not built in; use bytes`,
+        'codec',
+      );
+      return none;
+    }
+    const schemaName = schemaNameOf(text);
+    if (schemaName !== null) return { codec: null, schemaName };
+    const message = `there is no codec ${quoteText(text)}; the nearest is ${nearest(name, codecs) ?? ''}`;
+    entry.error('SUTRA.CHANNELS.CODEC_UNKNOWN', message, 'codec');
+    return none;
+  }
+
+  #schemaName(ofCodec: string | null): string | null {
+    const own = this.#entry.text('schema');
+    if (own !== undefined && ofCodec !== null)
+      this.#entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', 'the codec names a schema already', 'schema');
+    return ofCodec ?? own ?? null;
+  }
+
+  /** Release 0.1.0 accepted such keys, so they are no errors. */
+  #warnOfIdleKeys(
+    { name, canReply, hasWorkers, broker }: TransportKind,
+    { direction, ackMode, codec }: Omit<ChannelDefinition, 'name' | 'transport'>,
+  ): void {
+    const entry = this.#entry;
+    // An outbound HTTP channel reads responses.
+    const unread =
+      broker !== undefined && direction === 'outbound' && 'it applies only to messages that arrive';
+    const isUnbound =
+      direction === 'inbound' && entry.has('queue') && entry.node('create')?.toJSON() === false;
+    const idle = {
+      'ack-mode':
+        (!canReply || direction === 'outbound') &&
+        ackMode === 'on-complete' &&
+        'no sender waits for an answer here',
+      'dedup-key': (hasWorkers || direction === 'outbound') && "an answer has its request's key",
+      'idempotency-key-header':
+        (hasWorkers && "an answer has its request's key") ||
+        unread ||
+        (direction !== 'outbound' && entry.has('dedup-key') && 'dedup-key replaces it'),
+      'payload-cap-bytes': (hasWorkers && 'only sutra.codec.max-payload-bytes bounds a result') || unread,
+      schema: unread,
+      codec: !['csv', 'xml', 'json', 'form'].includes(codec ?? '') && unread,
+      create: broker?.place === 'topic' && !broker.isPartitioned && 'a topic needs no creating',
+      exchange: isUnbound && 'with create: false the queue is not bound to it',
+    };
+    for (const [key, reason] of Object.entries(idle)) {
+      if (reason === false || !entry.has(key)) continue;
+      const message = `${key} has no effect on this ${name} channel: ${reason}; remove it`;
+      entry.file.note('warning', 'SUTRA.CHANNELS.KEY_NOT_EXECUTED', message, entry.at(key));
+    }
+  }
+
+  #keyHeader(): Pick<ChannelDefinition, 'keyHeader'> {
+    const key = 'idempotency-key-header';
+    const name = this.#entry.text(key);
+    if (name === undefined) return {};
+    if (!hasBehaviour({ edition: this.#edition }, 'original-format'))
+      this.#entry.error(yamlCodes.keyUnknown, `${key} needs release 0.3.0`, key);
+    else if (!HEADER_NAME.test(name) || RESERVED_HEADER.test(name))
+      this.#entry.error(yamlCodes.valueInvalid, `${key} must be a header name such as X-Request-Id`, key);
+    return { keyHeader: name.toLowerCase() };
+  }
+
+  #dedupKey(): CompiledExpression | null {
+    const entry = this.#entry;
+    const expression = entry.expression('dedup-key');
+    if (expression === undefined) return null;
+    const scope = { names: messageNames(anyType), unknownNames: 'error' } as const;
+    const stranger = checkExpression(expression.tree, scope).findings.find(
+      ({ code }) => code === 'SUTRA.FEEL.NAME_UNKNOWN',
+    );
+    if (stranger !== undefined) {
+      const name = expression.text.slice(stranger.from, stranger.to);
+      const message = `dedup-key names ${quoteText(name)}; it sees only header, payload, event`;
+      const place = entry.placeInExpression('dedup-key', expression, stranger.from);
+      entry.file.error('SUTRA.CHANNELS.DEDUP_KEY_INVALID', message, place);
+      return null;
+    }
+    if (expression.names.length === 0) {
+      const message = 'dedup-key is the same for every message, so only the first would ever be taken';
+      entry.error('SUTRA.CHANNELS.DEDUP_KEY_INVALID', message, 'dedup-key');
+    }
+    return expression;
+  }
+
+  #refuseMisplacedKeys({ name, keys }: TransportKind, direction: ChannelDefinition['direction']): void {
+    const entry = this.#entry;
+    const refuse = (key: string, reason: string): void => {
+      if (entry.has(key)) entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', `${key} ${reason}`, key);
+    };
+    for (const key of transportKeys) {
+      const owners = transportKinds.flatMap((kind) => (kind.keys.includes(key) ? kind.name : [])).join(', ');
+      const whom =
+        key === 'dead-letters' ? `channels that take messages in over ${owners}` : `${owners} channels`;
+      if (!keys.includes(key)) refuse(key, `is for ${whom}; this one is ${name}`);
+    }
+    for (const key of ['request', 'response', 'cloudevents'] as const)
+      if (direction === 'inbound' && keys.includes(key))
+        refuse(key, 'is for channels that send to a URL; this one is inbound');
+    if (direction !== 'outbound') return;
+    const reason = 'is for channels that take messages in; this one is outbound';
+    refuse('broadcast', reason);
+    for (const key of ['dead-letters', 'buffer', 'max-concurrent-instances'] as const)
+      if (keys.includes(key)) refuse(key, reason);
+  }
+}

@@ -1,0 +1,128 @@
+/**
+ * `${NAME}` and `${NAME:default}` in a channel. They are replaced in the file's nodes before the channel is read, so a
+ * value passes the same checks as written text.
+ *
+ * V1 A value changes an address or a name, never what kind of channel it is. So the rest of a package is checked once,
+ *    without values, and holds in every environment.
+ * V2 Without a value or a default, a valid stand-in takes its place. It is under `.invalid`, which names no host.
+ */
+import { isMap, isScalar, isSeq, type ParsedNode, type Scalar } from 'yaml';
+import type { YamlEntry } from '../../data/yaml/reader.ts';
+import { transportKindOf } from './transports.ts';
+
+export type VariableValue =
+  | { readonly ok: true; readonly secret: string }
+  | { readonly ok: false; readonly isForbidden: boolean; readonly message: string };
+
+/** What `package.yaml` and the engine add to `channels.yaml`. */
+export interface PackageRules {
+  /** The listed variables. `any`: the list is not at hand. */
+  readonly environment?: ReadonlySet<string> | 'any' | undefined;
+  readonly isOriginalFormat?: boolean | undefined;
+  /** Absent: there is no environment, as in lint and in scenarios. */
+  readonly readVariable?: (name: string) => VariableValue;
+}
+
+export const VARIABLE = /\$\{([A-Za-z_]\w*)(?::-?([^{}]*))?\}/g;
+export const VARIABLE_UNSET = 'SUTRA.CHANNELS.VARIABLE_UNSET';
+
+/** The keys that take variables, by their path. A final `*` stands for every key. */
+const VARIABLE_KEYS: ReadonlySet<string> = new Set([
+  ...['bind', 'host', 'port', 'bootstrap.servers', 'username'],
+  ...['queue', 'exchange', 'routing-key', 'subject', 'stream', 'consumer', 'topic', 'reply-to'],
+  ...['group', 'group.id', 'cloudevents/source', 'request/query/*', 'request/headers/*'],
+  ...['auth/name', 'auth/token-url', 'auth/client-id', 'auth/scope', 'auth/audience'],
+]);
+/** There the original format writes a reference to a secret in the same way. */
+const SECRET_KEYS: ReadonlySet<string> = new Set(['password', 'auth/apikey/value', 'auth/bearer/token']);
+
+const STAND_INS: Readonly<Record<string, string>> = {
+  host: 'unset.invalid',
+  port: '1',
+  'bootstrap.servers': 'unset.invalid:9092',
+  'auth/token-url': 'https://unset.invalid',
+};
+
+export interface VariableUse {
+  readonly names: readonly string[];
+  readonly hasStandIn: boolean;
+}
+
+export function replaceVariables(channel: YamlEntry, rules: PackageRules): VariableUse {
+  const names = new Set<string>();
+  let hasStandIn = false;
+  for (const key of channel.keys())
+    for (const [path, node] of scalarsOf(key, channel.node(key))) {
+      const written = String(node.value);
+      const used = variablesOf(channel, path, node, rules);
+      if (used.length === 0) continue;
+      let isComplete = true;
+      const text = written.replace(VARIABLE, (whole, name: string, fallback: string | undefined) => {
+        if (!used.includes(name)) return whole;
+        names.add(name);
+        const found = rules.readVariable?.(name);
+        if (found?.ok === true) return found.secret;
+        if (fallback !== undefined && found?.isForbidden !== true) return fallback;
+        if (found !== undefined)
+          channel.file.error(VARIABLE_UNSET, `\${${name}} has no value: ${found.message}`, node.range[0]);
+        [isComplete, hasStandIn] = [false, true];
+        return name;
+      });
+      const value = (isComplete as boolean) ? text : (standInOf(channel, path, written) ?? text);
+      node.source = value;
+      node.value = path === 'port' && /^\d+$/.test(value) ? Number(value) : value;
+      const misreading = misreadingOf(path, written, value);
+      if (misreading !== null) channel.file.error('SUTRA.CHANNELS.VALUE_INVALID', misreading, node.range[0]);
+    }
+  return { names: [...names], hasStandIn };
+}
+
+function* scalarsOf(path: string, node: ParsedNode | null | undefined): Generator<[string, Scalar.Parsed]> {
+  if (isScalar(node) && typeof node.value === 'string' && node.value.includes('${')) yield [path, node];
+  if (isSeq(node)) for (const item of node.items) yield* scalarsOf(path, item);
+  if (!isMap(node)) return;
+  for (const { key, value } of node.items)
+    if (isScalar(key)) yield* scalarsOf(`${path}/${String(key.value)}`, value);
+}
+
+/** The names to replace in one value. Any other stays as it stands, as in earlier releases, with a warning. */
+function variablesOf(
+  { file }: YamlEntry,
+  path: string,
+  { value, range: [at] }: Scalar.Parsed,
+  { environment, isOriginalFormat }: PackageRules,
+): readonly string[] {
+  if (SECRET_KEYS.has(path)) return [];
+  const text = String(value);
+  const isListed = (name: string): boolean =>
+    isOriginalFormat === true || environment === 'any' || environment?.has(name) === true;
+  const isRead =
+    (VARIABLE_KEYS.has(path) || VARIABLE_KEYS.has(path.replace(/[^/]*$/, '*'))) && !text.startsWith('=');
+  const names = [...new Set(Array.from(text.matchAll(VARIABLE), ([, name = '']) => name))];
+  for (const name of names.filter((each) => isRead !== isListed(each))) {
+    const reason = isRead
+      ? `list ${name} under environment in package.yaml to read the variable`
+      : 'only addresses and names take variables';
+    file.note('warning', 'SUTRA.CHANNELS.VARIABLE_NOT_READ', `\${${name}} stays as it stands; ${reason}`, at);
+  }
+  const [, broken] = /\$\{(\w+)/.exec(text.replace(VARIABLE, '')) ?? [];
+  if (isRead && broken !== undefined && isListed(broken))
+    file.error('SUTRA.CHANNELS.VALUE_INVALID', `write \${${broken}} or \${${broken}:default}`, at);
+  return isRead ? names.filter(isListed) : [];
+}
+
+/** Undefined: each variable's own name will do. */
+function standInOf(channel: YamlEntry, path: string, written: string): string | undefined {
+  if (path !== 'bind') return STAND_INS[path];
+  if (written.startsWith('POST ')) return written.replace(VARIABLE, '$1').replace(/^POST \/?/, 'POST /');
+  const transport = String(channel.node('transport')?.toJSON());
+  const [plain, secure = plain] = transportKindOf({ transport })?.broker?.schemes ?? ['https'];
+  return `${secure}://${plain === 'file' ? '/' : ''}unset.invalid`;
+}
+
+/** V1 */
+function misreadingOf(path: string, written: string, value: string): string | null {
+  if (value.startsWith('=')) return 'the value of a variable must not begin with =';
+  const isTurned = path === 'bind' && value.startsWith('POST ') && !written.startsWith('POST ');
+  return isTurned ? 'a variable may give the path of a bind, but POST must be written out' : null;
+}

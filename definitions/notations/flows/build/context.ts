@@ -1,0 +1,37 @@
+/** What the builders of one document share. */
+import type { Finding } from '../../../../base/engine-error.ts';
+import type { Written } from '../../../data/xml/source-text.ts';
+import type { PlaceSource } from '../../../data/xml/translated-document.ts';
+import { type Edition, keptMeaning } from '../../../edition.ts';
+import type { ElementMaker } from '../../bpmn/element-maker.ts';
+import type { FlowCompensation } from '../compensation.ts';
+import type { Step } from '../flow.ts';
+import type { BuiltIds } from './ids.ts';
+import type { BuiltRoots } from './roots.ts';
+
+export interface BuildContext {
+  readonly make: ElementMaker;
+  readonly ids: BuiltIds;
+  /** What stands beside the process. */
+  readonly roots: BuiltRoots;
+  readonly compensation: FlowCompensation;
+  readonly edition: Edition;
+  /** The `end` steps that finish a branch of `parallel` with `any`. */
+  readonly winningEnds: Set<Step>;
+  readonly findings: Finding[];
+}
+
+/** Warns that a later edition would build the step differently. @param effect as for `keptMeaning` */
+export function warnOfEdition({ findings }: BuildContext, { id, place }: Step, effect: string): void {
+  findings.push({ ...keptMeaning(effect), place: { ...place(), elementId: id.text } });
+}
+
+/** A text that the author did not write, for something that stands at `place`. */
+export function made(place: PlaceSource, text = ''): Written {
+  return { text, place, inside: place };
+}
+
+/** `true`, or nothing where that is the default. */
+export function flag(isSet: boolean, place: PlaceSource): Written | null {
+  return isSet ? made(place, 'true') : null;
+}

@@ -1,0 +1,110 @@
+import type { XmlElement } from '../../../data/xml/document.ts';
+import type { Written } from '../../../data/xml/source-text.ts';
+import type { PlaceSource } from '../../../data/xml/translated-document.ts';
+/** Steps that are one event of BPMN. */
+import { hasBehaviour } from '../../../edition.ts';
+import type { FlowMessage, FlowReply, Trigger } from '../flow.ts';
+import { made, warnOfEdition } from './context.ts';
+import { nodeOf, through, type NodeExtras, type Outcome, type Site, type StepBuilder } from './site.ts';
+import { triggerOf } from './triggers.ts';
+import { replyOf, sendOf } from './vocabulary.ts';
+
+const THROW = 'intermediateThrowEvent';
+
+export const buildSend: StepBuilder<'send'> = (site, step, from) =>
+  through(site, nodeOf(step, THROW, messageOf(site, step.message, step.place)), from);
+
+export const buildReply: StepBuilder<'reply'> = (site, step, from) =>
+  through(
+    site,
+    nodeOf(step, THROW, { extensions: [replyOf(site.context.make, step.reply, step.place)] }),
+    from,
+  );
+
+export const buildSignal: StepBuilder<'signal'> = (site, step, from) => {
+  const { make, roots } = site.context;
+  const { signal, body } = step;
+  const definition = make.bpmn('signalEventDefinition', signal, {
+    signalRef: roots.reference('signal', signal),
+  });
+  const extensions = body === null ? [] : [make.q('signal', body, { body })];
+  return through(site, nodeOf(step, THROW, { extensions, children: [definition] }), from);
+};
+
+export const buildEscalate: StepBuilder<'escalate'> = (site, step, from) => {
+  const { make, roots } = site.context;
+  const definition = make.bpmn('escalationEventDefinition', step.code, {
+    escalationRef: roots.reference('escalation', step.code),
+  });
+  return through(site, nodeOf(step, THROW, { children: [definition] }), from);
+};
+
+export const buildCompensate: StepBuilder<'compensate'> = (site, step, from) => {
+  const { make, compensation } = site.context;
+  const { target, place } = step;
+  const at = made(place);
+  const activityRef = target && { ...target, text: compensation.activityIds.get(target.text) ?? target.text };
+  const tryIds = target === null ? (compensation.throws.get(step) ?? []) : [];
+  const inside = tryIds.length === 0 ? null : made(place, tryIds.join(' '));
+  const keepsToBpmn =
+    compensation.mayUndoByHand && !hasBehaviour(site.context, 'compensation-of-interrupted-blocks');
+  if (keepsToBpmn)
+    warnOfEdition(site.context, step, 'this step undoes nothing inside a try that was interrupted');
+  const extensions =
+    compensation.isNested && !keepsToBpmn
+      ? [make.bpmn('extensionElements', at, {}, [make.q('compensate', at, { inside })])]
+      : [];
+  const definition = make.bpmn('compensateEventDefinition', at, { activityRef }, extensions);
+  return through(site, nodeOf(step, THROW, { children: [definition] }), from);
+};
+
+export const buildWait: StepBuilder<'wait'> = (site, step, from) =>
+  through(site, nodeOf(step, 'intermediateCatchEvent', catching(site, step.trigger)), from);
+
+/** What an event needs to wait for the trigger. */
+export function catching(site: Site, trigger: Trigger): NodeExtras {
+  const { extensions, definition } = triggerOf(site.context, trigger);
+  return { extensions, children: [definition] };
+}
+
+export const buildEnd: StepBuilder<'end'> = (site, step, from) => {
+  const { make } = site.context;
+  const { message, reply, place } = step;
+  const isTerminating = step.isTerminating || site.context.winningEnds.has(step);
+  const sent = message === null ? {} : messageOf(site, message, place);
+  const replied = repliedBy(site, reply, place);
+  const terminated = isTerminating ? [make.bpmn('terminateEventDefinition', made(place))] : [];
+  const node = nodeOf(step, 'endEvent', {
+    extensions: [...(sent.extensions ?? []), ...replied],
+    children: [...(sent.children ?? []), ...terminated],
+  });
+  site.scope.add(node, [from]);
+  return ended(!isTerminating);
+};
+
+/** Whatever catches the error goes on, and everything beside it has ended with it. */
+export const buildFail: StepBuilder<'fail'> = (site, step, from) => {
+  const { make, roots } = site.context;
+  const definition = make.bpmn('errorEventDefinition', step.code, {
+    errorRef: roots.reference('error', step.code),
+  });
+  site.scope.add(nodeOf(step, 'endEvent', { children: [definition] }), [from]);
+  return ended(false);
+};
+
+/** `mayEnd`: the token alone ends, and not all of its scope. */
+function ended(mayEnd: boolean): Outcome {
+  return { open: null, mayEnd };
+}
+
+function messageOf({ context }: Site, message: FlowMessage, place: PlaceSource): NodeExtras {
+  const at: Written = message.channel ?? message.destination ?? made(place);
+  return {
+    extensions: [sendOf(context.make, message, place)],
+    children: [context.make.bpmn('messageEventDefinition', made(at.place))],
+  };
+}
+
+function repliedBy({ context }: Site, reply: FlowReply | null, place: PlaceSource): readonly XmlElement[] {
+  return reply === null ? [] : [replyOf(context.make, reply, place)];
+}

@@ -1,0 +1,95 @@
+import type { XmlElement } from '../../../data/xml/document.ts';
+/** Steps that are a sub-process of BPMN: a scope of its own, that is through when nothing in it goes on. */
+import { hasBehaviour } from '../../../edition.ts';
+import type { ParallelStep, RepeatStep, Steps } from '../flow.ts';
+import { isFeel, notTrue } from '../not-true.ts';
+import { earlyEndsOf } from '../races.ts';
+import { flag, made, warnOfEdition } from './context.ts';
+import type { Path } from './scope.ts';
+import {
+  addedNode,
+  insideOf,
+  nodeOf,
+  through,
+  type Outcome,
+  type Site,
+  type StepBuilder,
+  type Owner,
+} from './site.ts';
+
+/** The first branch that is through ends the others. */
+export function buildAny(site: Site, step: ParallelStep, from: Path): Outcome {
+  const inner = site.inner();
+  const start = inner.scope.add(addedNode(inner, step, 'startEvent', ['-start', 'the start']), []);
+  const split = addedNode(inner, step, 'parallelGateway', ['-split', 'the gateway']);
+  const way = inner.scope.add(split, [start]);
+  for (const [index, { name, place, steps }] of step.branches.entries()) {
+    const owner = { ...step, place };
+    const open = buildBranch(inner, owner, index + 1, steps, inner.scope.branch(way, { name, place }));
+    addWin(inner, owner, `-won-${index + 1}`, open);
+  }
+  return through(site, nodeOf(step, 'subProcess', { children: inner.scope.elements() }), from);
+}
+
+/** Gives the path that leaves the branch's last step. */
+function buildBranch(site: Site, race: Owner, number: number, steps: Steps, from: Path): Path | null {
+  const { context } = site;
+  const ends = earlyEndsOf(steps);
+  if (!hasBehaviour(context, 'every-end-wins-a-race')) {
+    for (const end of ends)
+      warnOfEdition(context, end, 'a branch that ends here does not cancel the other branches');
+    return site.steps(steps, from).open;
+  }
+  for (const end of ends) context.winningEnds.add(end);
+  if (ends.every(({ verb }) => verb === 'end')) return site.steps(steps, from).open;
+  // No end of a `parallel` knows that it is the last one. A sub-process does: it completes when no path is left in it.
+  const suffix = `-branch-${number}`;
+  const inner = site.inner();
+  const start = inner.scope.add(addedNode(inner, race, 'startEvent', [`${suffix}-start`, 'the start']), []);
+  addWin(inner, race, `${suffix}-won`, inner.steps(steps, start).open);
+  const children = inner.scope.elements();
+  return site.scope.add(addedNode(site, race, 'subProcess', [suffix, 'a branch'], { children }), [from]);
+}
+
+function addWin(site: Site, race: Owner, suffix: string, open: Path | null): void {
+  if (open === null) return;
+  const children = [site.context.make.bpmn('terminateEventDefinition', made(race.place))];
+  site.scope.add(addedNode(site, race, 'endEvent', [suffix, 'the end of a branch'], { children }), [open]);
+}
+
+export const buildForEach: StepBuilder<'for-each'> = (site, step, from) => {
+  const { make } = site.context;
+  const { item, collection, collect, until, isParallel } = step;
+  const list = make.q('loop', item, {
+    collection,
+    item,
+    output: collect?.list ?? null,
+    outputItem: collect?.value ?? null,
+  });
+  const loop = make.bpmn(
+    'multiInstanceLoopCharacteristics',
+    made(item.place),
+    { isSequential: flag(!isParallel, step.place) },
+    [
+      make.bpmn('extensionElements', made(item.place), {}, [list]),
+      ...(until === null ? [] : [make.bpmnText('completionCondition', until)]),
+    ],
+  );
+  const children = [loop, ...insideOf(site, step, step.steps)];
+  return through(site, nodeOf(step, 'subProcess', { children }), from);
+};
+
+export const buildRepeat: StepBuilder<'repeat'> = (site, step, from) => {
+  const children = [standardLoop(site, step), ...insideOf(site, step, step.steps)];
+  return through(site, nodeOf(step, 'subProcess', { children }), from);
+};
+
+function standardLoop({ context: { make } }: Site, { condition, atMost, place }: RepeatStep): XmlElement {
+  const at = made((condition?.expression ?? atMost)?.place ?? place);
+  const attributes = { testBefore: flag(condition?.kind === 'while', at.place), loopMaximum: atMost };
+  if (condition === null) return make.bpmn('standardLoopCharacteristics', at, attributes);
+  const { kind, expression } = condition;
+  // What is no expression goes on as it is, so that its fault is found where it stands.
+  const text = kind === 'while' || !isFeel(expression.text) ? expression : notTrue(expression);
+  return make.bpmn('standardLoopCharacteristics', at, attributes, [make.bpmnText('loopCondition', text)]);
+}

@@ -1,0 +1,217 @@
+/** Messages in a flow: where they come from, under which keys, what is sent and what is answered. */
+import type { Written } from '../../../data/xml/source-text.ts';
+import type { FlowAlias, FlowMessage, FlowReply, FlowSource } from '../flow.ts';
+import {
+  entriesOf,
+  form,
+  list,
+  mapped,
+  optional,
+  pairs,
+  required,
+  shortOr,
+  type FieldValues,
+} from './forms.ts';
+import {
+  channel,
+  choice,
+  code,
+  expression,
+  flag,
+  headerName,
+  mediaType,
+  name,
+  named,
+  variable,
+  type Kind,
+} from './kinds.ts';
+
+const headers = named('headers', pairs('a mapping of headers to FEEL expressions', headerName));
+
+interface AliasSettings {
+  readonly expression: Written;
+  readonly message: Written | null;
+  readonly unique: boolean | null;
+  readonly 'on-conflict': Written | null;
+  readonly multi: boolean | null;
+}
+
+const alias: Kind<AliasSettings> = shortOr<AliasSettings>(
+  mapped(expression, (written) => ({
+    expression: written,
+    message: null,
+    unique: null,
+    'on-conflict': null,
+    multi: null,
+  })),
+  form({
+    expression: required(expression, 'Computes the value from the variables.'),
+    message: optional(expression, 'Reads the value from a message. Default: the same expression.'),
+    unique: optional(flag, 'Whether only one instance may hold a value.'),
+    'on-conflict': optional(
+      choice('reject', 'correlate'),
+      'How a start is handled if another instance holds its unique value. Default: reject.',
+    ),
+    multi: optional(flag, 'Whether one message reaches every instance that waits with the value.'),
+  }),
+);
+
+export const aliases: Kind<readonly FlowAlias[]> = named(
+  'aliases',
+  mapped(entriesOf('a mapping of aliases', name, alias), (entries) =>
+    entries.map(([alias, settings]): FlowAlias => ({
+      name: alias,
+      expression: settings.expression,
+      message: settings.message,
+      isUnique: settings.unique === true,
+      onConflict: settings['on-conflict'],
+      isMulti: settings.multi === true,
+    })),
+  ),
+);
+
+type OnValidation = NonNullable<FlowSource['onValidation']>;
+
+const onValidation: Kind<OnValidation> = shortOr<OnValidation>(
+  mapped(choice('route', 'reject', 'error'), (mode) => ({ mode, errorCode: null })),
+  mapped(form({ error: required(code, 'The code that the sender gets as errorCode.') }), ({ error }) => ({
+    mode: { ...error, text: 'error' },
+    errorCode: error,
+  })),
+);
+
+/** Where a message goes to and which ones are meant. */
+export const sourceFields = {
+  variable: optional(variable, 'The variable that takes the payload. Default: payload.'),
+  merge: optional(flag, 'Whether the properties of the payload become variables instead.'),
+  type: optional(name, 'The message type.'),
+  'type-pattern': optional(name, 'A pattern of message types; * stands for any text.'),
+  validators: optional(list(name, 'item'), 'Decision models in rules/ that validate the message.'),
+  'on-validation': optional(
+    onValidation,
+    'How an invalid message is handled. With route, the flow reads the variable validation.',
+  ),
+  redactors: optional(
+    list(name, 'item'),
+    'Templates of redactors/ that name the parts which operators do not see.',
+  ),
+} as const;
+
+export const sourceRules = [
+  ['variable', 'merge'],
+  ['type', 'type-pattern'],
+] as const;
+
+type SourceValues = FieldValues<typeof sourceFields>;
+
+export function sourceOf(from: Written, values: SourceValues, dedupKey: Written | null = null): FlowSource {
+  return {
+    channel: from,
+    variable: values.variable,
+    isMerged: values.merge === true,
+    type: values.type,
+    typePattern: values['type-pattern'],
+    dedupKey,
+    ...(values.validators !== null && { validators: values.validators }),
+    ...(values.redactors !== null && { redactors: values.redactors }),
+    ...(values['on-validation'] !== null && { onValidation: values['on-validation'] }),
+  };
+}
+
+const NO_SOURCE_VALUES: SourceValues = {
+  variable: null,
+  merge: null,
+  type: null,
+  'type-pattern': null,
+  validators: null,
+  'on-validation': null,
+  redactors: null,
+};
+
+/** A channel, or a mapping of it and of what becomes of the message. */
+export const source: Kind<FlowSource> = named(
+  'source',
+  shortOr<FlowSource>(
+    mapped(channel, (written) => sourceOf(written, NO_SOURCE_VALUES)),
+    mapped(
+      form({ channel: required(channel, 'The channel.'), ...sourceFields }, { exclusive: sourceRules }),
+      (values) => sourceOf(values.channel, values),
+    ),
+  ),
+);
+
+/** What is sent and where. */
+export const messageFields = {
+  channel: optional(channel, 'The channel.'),
+  destination: optional(expression, "FEEL that gives a channel's name."),
+  body: optional(expression, 'The payload. Default: all visible variables.'),
+  headers: optional(headers, 'Headers of the message.'),
+  'content-type': optional(mediaType, 'The media type of the body. Default: application/json.'),
+} as const;
+
+export const messageRules = { oneOf: ['channel', 'destination'] } as const;
+
+export function messageOf(values: FieldValues<typeof messageFields>): FlowMessage {
+  const { channel: to, destination, body } = values;
+  return {
+    channel: to,
+    destination,
+    contentType: values['content-type'],
+    body,
+    headers: values.headers ?? [],
+  };
+}
+
+/** A channel, or a mapping of what is sent. */
+export const message: Kind<FlowMessage> = named(
+  'message',
+  shortOr<FlowMessage>(
+    mapped(channel, (to) => ({ channel: to, destination: null, contentType: null, body: null, headers: [] })),
+    mapped(form(messageFields, messageRules), messageOf),
+  ),
+);
+
+/** What is answered. */
+export const replyFields = {
+  body: optional(expression, 'The payload. Default: null.'),
+  headers: optional(headers, 'Headers of the answer.'),
+  'content-type': optional(mediaType, 'The media type of the body. Default: application/json.'),
+  continue: optional(flag, 'It has no effect, and gets a warning.'),
+} as const;
+
+export function replyOf(values: FieldValues<typeof replyFields>): FlowReply {
+  return {
+    contentType: values['content-type'],
+    body: values.body,
+    headers: values.headers ?? [],
+    isContinued: values.continue,
+  };
+}
+
+/** The body, or a mapping of what is answered. */
+export const reply: Kind<FlowReply> = named(
+  'reply',
+  shortOr<FlowReply>(
+    mapped(expression, (body) => ({ contentType: null, body, headers: [], isContinued: null })),
+    mapped(form(replyFields), replyOf),
+  ),
+);
+
+/** Of a rendered text: `true`, or a mapping of what is answered. */
+export const renderedReply: Kind<FlowReply | false> = shortOr<FlowReply | false>(
+  mapped(flag, (isWanted) => isWanted && { contentType: null, body: null, headers: [], isContinued: null }),
+  mapped(form(replyFields), replyOf),
+);
+
+export const callFields = {
+  input: optional(
+    pairs('a mapping of parameters to FEEL expressions', name),
+    'The input, by name. Default: all visible variables.',
+  ),
+  output: optional(
+    variable,
+    'The variable that takes the answer. Default: each of its properties becomes a variable.',
+  ),
+} as const;
+
+export const requestFields = { headers: optional(headers, 'Headers of the request.') } as const;

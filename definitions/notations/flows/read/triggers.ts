@@ -1,0 +1,122 @@
+/** What a flow waits for, and what starts it: a message, a time, a signal, a condition. */
+import { parseDuration } from '../../../../base/iso8601.ts';
+import { shown } from '../../../data/xml/shown.ts';
+import type { Written } from '../../../data/xml/source-text.ts';
+import { parseTimerText, timerKindOf } from '../../../model/time/timer-text.ts';
+import { TIMER_KEYS, type FlowTimer, type Trigger } from '../flow.ts';
+import { form, mapped, optional, shortOr, type FieldValues } from './forms.ts';
+import { channel, checkExpression, expression, name, named, textOf, type Kind } from './kinds.ts';
+import { aliases, sourceFields, sourceOf, sourceRules } from './messages.ts';
+import type { FlowMapping } from './value.ts';
+
+/** A duration, a date or a cycle, told apart by its form. */
+const writtenTimer: Kind<FlowTimer> = {
+  what: 'a time, as PT5M, R/PT1H or 2030-01-31T09:00:00Z',
+  schema: { type: 'string', pattern: '^(R\\d*/|P|\\d{4}-|@|(CRON_)?TZ=|[\\d*]\\S*\\s)' },
+  read: (value) => {
+    const text = textOf(value, writtenTimer.what, true);
+    if (text === null) return null;
+    const kind = timerKindOf(text.text);
+    const time = parseTimerText(kind, text.text);
+    if (typeof time !== 'string') return { kind: TIMER_KEYS[kind], value: text };
+    if (kind === 'cycle' && !text.text.startsWith('R')) return value.invalid(`${value.what}: ${time}`);
+    return value.invalid(
+      `${value.what} is ${shown(text.text)}: ${time}; write ${writtenTimer.what}, or FEEL as { after: =expression }, { at: … } or { every: … }`,
+    );
+  },
+};
+
+/** A time that is written down, or FEEL. The reader of models checks all but FEEL that begins with `=`. */
+const timeOrFeel: Kind<Written> = {
+  what: 'a time or a FEEL expression',
+  schema: { type: 'string', minLength: 1 },
+  read: (value) => {
+    const text = textOf(value, timeOrFeel.what, true);
+    if (text === null) return null;
+    return !text.text.trimStart().startsWith('=') || checkExpression(value, text) ? text : null;
+  },
+};
+
+export const timeFields = {
+  after: optional(timeOrFeel, 'A duration, as PT5M or P1M, or FEEL.'),
+  at: optional(timeOrFeel, 'A date and time with an offset or a zone, or FEEL.'),
+  every: optional(
+    timeOrFeel,
+    'A repeating interval as R3/PT10M, a cron expression as 0 2 * * * Europe/Berlin, or FEEL.',
+  ),
+} as const;
+
+const ZONE_HINT =
+  'write the zone in the time itself, as every: 0 2 * * * Europe/Berlin or at: 2030-01-31T09:00:00[Europe/Berlin]';
+
+export const timeRules = {
+  oneOf: ['after', 'at', 'every'],
+  hints: { cron: 'write the cron expression under every', zone: ZONE_HINT, timezone: ZONE_HINT },
+} as const;
+
+export function timerOf(values: FieldValues<typeof timeFields>): FlowTimer | null {
+  for (const kind of ['after', 'at', 'every'] as const) {
+    const value = values[kind];
+    if (value !== null) return { kind, value };
+  }
+  return null;
+}
+
+const timer: Kind<FlowTimer> = named(
+  'timer',
+  shortOr<FlowTimer>(writtenTimer, mapped(form(timeFields, timeRules), timerOf)),
+);
+
+/** A channel; what looks like a time is a mistake that is easily made. */
+const waitedChannel: Kind<Written> = {
+  ...mapped(channel, (text, value) =>
+    parseDuration(text.text).ok
+      ? value.invalid(
+          `${value.what} names the channel ${shown(text.text)}; a time is { timer: ${text.text} }`,
+        )
+      : text,
+  ),
+  what: 'the name of a channel',
+};
+
+/** Exactly one of the first four, and what belongs to it. */
+export const triggerFields = {
+  channel: optional(waitedChannel, 'The channel on which a message comes.'),
+  timer: optional(timer, 'A duration, a date or a cycle.'),
+  signal: optional(name, 'The name of a signal.'),
+  condition: optional(expression, 'FEEL that becomes true.'),
+  ...sourceFields,
+  alias: optional(aliases, 'The keys under which a message finds the instance.'),
+} as const;
+
+export const triggerRules = {
+  oneOf: ['channel', 'timer', 'signal', 'condition'],
+  exclusive: sourceRules,
+} as const;
+
+type TriggerValues = FieldValues<typeof triggerFields>;
+
+/** Keys that mean something with one of the triggers only. */
+const MESSAGE_KEYS = ['merge', 'type', 'type-pattern', 'alias', 'dedup-key'];
+
+/** The trigger that was read out of `mapping`; null when a fault was noted. */
+export function triggerOf(
+  values: TriggerValues,
+  mapping: FlowMapping,
+  dedupKey: Written | null = null,
+): Trigger | null {
+  const { channel: from, timer: time, signal, condition } = values;
+  if (from !== null) {
+    return { kind: 'message', source: sourceOf(from, values, dedupKey), aliases: values.alias ?? [] };
+  }
+  const foreignKeys = signal === null ? [...MESSAGE_KEYS, 'variable'] : MESSAGE_KEYS;
+  const foreign = mapping.entries.filter(({ key }) => foreignKeys.includes(key.text));
+  for (const { key } of foreign) {
+    const message = `${shown(key.text)} of ${mapping.what} is of messages${key.text === 'variable' ? ' and signals' : ''} alone; remove it`;
+    mapping.error('SUTRA.FLOWS.KEY_UNKNOWN', message, key.place());
+  }
+  if (foreign.length > 0) return null;
+  if (signal !== null) return { kind: 'signal', signal, variable: values.variable };
+  if (time !== null) return { kind: 'timer', timer: time };
+  return condition === null ? null : { kind: 'condition', condition };
+}

@@ -1,0 +1,60 @@
+import type { Written } from '../../../data/xml/source-text.ts';
+/** The step `user-task`. The values of its settings are checked as those of `q:userTask` are. */
+import { isSettingExpression } from '../../../model/user-task.ts';
+import { USER_TASK_KEYS } from '../flow.ts';
+import { mapped, oneOrMore, optional } from './forms.ts';
+import { expression, name, textOf, type Kind } from './kinds.ts';
+import { undoable, undoField } from './try-verb.ts';
+import { formVerb } from './verb.ts';
+
+const setting: Kind<Written> = {
+  what: 'text, or FEEL that begins with =',
+  schema: { type: 'string', minLength: 1 },
+  read: (value, reader) => {
+    const text = textOf(value, setting.what);
+    return text !== null && isSettingExpression(text.text) ? expression.read(value, reader) : text;
+  },
+};
+
+const names = mapped(oneOrMore(setting, 'name'), ([first, ...others], value) => {
+  if (first === undefined || others.length === 0) return first ?? null;
+  const texts = [first, ...others].map(({ text }) => text);
+  if (!texts.some(isSettingExpression)) return { ...first, text: texts.join(', ') };
+  return value.invalid(
+    `${value.what}: a list holds plain names; write one expression instead, as '=["finance", team]'`,
+  );
+});
+
+const priority: Kind<Written> = {
+  what: 'a whole number, or FEEL that begins with =',
+  schema: { type: ['integer', 'string'] },
+  read: (value, reader) => (value.scalarKind === 'number' ? value.written : setting.read(value, reader)),
+};
+
+export const userTask = formVerb({
+  verb: 'user-task',
+  about: 'Waits until a person completes the task; its value is the name.',
+  main: 'name',
+  fields: {
+    title: optional(setting, 'The title that people see. Default: the name.'),
+    description: optional(setting, 'Instructions for whoever does it.'),
+    assignee: optional(setting, 'The user who does it.'),
+    'candidate-users': optional(names, 'The users who may claim it.'),
+    'candidate-groups': optional(names, 'The groups whose members may claim it.'),
+    due: optional(setting, 'A date and time, or a duration from its creation.'),
+    'follow-up': optional(setting, 'When to look at the task again, written like due.'),
+    priority: optional(priority, 'Higher is more urgent. Default: 50.'),
+    form: optional(name, 'The id of a form in forms/.'),
+    'form-key': optional(setting, 'Names a form of another application.'),
+    compensate: undoField,
+  },
+  build: (base, values) => {
+    const settings = Object.entries(USER_TASK_KEYS).map(
+      ([attribute, key]) => [attribute, values[key]] as const,
+    );
+    return undoable(
+      { ...base, verb: 'user-task', settings: Object.fromEntries(settings) },
+      values.compensate,
+    );
+  },
+});

@@ -1,0 +1,100 @@
+/**
+ * The vocabulary of flows as a table: the reader reads by it, and docs/flow.schema.json is made of it.
+ *
+ * Q1 What is not in it does not exist, and a flow that uses it is refused.
+ */
+import type { Written } from '../../../data/xml/source-text.ts';
+import type { FlowVariable, Verb } from '../flow.ts';
+import { entriesOf, form, mapped, optional, required, shortOr } from './forms.ts';
+import { flag, id, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
+import { choose, forEach, parallel, repeat } from './part-verbs.ts';
+import { tryVerb } from './try-verb.ts';
+import { userTask } from './user-task-verb.ts';
+import type { VerbRow } from './verb.ts';
+import { wait } from './wait-verbs.ts';
+import {
+  call,
+  compensate,
+  decide,
+  end,
+  escalate,
+  fail,
+  flow,
+  render,
+  replyVerb,
+  send,
+  set,
+  signal,
+} from './work-verbs.ts';
+
+/** As authors write them; `wait` for several things is one of its own in the tree. */
+export type FlowVerb = Exclude<Verb, 'wait-first'>;
+
+const rows: Readonly<Record<FlowVerb, VerbRow>> = {
+  call,
+  send,
+  wait,
+  choose,
+  parallel,
+  'for-each': forEach,
+  repeat,
+  decide,
+  render,
+  'user-task': userTask,
+  set,
+  try: tryVerb,
+  compensate,
+  flow,
+  reply: replyVerb,
+  signal,
+  escalate,
+  end,
+  fail,
+};
+
+export const verbRows: ReadonlyMap<string, VerbRow> = new Map(Object.entries(rows));
+
+interface VariableSettings {
+  readonly type: Written | null;
+  readonly isSensitive: boolean;
+  readonly isTransient: boolean;
+  readonly isSubjectKey?: boolean;
+}
+
+const variableSettings: Kind<VariableSettings> = shortOr<VariableSettings>(
+  mapped(name, (type) => ({ type, isSensitive: false, isTransient: false })),
+  mapped(
+    form({
+      type: optional(name, 'It has no effect, and gets a warning.'),
+      sensitive: optional(flag, 'Whether the value is hidden from operators.'),
+      transient: optional(flag, 'Whether the value is dropped when the instance waits.'),
+      'subject-key': optional(flag, 'Whether its value names a person, whose instances can be erased by it.'),
+    }),
+    ({ type, sensitive, transient, 'subject-key': isSubjectKey }) => ({
+      type,
+      isSensitive: sensitive === true,
+      isTransient: transient === true,
+      ...(isSubjectKey === true && { isSubjectKey }),
+    }),
+  ),
+);
+
+const variables: Kind<readonly FlowVariable[]> = mapped(
+  entriesOf('a mapping of variables to types or settings', variable, variableSettings),
+  (entries) => entries.map(([variableName, settings]) => ({ name: variableName, ...settings })),
+);
+
+/** The keys of the file. */
+export const flowForm = {
+  fields: {
+    id: optional(id, "The id of the process. Default: the file's name without its extension."),
+    name: optional(name, 'A display name.'),
+    audit: optional(
+      writtenFlag,
+      'Whether the history records the payloads of all steps, unless a step turns that off.',
+    ),
+    variables: optional(variables, 'Declared variables, by name. They start as null.'),
+    steps: required(topSteps, 'The steps, which run from top to bottom.'),
+  },
+  rules: {},
+} as const;

@@ -1,0 +1,245 @@
+import { shown } from '../../../data/xml/shown.ts';
+import type { Written } from '../../../data/xml/source-text.ts';
+/** Verbs that do one thing: call, send, decide, set and the like, and those that end a path. */
+import { channelNameFault } from '../../bpmn/q-values.ts';
+import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
+import { form, list, mapped, optional, pairs, required } from './forms.ts';
+import { code, duration, expression, flag, name, path, textOf, variable, type Kind } from './kinds.ts';
+import {
+  aliases,
+  callFields,
+  message,
+  messageFields,
+  messageOf,
+  messageRules,
+  renderedReply,
+  reply,
+  replyFields,
+  replyOf,
+  requestFields,
+  source,
+} from './messages.ts';
+import { retry } from './retry.ts';
+import { undoable, undoField } from './try-verb.ts';
+import { formVerb, verb } from './verb.ts';
+
+/** A channel, or `registered:` and the name of a function. */
+const target: Kind<Written> = {
+  what: 'the name of a channel, or registered:<function>',
+  schema: { type: 'string', pattern: '^\\S+$', maxLength: 300 },
+  read: (value) => {
+    const text = textOf(value, target.what);
+    if (text === null) return null;
+    const called = /^registered:(.*)$/s.exec(text.text)?.[1];
+    if (called?.trim() === '') return value.invalid(`${value.what}: ${shown(text.text)} names no function`);
+    const fault = channelNameFault(called ?? text.text);
+    return fault === null ? text : value.invalid(`${value.what}: ${shown(text.text)} ${fault}`);
+  },
+};
+
+const throws = list(
+  form({
+    code: required(code, 'The code of the BPMN error.'),
+    when: required(expression, 'A condition on the answer and the variables.'),
+  }),
+  'item',
+);
+
+export const call = verb({
+  verb: 'call',
+  about: 'Sends a request on a channel and waits for the answer, or calls the function registered:<name>.',
+  value: target,
+  options: {
+    ...callFields,
+    ...requestFields,
+    timeout: optional(duration, 'After this time, the call fails with the error SUTRA.CALL.TIMEOUT.'),
+    retry: optional(retry, 'How often, and after which delays, the task is tried when its worker fails.'),
+    alias: optional(aliases, 'Keys under which the answer finds the instance, besides that of the request.'),
+    response: optional(source, 'The channel of the answer, if it is not that of the request.'),
+    throws: optional(throws, 'Turns some answers into errors.'),
+    compensate: undoField,
+  },
+  build: (base, to, options) =>
+    undoable(
+      {
+        ...base,
+        verb: 'call',
+        target: to,
+        input: options.input ?? [],
+        output: options.output,
+        headers: options.headers ?? [],
+        timeout: options.timeout,
+        retry: options.retry,
+        aliases: options.alias ?? [],
+        response: options.response,
+        throws: options.throws ?? [],
+      },
+      options.compensate,
+    ),
+});
+
+export const send = formVerb({
+  verb: 'send',
+  about: 'Sends a message on a channel and does not wait.',
+  main: 'channel',
+  fields: { ...messageFields, compensate: undoField },
+  rules: messageRules,
+  build: (base, values) => undoable({ ...base, verb: 'send', message: messageOf(values) }, values.compensate),
+});
+
+export const replyVerb = formVerb({
+  verb: 'reply',
+  about: 'Answers the request that started the instance. The value is the body, or a mapping.',
+  main: 'body',
+  fields: replyFields,
+  build: (base, values) => ({ ...base, verb: 'reply', reply: replyOf(values) }),
+});
+
+export const signal = verb({
+  verb: 'signal',
+  about: 'Sends a signal to every instance that waits for it.',
+  value: name,
+  options: { body: optional(expression, 'The payload.'), compensate: undoField },
+  build: (base, thrown, options) =>
+    undoable({ ...base, verb: 'signal', signal: thrown, body: options.body }, options.compensate),
+});
+
+export const escalate = verb({
+  verb: 'escalate',
+  about: 'Throws an escalation, which on-escalation of a try around it catches.',
+  value: code,
+  options: {},
+  build: (base, thrown) => ({ ...base, verb: 'escalate', code: thrown }),
+});
+
+export const compensate = verb({
+  verb: 'compensate',
+  about: 'Undoes finished steps: all, or the id of a step that has compensate or contains one.',
+  value: name,
+  options: {},
+  build: (base, undone) => ({ ...base, verb: 'compensate', target: undone.text === 'all' ? null : undone }),
+});
+
+export const decide = verb({
+  verb: 'decide',
+  about: 'Evaluates the decision in rules/ that has this id or name.',
+  value: name,
+  options: { ...callFields, compensate: undoField },
+  build: (base, decision, { input, output, compensate: undo }) =>
+    undoable(
+      {
+        ...base,
+        verb: 'decide',
+        decision,
+        input: input ?? [],
+        output,
+      },
+      undo,
+    ),
+});
+
+const template: Kind<Written> = mapped(name, (file, value) =>
+  TEMPLATE_NAME.test(file.text)
+    ? file
+    : value.invalid(`${value.what}: ${shown(file.text)} does not end in .hbs or .xsl`),
+);
+
+export const render = verb({
+  verb: 'render',
+  about: 'Renders a file of templates/ into the variable responseBody.',
+  value: template,
+  options: {
+    input: optional(
+      pairs('a mapping of names to FEEL expressions', name),
+      'Values that the template sees besides the variables.',
+    ),
+    output: optional(variable, 'Another variable that takes the text.'),
+    reply: optional(renderedReply, 'Answers the request that started the instance with the text.'),
+    send: optional(message, 'Sends the text on a channel.'),
+  },
+  build: (base, file, options) => ({
+    ...base,
+    verb: 'render',
+    template: file,
+    input: options.input ?? [],
+    output: options.output,
+    reply: options.reply === false ? null : options.reply,
+    message: options.send,
+  }),
+});
+
+export const set = verb({
+  verb: 'set',
+  about: 'Writes variables, or properties of them by a dotted path, in order.',
+  value: mapped(pairs('a mapping of variables to FEEL expressions', path), (assignments, value) =>
+    assignments.length > 0 ? assignments : value.error('SUTRA.FLOWS.EMPTY', `${value.what} sets nothing`),
+  ),
+  options: { compensate: undoField },
+  build: (base, assignments, options) => undoable({ ...base, verb: 'set', assignments }, options.compensate),
+});
+
+/** A process, or FEEL that gives its id. */
+const process: Kind<Written> = {
+  what: 'the id of a process, or FEEL that begins with =',
+  schema: { type: 'string', minLength: 1 },
+  read: (value, reader) => {
+    const isFeel = value.scalarKind === 'text' && value.written?.text.trimStart().startsWith('=') === true;
+    return (isFeel ? expression : name).read(value, reader);
+  },
+};
+
+export const flow = verb({
+  verb: 'flow',
+  about: 'Runs another process and waits for it. The value is its id, or an expression after =.',
+  value: process,
+  options: {
+    input: optional(
+      pairs('a mapping of variables to FEEL expressions', name),
+      'The variables of the called process. Default: all visible ones.',
+    ),
+    output: optional(
+      pairs('a mapping of variables to FEEL expressions', name),
+      'Sets variables from expressions that read those of the called process.',
+    ),
+    compensate: undoField,
+  },
+  build: (base, called, { input, output, compensate: undo }) =>
+    undoable(
+      {
+        ...base,
+        verb: 'flow',
+        process: called,
+        input: input ?? [],
+        output: output ?? [],
+      },
+      undo,
+    ),
+});
+
+export const fail = verb({
+  verb: 'fail',
+  about: 'Ends the path with a BPMN error, which on-error of a try around it catches.',
+  value: code,
+  options: {},
+  build: (base, thrown) => ({ ...base, verb: 'fail', code: thrown }),
+});
+
+const endFields = {
+  reply: optional(reply, 'Answers the request that started the instance.'),
+  send: optional(message, 'A message that is sent at the end.'),
+  terminate: optional(flag, 'Whether everything else in the same block is cancelled.'),
+} as const;
+
+export const end = formVerb({
+  verb: 'end',
+  about: 'Ends the path; its value is a name.',
+  main: 'name',
+  fields: endFields,
+  build: (base, values) => ({
+    ...base,
+    verb: 'end',
+    isTerminating: values.terminate === true,
+    message: values.send,
+    reply: values.reply,
+  }),
+});

@@ -1,0 +1,83 @@
+/** `forms/`: files of the Camunda Modeler (`.form`, a form-js schema), and JSON Schemas (`.json`) that forms are made from. */
+import type { Finding } from '../../../base/engine-error.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import type { Steps } from '../../../base/steps.ts';
+import { isContext } from '../../data/values/value.ts';
+import type { ProcessDefinition } from '../../model/model.ts';
+import type { Form, Forms } from '../../model/user-task.ts';
+import type { PackageFile } from '../../package-file.ts';
+import { schemaFault } from '../../package/schemas.ts';
+import { parseForm, parseObject } from './parse-form.ts';
+import { formOfSchema } from './schema-form.ts';
+
+/** Release 0.1.0 deployed any files in this folder, so a faulty one is an error only if a task lacks its form. */
+export function* readForms(
+  files: readonly PackageFile[],
+  processes: Iterable<ProcessDefinition>,
+  findings: Finding[],
+): Steps<Forms> {
+  const forms = new Map<string, Form>();
+  const faults: Omit<Finding, 'severity'>[] = [];
+  for (const file of files) {
+    yield;
+    const form = readForm(file);
+    const twin = typeof form === 'string' ? undefined : forms.get(form.id);
+    if (typeof form !== 'string' && twin === undefined) {
+      forms.set(form.id, form);
+      continue;
+    }
+    const fault =
+      typeof form === 'string' ? form : `its id ${quoteText(form.id)} is that of ${twin?.path ?? ''}`;
+    faults.push({
+      code: 'SUTRA.PACKAGE.FORM_INVALID',
+      message: `The form is left out: ${fault}.`,
+      place: { file: file.path },
+    });
+  }
+  const missing = checkFormIds(processes, forms);
+  const severity = missing.length === 0 ? 'warning' : 'error';
+  findings.push(...faults.map((fault): Finding => ({ ...fault, severity })), ...missing);
+  return forms;
+}
+
+/** A string says what is wrong. */
+function readForm({ path, content }: PackageFile): Form | string {
+  const fileName = path.replace(/^.*\/|\.\w+$/g, '');
+  if (path.endsWith('.form')) {
+    const schema = parseForm(content);
+    if (typeof schema === 'string') return schema;
+    return { id: typeof schema['id'] === 'string' ? schema['id'] : fileName, path, schema, jsonSchema: null };
+  }
+  const jsonSchema = parseObject(content);
+  if (typeof jsonSchema === 'string') return jsonSchema;
+  if (!isContext(jsonSchema['properties'])) return 'the JSON Schema has no "properties"';
+  return (
+    schemaFault(jsonSchema) ?? { id: fileName, path, schema: formOfSchema(fileName, jsonSchema), jsonSchema }
+  );
+}
+
+/** A key is a form's id, or Camunda 7's `camunda-forms:deployment:<file>`. Null: it names a form of another application. */
+export function findForm(forms: Forms, key: string): Form | null {
+  const fileName = /^camunda-forms:(?:deployment|app):(?:.*\/)?(.+)$/.exec(key)?.[1];
+  if (fileName === undefined) return forms.get(key) ?? null;
+  return [...forms.values()].find(({ path }) => path?.endsWith(`/${fileName}`) === true) ?? null;
+}
+
+/** Without its form a task would take any variables, so a wrong id is an error. */
+function checkFormIds(processes: Iterable<ProcessDefinition>, forms: Forms): readonly Finding[] {
+  return [...processes].flatMap(({ nodes }) =>
+    [...nodes.values()].flatMap((node): Finding[] => {
+      const id = node.kind === 'userTask' ? (node.details?.formId ?? null) : null;
+      if (id === null || forms.has(id)) return [];
+      const known =
+        forms.size === 0
+          ? 'forms/ has none'
+          : `forms/ has ${[...forms.keys()]
+              .slice(0, 10)
+              .map((each) => quoteText(each))
+              .join(', ')}`;
+      const message = `The package has no form with the id ${quoteText(id)}; ${known}.`;
+      return [{ code: 'SUTRA.PACKAGE.FORM_UNKNOWN', severity: 'error', message, place: node.place }];
+    }),
+  );
+}

@@ -1,0 +1,266 @@
+/**
+ * Handlebars templates.
+ *
+ * The library parses, and the tree is run here. Its own runtime generates JavaScript, which could be neither paid for from
+ * the turn's budget nor given exact numbers.
+ */
+import type { Place } from '../../../base/engine-error.ts';
+import { nearest } from '../../../base/nearest.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import { readNumberLiteral } from '../../data/values/number-literal.ts';
+import { isContext, type Context, type Value } from '../../data/values/value.ts';
+import type { CompiledExpression } from '../../feel.ts';
+import { textOf, written, type TemplateFormat } from './escaping.ts';
+import { helpers, isTruthy, partOf, type Helper } from './functions.ts';
+import {
+  parseHandlebars,
+  type Block,
+  type Call,
+  type Expression,
+  type Located,
+  type Mustache,
+  type Path,
+  type Program,
+  type Statement,
+} from './handlebars-syntax.ts';
+import {
+  ALL_VARIABLES,
+  ANY_PART,
+  atTag,
+  Reads,
+  TemplateFault,
+  templateOf,
+  type Rendering,
+} from './template.ts';
+
+export const MAX_TEMPLATE_DEPTH = 64;
+const STEP_UNITS = 4;
+const BLOCKS = ['if', 'unless', 'with', 'each', 'let'];
+
+/** What a block gives to the tags inside it. */
+interface Frame {
+  readonly outer: Frame | null;
+  readonly self: Value;
+  /** The values of the block's parameters. */
+  readonly params: readonly Value[];
+  /** `@index` and the like. */
+  readonly data: Context;
+}
+
+/** What is known of a frame when the template is compiled. Null: the top, where names are variables. */
+type Scope = { readonly outer: Scope; readonly params: readonly string[]; readonly hasSelf: boolean } | null;
+
+type Read = (rendering: Rendering, frame: Frame | null) => Value;
+type Write = (rendering: Rendering, frame: Frame | null) => void;
+
+export interface HandlebarsOptions {
+  readonly format: TemplateFormat;
+  /** Given, nothing is escaped, and it is told of each value that could break the format. */
+  readonly onUnescaped?: ((tag: string, place: Place) => void) | undefined;
+}
+
+/** @throws TemplateFault */
+export function compileHandlebars(
+  file: string,
+  text: string,
+  options: HandlebarsOptions,
+): CompiledExpression {
+  const compiler = new Compiler(file, options);
+  const write = compiler.program(parseHandlebars(file, text), null);
+  return templateOf(file, compiler.reads, (rendering) => write(rendering, null));
+}
+
+class Compiler {
+  readonly reads = new Reads();
+  readonly #file: string;
+  readonly #options: HandlebarsOptions;
+  #isQuoted = false;
+  #depth = 0;
+
+  constructor(file: string, options: HandlebarsOptions) {
+    this.#file = file;
+    this.#options = options;
+  }
+
+  program(program: Program | undefined, scope: Scope): Write {
+    const writes = (program?.body ?? []).map((each) =>
+      this.#nested(each, () => this.#statement(each, scope)),
+    );
+    return (rendering, frame) => {
+      rendering.meter.spend(STEP_UNITS * (writes.length + 1));
+      for (const write of writes) write(rendering, frame);
+    };
+  }
+
+  #statement(node: Statement, scope: Scope): Write {
+    if (node.type === 'CommentStatement') return () => undefined;
+    if (node.type === 'MustacheStatement') return this.#mustache(node, scope);
+    if (node.type === 'BlockStatement') return this.#block(node, scope);
+    if (node.type !== 'ContentStatement')
+      throw this.#fault(node, 'partials and decorators are not supported');
+    const { value } = node;
+    const unescaped = this.#options.format === 'json' ? value.replaceAll(/\\./g, '') : value;
+    if (unescaped.split('"').length % 2 === 0) this.#isQuoted = !this.#isQuoted;
+    return (rendering) => rendering.write(value);
+  }
+
+  #mustache(node: Mustache, scope: Scope): Write {
+    const { format, onUnescaped } = this.#options;
+    const [tag, place, isQuoted] = [quoteText(nameOf(node.path)), this.#placeOf(node), this.#isQuoted];
+    const isCall = node.params.length > 0 || node.hash !== undefined;
+    const read = isCall ? this.#call(node, scope) : this.#expression(node.path, scope);
+    const outermost = isCall ? node : node.path.type === 'SubExpression' ? node.path : null;
+    const isSafe = format === 'text' || (outermost !== null && this.#helper(outermost).escapesFor === format);
+    if (!isSafe && !/^"(?:uuid|now|@index)"$/.test(tag)) onUnescaped?.(tag, place);
+    const isRaw = isSafe || !node.escaped || onUnescaped !== undefined;
+    if (!isRaw && format === 'json' && !isQuoted) this.reads.mentions.add(ANY_PART);
+    return (rendering, frame) =>
+      atTag(tag, place, () => {
+        const value = read(rendering, frame);
+        rendering.write(isRaw ? textOf(value) : written(value, format, isQuoted));
+      });
+  }
+
+  #block(node: Block, scope: Scope): Write {
+    const name = nameOf(node.path);
+    if (!BLOCKS.includes(name))
+      throw this.#fault(node, `there is no block ${quoteText(name)}; use ${BLOCKS.join(', ')}`);
+    const [argument, more] = node.params;
+    if (argument === undefined || more !== undefined || node.hash !== undefined)
+      throw this.#fault(node, `#${name} takes one value`);
+    const [given, place] = [this.#expression(argument, scope), this.#placeOf(node)];
+    const read: Read = (rendering, frame) => atTag(`#${name}`, place, () => given(rendering, frame));
+    const isCondition = name === 'if' || name === 'unless';
+    const params = node.program?.blockParams ?? [];
+    const wasQuoted = this.#isQuoted;
+    const body = this.program(
+      node.program,
+      isCondition ? scope : { outer: scope, params, hasSelf: name !== 'let' },
+    );
+    const isQuotedAfter = this.#isQuoted;
+    this.#isQuoted = wasQuoted;
+    const otherwise = this.program(node.inverse, scope);
+    this.#isQuoted = isQuotedAfter;
+    if (name === 'each') return eachOf(read, body, otherwise);
+    return (rendering, outer) => {
+      const self = read(rendering, outer);
+      if (name !== 'let' && isTruthy(self) === (name === 'unless')) otherwise(rendering, outer);
+      else body(rendering, isCondition ? outer : { outer, self, params: [self], data: outer?.data ?? {} });
+    };
+  }
+
+  #expression(node: Expression, scope: Scope): Read {
+    if (node.type === 'SubExpression') return this.#nested(node, () => this.#call(node, scope));
+    if (node.type === 'PathExpression') return this.#path(node, scope);
+    if (node.type === 'ArrayLiteral' || node.type === 'HashLiteral')
+      throw this.#fault(node, 'only names, literals and helpers can be used');
+    const value = 'value' in node ? (node.value ?? null) : null;
+    const constant = typeof value === 'number' ? readNumberLiteral(String(value)) : value;
+    if (typeof constant === 'string') this.reads.mentions.add(constant);
+    return () => constant;
+  }
+
+  #call(node: Call, scope: Scope): Read {
+    const { arity, call, isOpaque } = this.#helper(node);
+    const { length } = node.params;
+    if (node.hash !== undefined || length < arity[0] || length > arity[1]) {
+      const count = arity[1] === Infinity ? `${arity[0]} or more` : [...new Set(arity)].join(' or ');
+      throw this.#fault(node, `${nameOf(node.path)} takes ${count} values, without names`);
+    }
+    if (isOpaque === true) this.reads.mentions.add(ANY_PART);
+    const reads = node.params.map((each) => this.#expression(each, scope));
+    return (rendering, frame) => {
+      const args = reads.map((read) => read(rendering, frame));
+      for (const each of args)
+        rendering.meter.spendCharacters(typeof each === 'string' ? each.length + 16 : 16);
+      return call(args, rendering.meter);
+    };
+  }
+
+  #helper(node: Call): Helper {
+    const name = nameOf(node.path);
+    const helper = helpers.get(name);
+    if (helper !== undefined) return helper;
+    const near = nearest(name, [...helpers.keys()]) ?? '';
+    throw this.#fault(node, `there is no helper ${quoteText(name)}; the nearest is ${near}`);
+  }
+
+  #path(node: Path, scope: Scope): Read {
+    const parts = node.parts.filter((part) => typeof part === 'string');
+    if (parts.length < node.parts.length)
+      throw this.#fault(node, 'a path cannot begin with a helper; use lookup');
+    for (const part of parts) this.reads.mentions.add(part);
+    const [head = '', ...tail] = parts;
+    if (node.data && head === 'root') return this.#variable(tail);
+    if (node.data) return walked((_, frame) => frame?.data ?? null, parts);
+    const isPlain = node.depth === 0 && !/^(?:this\b|\.)/.test(node.original);
+    const scopes: NonNullable<Scope>[] = [];
+    for (let each = scope; each !== null; each = each.outer) scopes.push(each);
+    const named = isPlain ? scopes.findIndex(({ params }) => params.includes(head)) : -1;
+    if (named >= 0) {
+      const index = scopes[named]?.params.indexOf(head) ?? 0;
+      if (tail.length === 0) this.reads.mentions.add(ANY_PART);
+      return walked((_, frame) => outerOf(frame, named)?.params[index] ?? null, tail);
+    }
+    const steps = scopes.flatMap(({ hasSelf }, index) => (hasSelf ? [index] : []))[node.depth];
+    if (steps === undefined) return this.#variable(parts);
+    if (parts.length === 0) this.reads.mentions.add(ANY_PART);
+    return walked((_, frame) => outerOf(frame, steps)?.self ?? null, parts);
+  }
+
+  #variable([name = ALL_VARIABLES, ...tail]: readonly string[]): Read {
+    this.reads.variable(name);
+    // So that `vars.x` counts as a use of `x`.
+    if (name === ALL_VARIABLES && tail[0] !== undefined) this.reads.variable(tail[0]);
+    return walked((rendering) => rendering.variable(name), tail);
+  }
+
+  #nested<Result>(node: Located, compile: () => Result): Result {
+    this.#depth += 1;
+    if (this.#depth > MAX_TEMPLATE_DEPTH)
+      throw this.#fault(node, `it is nested deeper than ${MAX_TEMPLATE_DEPTH}`);
+    const result = compile();
+    this.#depth -= 1;
+    return result;
+  }
+
+  #placeOf({ loc }: Located): Place {
+    return { file: this.#file, line: loc.start.line, column: loc.start.column + 1 };
+  }
+
+  #fault(node: Located, message: string): TemplateFault {
+    return new TemplateFault(message, this.#placeOf(node));
+  }
+}
+
+function nameOf(node: Expression): string {
+  return node.type === 'PathExpression' ? node.original : 'a helper';
+}
+
+function outerOf(from: Frame | null, steps: number): Frame | null {
+  return steps === 0 || from === null ? from : outerOf(from.outer, steps - 1);
+}
+
+function walked(from: Read, parts: readonly string[]): Read {
+  return (rendering, frame) => {
+    rendering.meter.spend(parts.length);
+    return parts.reduce(partOf, from(rendering, frame));
+  };
+}
+
+/** A single value counts as a list of one, because XML without a schema gives that for an element that could repeat. */
+function eachOf(read: Read, body: Write, otherwise: Write): Write {
+  return (rendering, outer) => {
+    const value = read(rendering, outer);
+    const items = Array.isArray(value) ? (value as readonly Value[]) : value === null ? [] : [value];
+    const entries: readonly (readonly [Value, Value])[] = isContext(value)
+      ? Object.entries(value)
+      : [...items.entries()];
+    rendering.meter.iterate(entries.length, STEP_UNITS);
+    if (entries.length === 0) otherwise(rendering, outer);
+    for (const [index, [key, self]] of entries.entries()) {
+      const data = { index, key, first: index === 0, last: index === entries.length - 1 };
+      body(rendering, { outer, self, params: [self, key], data });
+    }
+  };
+}

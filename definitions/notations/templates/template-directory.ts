@@ -1,0 +1,96 @@
+/** The templates of a package, compiled when an element names them. */
+import type { Finding, Place } from '../../../base/engine-error.ts';
+import { decodeFileText } from '../../../base/file-text.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { compileExpression, type CompiledExpression } from '../../feel.ts';
+import type { PackageFile } from '../../package-file.ts';
+import { contentTypeOf, formatOfContentType } from './escaping.ts';
+import { compileHandlebars } from './handlebars.ts';
+import { TemplateFault } from './template.ts';
+import { compileXslt } from './xslt.ts';
+
+export const MAX_TEMPLATE_BYTES = 262_144;
+export const TEMPLATE_NAME = /^[^\s:"'()=]+\.(?:hbs|xslt?)$/;
+
+export interface Template {
+  readonly expression: CompiledExpression;
+  readonly contentType: string;
+}
+
+/** Stands in for a template that has a fault, or is not at hand. It is never rendered. */
+const STAND_IN: Template = { expression: compileExpression('vars'), contentType: 'text/plain' };
+
+export class TemplateDirectory {
+  /** For a model that is read without its package, which may have any template. */
+  static readonly unknown = new TemplateDirectory(null, false);
+
+  readonly #files: ReadonlyMap<string, PackageFile> | null;
+  readonly #isOriginalFormat: boolean;
+  readonly #compiled = new Map<string, Map<string | null, Template>>();
+  readonly #findings = new Map<string, Finding>();
+
+  constructor(files: readonly PackageFile[] | null, isOriginalFormat: boolean) {
+    this.#files = files === null ? null : new Map(files.map((file) => [file.path, file]));
+    this.#isOriginalFormat = isOriginalFormat;
+  }
+
+  namesIn(folder: string): readonly string[] {
+    const paths = [...(this.#files?.keys() ?? [])].filter((path) => path.startsWith(`${folder}/`));
+    return paths.map((path) => path.slice(folder.length + 1));
+  }
+
+  /** @param contentType that the element names for the text. Null: the package has no such file. */
+  find(path: string, contentType: string | null): Template | null {
+    if (this.#files === null) return { ...STAND_IN, contentType: contentType ?? STAND_IN.contentType };
+    const file = this.#files.get(path);
+    if (file === undefined) return null;
+    const byType = getOrAdd(this.#compiled, path, () => new Map<string | null, Template>());
+    return getOrAdd(byType, contentType, () => this.#compile(file, contentType));
+  }
+
+  /** What is wrong in the files, once all models have been read. */
+  finish(): readonly Finding[] {
+    for (const [path] of this.#files ?? []) {
+      if (this.#compiled.has(path)) continue;
+      this.#note('SUTRA.PACKAGE.NOT_EXECUTED', 'warning', `${path} is a template that nothing renders`, {
+        file: path,
+      });
+      if (this.#isOriginalFormat && TEMPLATE_NAME.test(path)) this.find(path, 'text/plain');
+    }
+    return [...this.#findings.values()];
+  }
+
+  #compile(file: PackageFile, named: string | null): Template {
+    const { path, content } = file;
+    try {
+      if (content.byteLength > MAX_TEMPLATE_BYTES)
+        throw new TemplateFault(`it has more than ${MAX_TEMPLATE_BYTES} bytes`, { file: path });
+      if (!path.endsWith('.hbs'))
+        return { expression: compileXslt(file), contentType: named ?? 'application/xml' };
+      const text = decodeFileText(content);
+      if (text === null || text.includes('\0'))
+        throw new TemplateFault('it is not UTF-8 text', { file: path });
+      if (text.trim() === '') throw new TemplateFault('it is empty', { file: path });
+      const contentType = named ?? contentTypeOf(path, text);
+      const format = formatOfContentType(contentType);
+      const helper = { xml: 'escapeXml', json: 'escapeJson', csv: 'escapeCsv', form: 'escapeUrl', text: '' }[
+        format
+      ];
+      const warn = (tag: string, place: Place): void => {
+        const message = `${tag} is not escaped in the original format, so its value can alter the text around it; use ${helper}`;
+        this.#note('SUTRA.TEMPLATE.VALUE_UNESCAPED', 'warning', message, place);
+      };
+      const onUnescaped = this.#isOriginalFormat ? warn : undefined;
+      return { expression: compileHandlebars(path, text, { format, onUnescaped }), contentType };
+    } catch (error) {
+      if (!(error instanceof TemplateFault)) throw error;
+      const message = `The template cannot be used: ${error.message.replace(/\.$/, '')}`;
+      this.#note('SUTRA.TEMPLATE.INVALID', 'error', message, error.place);
+      return STAND_IN;
+    }
+  }
+
+  #note(code: string, severity: Finding['severity'], message: string, place: Place): void {
+    this.#findings.set(JSON.stringify([code, place]), { code, severity, message: `${message}.`, place });
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * A template is an expression that gives text. So it is paid for from the turn's budget, and lint and the search for
+ * sensitive names see what it reads, as they do for FEEL.
+ */
+import type { Place } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { FormatError } from '../../data/formats/format-error.ts';
+import type { Value } from '../../data/values/value.ts';
+import { FeelEvaluationError, type CompiledExpression, type VariableLookup } from '../../feel.ts';
+import type { Expression } from '../../feel/ast.ts';
+import { Meter } from '../../feel/budget.ts';
+import { uuid } from '../../feel/camunda/random-functions.ts';
+
+/** All visible variables as one context. */
+export const ALL_VARIABLES = 'vars';
+/** The body of the last message, as text. */
+export const SOURCE_TEXT = 'sourceXml';
+/** The variable that takes what a task has rendered. */
+export const RENDERED_TEXT = 'responseBody';
+/** Among the names that a template mentions: its text may hold any part of a value. */
+export const ANY_PART = 'any:text';
+
+/** A template that cannot be compiled. */
+export class TemplateFault extends Error {
+  override readonly name = 'TemplateFault';
+  readonly place: Place;
+
+  constructor(message: string, place: Place) {
+    super(message);
+    this.place = place;
+  }
+}
+
+/** One rendering. */
+export class Rendering {
+  readonly meter: Meter;
+  readonly #lookup: VariableLookup;
+  readonly #known = new Map<string, Value>();
+  text = '';
+
+  constructor(lookup: VariableLookup, meter: Meter) {
+    this.#lookup = lookup;
+    this.meter = meter;
+  }
+
+  variable(name: string): Value {
+    return getOrAdd(this.#known, name, () => this.#lookup(name) ?? this.#builtIn(name));
+  }
+
+  write(text: string): void {
+    this.meter.spendCharacters(text.length + 8);
+    this.text += text;
+  }
+
+  #builtIn(name: string): Value {
+    if (name === 'uuid') return uuid(this);
+    return name === 'now' ? new Date(this.meter.nowMs).toISOString() : null;
+  }
+}
+
+/** Runs one tag, and names it if a value does not fit. @throws FeelEvaluationError */
+export function atTag<Result>(tag: string, { line }: Place, run: () => Result): Result {
+  try {
+    return run();
+  } catch (error) {
+    if (!(error instanceof FormatError)) throw error;
+    throw new FeelEvaluationError(`line ${line ?? 1} cannot write ${tag}: ${error.message}`);
+  }
+}
+
+/** What a template reads. */
+export class Reads {
+  readonly variables = new Set<string>();
+  /** The properties too. */
+  readonly mentions = new Set<string>();
+
+  variable(name: string): void {
+    this.variables.add(name);
+    this.mentions.add(name);
+    if (name === SOURCE_TEXT) this.mentions.add(ANY_PART);
+  }
+}
+
+/** @param path stands for its text in messages */
+export function templateOf(
+  path: string,
+  reads: Reads,
+  run: (rendering: Rendering) => void,
+): CompiledExpression {
+  const items = [...reads.mentions].map((value): Expression => ({ kind: 'string', value, from: 0, to: 0 }));
+  return {
+    text: path,
+    dialect: 'standard',
+    tree: { kind: 'list', items, from: 0, to: 0 },
+    names: [...reads.variables],
+    evaluate: (lookup, turn) => {
+      const rendering = new Rendering(lookup, new Meter(turn));
+      try {
+        run(rendering);
+        return rendering.text;
+      } finally {
+        rendering.meter.end();
+      }
+    },
+  };
+}

@@ -1,0 +1,80 @@
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import { shown } from '../../data/xml/shown.ts';
+import { joined, stringLiteral, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
+import { hasBehaviour } from '../../edition.ts';
+/** Activiti and Flowable: a `dataObject` with a `value` is a variable of its process or sub-process with that value. */
+import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
+import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
+import type { ElementDraft } from '../element-draft.ts';
+import { addInputs, addOutputs, type VariableMapping } from '../task-drafts.ts';
+import { camundaElements } from '../vendor-settings.ts';
+
+const WHOLE_NUMBER = /^-?\d+$/;
+
+/** By the type's name in `itemSubjectRef`: what its values look like. They are FEEL as they stand. */
+const LITERALS: ReadonlyMap<string, RegExp> = new Map([
+  ['int', WHOLE_NUMBER],
+  ['long', WHOLE_NUMBER],
+  ['double', /^-?\d+(?:\.\d+)?$/],
+  ['boolean', /^(?:true|false)$/],
+]);
+
+/** The values of a sub-process are its inputs. Those of a process are set by its start events. */
+export function mapDataObjects(context: DialectContext, draft: ElementDraft): void {
+  const values = initialValues(context, draft.base);
+  const [first] = values;
+  if (
+    first === undefined ||
+    !isCorrected(context, 'data-object-values', first.source, 'data objects have no initial values')
+  )
+    return;
+  const isProcess = draft.localName === 'process';
+  const canBeSet = isProcess
+    ? draft.bpmn('startEvent').length > 0
+    : attributeOf(draft.base, 'triggeredByEvent') !== 'true';
+  const faults = values.filter(({ source }) => !canBeSet || source.text === '');
+  for (const { element, source } of faults) {
+    const why = canBeSet
+      ? `it is no string, int, long, double or boolean of the type ${shown(typeOf(element))}`
+      : `${labelOf(draft.base)} has no start at which to set it`;
+    const message = `the value of ${labelOf(element)} is not executed: ${why}; set the variable in a task`;
+    refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', source, message);
+  }
+  if (!isProcess && faults.length === 0) addInputs(context, draft, values);
+}
+
+/** For a start event of `process`. A variable that the instance is started with wins over the initial value. */
+export function setInitialValues(context: DialectContext, draft: ElementDraft, process: XmlElement): void {
+  if (!hasBehaviour(context, 'data-object-values')) return;
+  const values = initialValues(context, process).filter(({ source }) => source.text !== '');
+  addOutputs(
+    context,
+    draft,
+    values.map(({ source, target, element }) => ({
+      source: joined(source, ['if ', target, ' = null then ', source, ' else ', target]),
+      target,
+      element,
+    })),
+  );
+}
+
+/** A value that cannot be read has an empty source. */
+function initialValues(context: DialectContext, scope: XmlElement): readonly VariableMapping[] {
+  return bpmnChildren(scope, 'dataObject').flatMap((element) => {
+    const [value] = camundaElements(element, 'value');
+    if (value === undefined || value.text.trim() === '') return [];
+    const target = made(context, element, attributeOf(element, 'name') ?? attributeOf(element, 'id') ?? '');
+    return [
+      { source: literalOf(typeOf(element), trimmed(writtenText(context.document, value))), target, element },
+    ];
+  });
+}
+
+function literalOf(type: string, value: Written): Written {
+  if (type === 'string') return stringLiteral(value);
+  return LITERALS.get(type)?.test(value.text) === true ? value : { ...value, text: '' };
+}
+
+function typeOf(dataObject: XmlElement): string {
+  return (attributeOf(dataObject, 'itemSubjectRef') ?? 'string').replace(/^[^:]*:/, '');
+}

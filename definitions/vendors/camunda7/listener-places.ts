@@ -1,0 +1,63 @@
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+/** Where an execution listener of Camunda 7 can run when no task can stand directly beside its element. */
+import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
+import { type DialectContext, readsAsCamunda7 } from '../dialect-context.ts';
+import type { ElementDraft } from '../element-draft.ts';
+
+export type Side = 'before' | 'after';
+
+/** `incoming`, `outgoing`: on each of those flows. */
+export type ListenerPlace = Side | 'incoming' | 'outgoing';
+
+/**
+ * Whether task listeners, and execution listeners in these places, run. Release 0.2.0 left them out of an upload with
+ * `code-as-tasks` and `ignore-listeners`, so nobody has a worker for them there until a `code-channel` is named.
+ */
+export function runsAllListeners(context: DialectContext): boolean {
+  const { listeners, unboundTasks, codeChannel } = context;
+  const isAsBefore = listeners !== 'refuse' && unboundTasks === 'external-task' && codeChannel === null;
+  return readsAsCamunda7(context) && !isAsBefore;
+}
+
+export function flowsAt(
+  scope: ElementDraft,
+  node: XmlElement,
+  end: 'sourceRef' | 'targetRef',
+): readonly XmlElement[] {
+  return scope.bpmn('sequenceFlow').filter((flow) => attributeOf(flow, end) === attributeOf(node, 'id'));
+}
+
+export function isJoin(scope: ElementDraft, node: XmlElement): boolean {
+  return (
+    /^(?:parallel|inclusive)Gateway$/.test(node.localName) && flowsAt(scope, node, 'targetRef').length > 1
+  );
+}
+
+export function leavesEventGateway(scope: ElementDraft, flow: XmlElement): boolean {
+  const sourceId = attributeOf(flow, 'sourceRef');
+  return scope.bpmn('eventBasedGateway').some((gateway) => attributeOf(gateway, 'id') === sourceId);
+}
+
+/** Null: there is none. */
+export function otherPlaceOf(scope: ElementDraft, node: XmlElement, event: string): ListenerPlace | null {
+  const [incoming, outgoing] = [flowsAt(scope, node, 'targetRef'), flowsAt(scope, node, 'sourceRef')];
+  const has = (kind: string): boolean => bpmnChildren(node, `${kind}EventDefinition`).length > 0;
+  const haveIds = (flows: readonly XmlElement[]): boolean =>
+    flows.length > 0 && flows.every((flow) => attributeOf(flow, 'id') !== null);
+  const isCatch = node.localName === 'intermediateCatchEvent';
+  if (isCatch && has('link')) return /^(?:start|end)$/.test(event) ? 'after' : null;
+  if (event === 'start') {
+    // Each token that reaches a join starts it.
+    if (isJoin(scope, node)) return haveIds(incoming) ? 'incoming' : null;
+    // Such an event starts only once it has occurred.
+    return isCatch && incoming.some((flow) => leavesEventGateway(scope, flow)) ? 'after' : null;
+  }
+  if (event !== 'end') return null;
+  // A gateway ends after it has chosen its flows.
+  if (node.localName === 'exclusiveGateway') return haveIds(outgoing) ? 'outgoing' : null;
+  if (/^(?:parallel|inclusive)Gateway$/.test(node.localName))
+    return outgoing.some((flow) => bpmnChildren(flow, 'conditionExpression').length > 0) ? null : 'after';
+  return node.localName === 'endEvent' && incoming.length > 0 && (has('terminate') || has('error'))
+    ? 'before'
+    : null;
+}

@@ -1,0 +1,102 @@
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+/**
+ * Camunda 7 runs execution listeners after the input mappings, before the output mappings, and for each instance of a loop.
+ *
+ * So before such an element is translated, a sub-process `<id>.scope` takes its parameters and its loop. Inside, it is a plain
+ * element with listeners. It keeps its outputs only if they may read a result that never leaves it.
+ * An output that a worker computes from the inputs needs the same sub-process, for its task.
+ */
+import { ACTIVITIES } from '../../notations/bpmn/elements.ts';
+import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
+import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
+import { type DialectContext, labelOf, made, quietly, warnOfDifference } from '../dialect-context.ts';
+import { ElementDraft } from '../element-draft.ts';
+import { isApartFromMappings, listenersOf, obstacleOf } from '../listener-tasks.ts';
+import { camundaElements, ownChildren } from '../vendor-settings.ts';
+import { enclose, isScopeOf, scopeObstacleOf } from '../zeebe/listener-scope.ts';
+import { readsBean } from './beans.ts';
+import { runsAllListeners } from './listener-places.ts';
+import { feelOfHolder } from './values.ts';
+import { mentions, textOf } from './worker-values.ts';
+
+const LOOP = 'multiInstanceLoopCharacteristics';
+const ENCLOSED: ReadonlySet<string> = new Set([
+  ...ACTIVITIES,
+  'intermediateCatchEvent',
+  'intermediateThrowEvent',
+]);
+/** A worker's `localVariables` and `decisionResult` exist only for the outputs of these. */
+const HAS_LOCAL_RESULT = /^(?:(?:service|send|businessRule|script)Task|intermediateThrowEvent)$/;
+
+/** The process or sub-process, with a sub-process around each of its elements that needs one. */
+export function withListenerScopes(context: DialectContext, base: XmlElement): XmlElement {
+  if (!runsAllListeners(context)) return base;
+  const scope = new ElementDraft(base, base.children);
+  for (const node of base.children) {
+    if (node.namespace === BPMN_NAMESPACE && ENCLOSED.has(node.localName) && !isScopeOf(scope, node))
+      encloseIfNeeded(context, scope, node);
+  }
+  return scope.build(context.make, made(context, base, ''));
+}
+
+function encloseIfNeeded(context: DialectContext, scope: ElementDraft, node: XmlElement): void {
+  const [io] = camundaElements(node, 'inputOutput');
+  const [inputs = [], outputs = []] = ['inputParameter', 'outputParameter'].map((kind) =>
+    io === undefined ? [] : ownChildren(io, kind),
+  );
+  const needsInside = inputs.length > 0 || bpmnChildren(node, LOOP).length > 0;
+  if (!needsInside && outputs.length === 0) return;
+  const listeners = listenersOf({ ...context, report: quietly(context).report }, node).filter(
+    (listener) => !isApartFromMappings(node, listener),
+  );
+  const atEnd = listeners.filter((listener) => attributeOf(listener, 'event') === 'end');
+  const hasOutputCode = outputs.some((output) => isCodeOver(context, output, inputs));
+  const kept = hasOutputCode || HAS_LOCAL_RESULT.test(node.localName) ? outputs : [];
+  const isNeeded = hasOutputCode || (needsInside ? listeners : atEnd).length > 0;
+  if (!isNeeded || !canEnclose(scope, node, inputs, kept)) return;
+  for (const listener of kept.length > 0 ? atEnd : []) {
+    const message = `this listener runs after the output parameters of ${labelOf(node)}, and does not see its local results; in Camunda 7 it runs before them`;
+    warnOfDifference(context, made(context, listener, ''), message);
+  }
+  const withParameters = (children: readonly XmlElement[]): readonly XmlElement[] =>
+    io === undefined || children.length === 0 ? [] : [{ ...io, children }];
+  const inner = new ElementDraft(node, node.children);
+  inner.changeChildren((child) =>
+    io !== undefined && child.children.includes(io)
+      ? { ...child, children: [...child.children.filter((each) => each !== io), ...withParameters(kept)] }
+      : child,
+  );
+  const fill = (inside: ElementDraft): void => {
+    for (const moved of withParameters(kept.length > 0 ? inputs : [...inputs, ...outputs]))
+      inside.addExtension(moved);
+  };
+  enclose(context, scope, inner.build(context.make, made(context, node, '')), fill, [LOOP]);
+}
+
+/** Whether the output is code for a worker that may read one of the inputs. */
+function isCodeOver(context: DialectContext, output: XmlElement, inputs: readonly XmlElement[]): boolean {
+  const isResource = output.children.some((script) => attributeOf(script, 'resource') !== null);
+  return (
+    context.unboundTasks === 'external-task' &&
+    inputs.some((input) => isResource || mentions(textOf(output), attributeOf(input, 'name'))) &&
+    (readsBean(context, output.text) || feelOfHolder(quietly(context), output) === null)
+  );
+}
+
+function canEnclose(
+  scope: ElementDraft,
+  node: XmlElement,
+  inputs: readonly XmlElement[],
+  keptOutputs: readonly XmlElement[],
+): boolean {
+  const names = new Set(inputs.map((input) => attributeOf(input, 'name')));
+  // Such an output would end in the sub-process's own variable.
+  const isHidden = keptOutputs.some((output) => names.has(attributeOf(output, 'name')));
+  const hasLocalMapping = [...camundaElements(node, 'in'), ...camundaElements(node, 'out')].some(
+    (mapping) => attributeOf(mapping, 'local') === 'true',
+  );
+  const isLink = bpmnChildren(node, 'linkEventDefinition').length > 0;
+  const compensates = bpmnChildren(node, 'compensateEventDefinition').length > 0;
+  const obstacle = obstacleOf(scope, node, 'start', 'before') ?? scopeObstacleOf(scope, node);
+  return obstacle === null && !isHidden && !hasLocalMapping && !isLink && !compensates;
+}

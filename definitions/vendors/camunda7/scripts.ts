@@ -1,0 +1,97 @@
+import { shown } from '../../data/xml/shown.ts';
+import { trimmed, type Written, writtenAttribute, writtenText } from '../../data/xml/source-text.ts';
+import { hasBehaviour } from '../../edition.ts';
+/** Scripts of tasks and listeners: evaluated by the engine where they have a translation, and else work for a worker. */
+import { isFeelLanguage } from '../../notations/bpmn/expressions.ts';
+import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from '../dialect-context.ts';
+import type { ElementDraft } from '../element-draft.ts';
+import { feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
+import { tryScript } from '../script/translate.ts';
+import { makeScript } from '../task-drafts.ts';
+import { bindUnbound } from '../unbound-work.ts';
+import { camundaAttribute } from '../vendor-settings.ts';
+import { bindAssignment, bindLiteralScript } from './assignment.ts';
+import { codeOfResource, codeOfScript } from './code-work.ts';
+import { bindExpression, makeValue, resultVariable } from './tasks.ts';
+
+const JUEL_SCRIPT = /^\s*juel\s*$/i;
+
+export interface WrittenScript {
+  readonly format: string;
+  readonly text: Written;
+  /** Where the script is reported. */
+  readonly at: Written;
+  /** The file that holds the script. */
+  readonly resource: Written | null;
+  readonly result: Written | null;
+}
+
+/** Script tasks of any file. */
+export function bindScriptTask(context: DialectContext, draft: ElementDraft): void {
+  const attribute = draft.attribute('scriptFormat');
+  const resource = camundaAttribute(context, draft.base, 'resource');
+  const [script] = draft.bpmn('script');
+  const text =
+    script === undefined ? made(context, draft.base, '') : trimmed(writtenText(context.document, script));
+  const at = attribute === null ? text : writtenAttribute(context.document, draft.base, attribute);
+  const result = context.isCamunda7 ? resultVariable(context, draft.base) : null;
+  const format =
+    attribute?.value ?? (resource !== null || isDefaultJuel(context, draft, text) ? 'juel' : 'feel');
+  if (resource === null && isFeelLanguage(format)) {
+    if (result !== null) draft.addExtension(context.make.q('output', result, { variable: result }));
+    // In a file of ours the reader says what is wrong.
+  } else if (resource !== null || context.isCamunda7 || context.unboundTasks !== 'refuse') {
+    bindScript(context, draft, { format, text, at, resource, result });
+  }
+}
+
+/** Source: ScriptingEngines.DEFAULT_SCRIPTING_LANGUAGE. After `=` it is FEEL, as in a condition. */
+function isDefaultJuel(context: DialectContext, draft: ElementDraft, script: Written): boolean {
+  if (!context.isCamunda7 || script.text.startsWith('=') || draft.bpmn('script').length === 0) return false;
+  if (!isCorrected(context, 'camunda7-readings', script, 'this script is read as FEEL')) return false;
+  const message = `${labelOf(draft.base)} names no scriptFormat, so its script is JUEL, and without \${…} only a text, as in Camunda 7`;
+  if (!isJuel(script.text)) warnOfDifference(context, script, message);
+  return true;
+}
+
+export function bindScript(context: DialectContext, draft: ElementDraft, script: WrittenScript): void {
+  const { format, text, at, resource, result } = script;
+  if (resource !== null) {
+    const work = { what: `the script in ${shown(resource.text)}`, at: resource, channel: null };
+    const kept = hasBehaviour(context, 'code-as-work') ? result : null;
+    bindUnbound(context, draft, { ...work, code: () => codeOfResource(format, resource), result: kept });
+    return;
+  }
+  const isJuelScript = JUEL_SCRIPT.test(format);
+  if (
+    result === null &&
+    (isJuelScript ? bindAssignment(context, draft, text) : bindLiteralScript(context, draft, format, text))
+  )
+    return;
+  // Earlier releases gave a worker the JUEL script of a listener, and refused a bean in that of a task.
+  const isOfTask = draft.bpmn('script').length > 0;
+  if (isJuelScript && (isOfTask || (context.translatesScripts && text.text !== ''))) {
+    const isCode =
+      context.isCamunda7 &&
+      hasBehaviour(context, 'code-as-work') &&
+      typeof tryJuel(context, text) === 'string';
+    if (isCode) bindExpression(context, draft, text, result);
+    else makeValue(context, draft, feelOfValue(context, text) ?? { ...text, text: 'null' }, result);
+    return;
+  }
+  const feel = context.translatesScripts
+    ? tryScript(context, format, text, { resultVariable: result?.text ?? null })
+    : null;
+  if (feel !== null && typeof feel !== 'string') {
+    makeScript(context, draft, feel, null);
+    return;
+  }
+  const what = `the script in ${shown(format)}${feel === null ? '' : ` (${feel})`}`;
+  bindUnbound(context, draft, {
+    what,
+    at,
+    channel: null,
+    code: () => codeOfScript(context, format, text),
+    result,
+  });
+}

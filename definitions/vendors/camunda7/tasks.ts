@@ -1,0 +1,368 @@
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import { shown } from '../../data/xml/shown.ts';
+import {
+  filled,
+  joined,
+  stringLiteral,
+  trimmed,
+  type Written,
+  writtenText,
+} from '../../data/xml/source-text.ts';
+import { hasBehaviour } from '../../edition.ts';
+import { ALL_VARIABLES, ANY_JOB_TYPE, type CodeFacts } from '../../model/vendor-model.ts';
+/** Camunda 7: what does the work of a task. */
+import { isEventDefinition } from '../../notations/bpmn/elements.ts';
+import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
+import { camunda7Binding } from '../called-versions.ts';
+import {
+  type DialectContext,
+  isCorrected,
+  labelOf,
+  made,
+  ofSetting,
+  refuse,
+  warnOfDifference,
+} from '../dialect-context.ts';
+import type { ElementDraft } from '../element-draft.ts';
+import { feelOfJuel, feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
+import {
+  addInputs,
+  addOutputs,
+  makeCall,
+  makeComputedCall,
+  makeScript,
+  silence,
+  type VariableMapping,
+} from '../task-drafts.ts';
+import { bindUnbound, channelOfCode } from '../unbound-work.ts';
+import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from '../vendor-settings.ts';
+import { addPriority } from '../work-priority.ts';
+import { callMapping } from './activities.ts';
+import { bindAssignment } from './assignment.ts';
+import { BEAN_CALL, readsBean } from './beans.ts';
+import { codeOfExpression, fieldOperands, fieldsOf, innerText, type WrittenCode } from './code-work.ts';
+import { bindConnector } from './connector.ts';
+import { hasDecisionResult, keepRows } from './decision-rows.ts';
+import { feelOfHolder } from './values.ts';
+
+/** Service, send and business rule tasks, and what an event with a message definition does. True: it is bound now. */
+export function bindCamundaWork(context: DialectContext, draft: ElementDraft): boolean {
+  const holder = workHolder(draft);
+  const type = said(context, camundaAttribute(context, holder, 'type'));
+  const isExternal =
+    type !== null &&
+    (/^external(?:-worker)?$/.test(type.text) ||
+      (/^external$/i.test(type.text) &&
+        isCorrected(context, 'camunda7-readings', type, 'this is no external task')));
+  if (isExternal) {
+    return bindExternal(context, draft, holder, type);
+  }
+  if (type !== null) {
+    const work = { what: `${labelOf(holder)} of the type ${shown(type.text)}`, at: type, channel: null };
+    const code = (): WrittenCode => ({
+      facts: { kind: 'connector', connector: type.text },
+      operands: fieldOperands(context, holder),
+    });
+    return bindUnbound(context, draft, { ...work, code });
+  }
+  const decision = said(context, camundaAttribute(context, holder, 'decisionRef'));
+  if (decision !== null) return bindDecision(context, draft, decision);
+  return bindCode(context, draft, holder);
+}
+
+/** Modelers leave a blank attribute behind when the kind of implementation is changed. */
+function said(context: DialectContext, attribute: Written | null): Written | null {
+  const isBlank = attribute !== null && attribute.text.trim() === '';
+  return isBlank && isCorrected(context, 'camunda7-readings', attribute, 'this blank attribute counts')
+    ? null
+    : attribute;
+}
+
+/** A throwing event has the settings of its work on its message definition. */
+function workHolder(draft: ElementDraft): XmlElement {
+  return (
+    draft.base.children.find(
+      ({ namespace, localName }) =>
+        namespace === BPMN_NAMESPACE &&
+        localName === 'messageEventDefinition' &&
+        /^(?:intermediateThrow|end)Event$/.test(draft.base.localName),
+    ) ?? draft.base
+  );
+}
+
+function bindExternal(
+  context: DialectContext,
+  draft: ElementDraft,
+  holder: XmlElement,
+  type: Written,
+): boolean {
+  const topic = camundaAttribute(context, holder, 'topic');
+  if (topic === null) {
+    silence(context, draft);
+    refuse(
+      context,
+      'SUTRA.DIALECT.VALUE_INVALID',
+      type,
+      `${labelOf(draft.base)} is an external task without a topic; add camunda:topic`,
+    );
+    return true;
+  }
+  const isComputed = isJuel(topic.text);
+  if (isComputed)
+    makeComputedCall(
+      context,
+      draft,
+      feelOfJuel(ofSetting(context, draft.base), topic) ?? { ...topic, text: 'null' },
+    );
+  else makeCall(context, draft, trimmed(topic));
+  addTaskPriority(context, draft, holder, isComputed ? { ...topic, text: ANY_JOB_TYPE } : trimmed(topic));
+  addFields(context, draft, holder, false);
+  addThrows(context, draft, holder);
+  addWorkerParameters(context, draft, holder);
+  return true;
+}
+
+/** That of the process is for the tasks that say nothing themselves. */
+function addTaskPriority(
+  context: DialectContext,
+  draft: ElementDraft,
+  holder: XmlElement,
+  topic: Written,
+): void {
+  const { process } = context;
+  const ofProcess = process === null ? null : camundaAttribute(context, process, 'taskPriority');
+  const priority = camundaAttribute(context, holder, 'taskPriority') ?? ofProcess;
+  if (priority === null) return;
+  const feel = isJuel(priority.text) ? feelOfJuel(ofSetting(context, draft.base), priority) : null;
+  if (feel !== null || !isJuel(priority.text)) addPriority(context, draft, topic, priority, feel);
+}
+
+function addHeader(context: DialectContext, draft: ElementDraft, name: Written, text: Written): void {
+  const value = feelOfValue(context, text);
+  if (value !== null) draft.addExtension(context.make.q('header', text, { name, value }));
+}
+
+/** What a class would have been given by injection goes to the worker, but for what is code itself where the class is. */
+function addFields(
+  context: DialectContext,
+  draft: ElementDraft,
+  holder: XmlElement,
+  isUnbound: boolean,
+): void {
+  const all = [...camundaElements(holder, 'field'), ...ownChildren(holder, 'field')];
+  for (const field of hasBehaviour(context, 'camunda7-readings') ? fieldsOf(holder).values() : all) {
+    const name = ownAttribute(context, field, 'name');
+    if (name === null) continue;
+    const text = ownAttribute(context, field, 'stringValue') ?? ownAttribute(context, field, 'expression');
+    const code = isUnbound ? codeOf(context, text ?? innerText(context, field)) : null;
+    if (code !== null) {
+      const message = `the field ${shown(name.text)} of ${labelOf(draft.base)} is code of another engine (${code}) and does not go to the worker, which does what it did`;
+      context.report.warningAt('SUTRA.DIALECT.TASK_UNBOUND', name.place(), message);
+    } else if (text !== null) addHeader(context, draft, name, text);
+    else {
+      const value = feelOfHolder(context, field);
+      if (value !== null) draft.addExtension(context.make.q('header', value, { name, value }));
+    }
+  }
+}
+
+/** Why a value is code: it has no translation. Null when it has one, or is a text. */
+function codeOf(context: DialectContext, value: Written): string | null {
+  const feel = isJuel(value.text) ? tryJuel(context, value) : value;
+  return typeof feel === 'string' ? feel : null;
+}
+
+/** `camunda:errorEventDefinition` of an external task: an answer for which it throws a BPMN error. */
+function addThrows(context: DialectContext, draft: ElementDraft, holder: XmlElement): void {
+  for (const definition of camundaElements(holder, 'errorEventDefinition')) {
+    const reference = ownAttribute(context, definition, 'errorRef');
+    const condition = ownAttribute(context, definition, 'expression');
+    if (reference === null || condition === null) continue;
+    const when = isJuel(condition.text) ? feelOfJuel(context, condition) : stringLiteral(condition);
+    const error = context.roots.get(reference.text);
+    const code = (error === undefined ? null : attributeOf(error, 'errorCode')) ?? reference.text;
+    if (when === null) continue;
+    const message = `this error of ${labelOf(draft.base)} is thrown only when the worker completes the task, and without its errorMessage; Camunda 7 also evaluates the expression when the worker reports a failure`;
+    warnOfDifference(context, condition, message);
+    draft.addExtension(context.make.q('throw', condition, { code: { ...reference, text: code }, when }));
+  }
+}
+
+/** Flowable says what a worker gets and gives beside the variables. */
+function addWorkerParameters(context: DialectContext, draft: ElementDraft, holder: XmlElement): void {
+  const read = (name: string): readonly VariableMapping[] =>
+    camundaElements(holder, name).flatMap((element) => callMapping(context, element) ?? []);
+  const inputs = read('externalWorkerInParameter');
+  const outputs = read('externalWorkerOutParameter');
+  if (camundaAttribute(context, holder, 'doNotIncludeVariables')?.text === 'true') {
+    for (const { source, target, element } of inputs) {
+      const at = made(context, element, '');
+      draft.addExtension(context.make.q('param', at, { name: target, expression: source }));
+    }
+  } else {
+    addInputs(context, draft, inputs);
+  }
+  addOutputs(context, draft, outputs);
+  if (outputs.length > 0) draft.addExtension(context.make.q('local', made(context, holder, '')));
+}
+
+function bindDecision(context: DialectContext, draft: ElementDraft, decision: Written): boolean {
+  const { make } = context;
+  const computed = isJuel(decision.text)
+    ? ['=', feelOfJuel(ofSetting(context, draft.base), decision) ?? 'null']
+    : [decision];
+  draft.set(make.attribute('implementation', joined(decision, ['decision:', ...computed])));
+  const mapping = filled(camundaAttribute(context, draft.base, 'mapDecisionResult'));
+  const hasRows = hasDecisionResult(context, draft);
+  if (hasRows) keepRows(context, draft, resultVariable(context, draft.base), mapping);
+  else addResult(context, draft, draft.base);
+  if (
+    !isCorrected(
+      context,
+      'call-bindings',
+      decision,
+      'this decision is that of its own package, and follows the standard',
+    )
+  ) {
+    if (mapping?.text !== 'singleResult') return true;
+    const message = `${labelOf(draft.base)}: the result of a decision with one output is its value, not a map with it`;
+    context.report.warningAt('SUTRA.DIALECT.RESULT_DIFFERS', mapping.place(), message);
+    return true;
+  }
+  if (!hasRows) refuseDecisionResult(context, draft);
+  if (draft.hasQ('call')) return true;
+  const result = (hasRows ? null : mapping) ?? made(context, draft.base, 'resultList');
+  draft.addExtension(
+    make.q('call', decision, { result, ...camunda7Binding(context, draft.base, 'decisionRef') }),
+  );
+  return true;
+}
+
+/** Without the rows, the name would be null. */
+function refuseDecisionResult(context: DialectContext, { base }: ElementDraft): void {
+  if (resultVariable(context, base)?.text === 'decisionResult') return;
+  for (const parameter of camundaElements(base, 'inputOutput').flatMap((io) =>
+    ownChildren(io, 'outputParameter'),
+  )) {
+    if (!isJuel(parameter.text) || !/(?<![\w.])decisionResult\b/.test(parameter.text)) continue;
+    const message = `${labelOf(base)} reads decisionResult, which does not exist here; set resultVariable and mapDecisionResult, and read that variable`;
+    refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', writtenText(context.document, parameter), message);
+  }
+}
+
+export function resultVariable(context: DialectContext, holder: XmlElement): Written | null {
+  return filled(
+    camundaAttribute(context, holder, 'resultVariable') ??
+      camundaAttribute(context, holder, 'resultVariableName'),
+  );
+}
+
+function addResult(context: DialectContext, draft: ElementDraft, holder: XmlElement): void {
+  const variable = resultVariable(context, holder);
+  if (variable !== null) draft.addExtension(context.make.q('output', variable, { variable }));
+}
+
+/**
+ * The class, bean or expression of a task or an execution listener. False: it has none.
+ * @param attribute reads the holder's attributes, which on a listener have no prefix
+ */
+export function bindCode(
+  context: DialectContext,
+  draft: ElementDraft,
+  holder: XmlElement,
+  attribute = camundaAttribute,
+): boolean {
+  const result = resultVariable(context, holder);
+  const expression = attribute(context, holder, 'expression');
+  const [connector] = camundaElements(holder, 'connector');
+  const others = ['class', 'delegateExpression'].map(
+    (name) => [name, said(context, attribute(context, holder, name))] as const,
+  );
+  const isAlone = connector === undefined && others.every(([, written]) => written === null);
+  if (expression !== null && (isAlone || said(context, expression) !== null)) {
+    bindExpression(context, draft, expression, result);
+    return true;
+  }
+  for (const [name, written] of others) {
+    if (written === null) continue;
+    const channel = channelOfCode(written);
+    const text = written.text.trim();
+    const facts: CodeFacts =
+      name === 'class'
+        ? { kind: 'class', class: text }
+        : { kind: 'bean', expression: text, ...(channel && { bean: channel.text }) };
+    const code = (): WrittenCode => ({ facts, operands: fieldOperands(context, holder) });
+    const isBound = bindUnbound(context, draft, {
+      what: `${name} ${shown(written.text)}`,
+      at: written,
+      channel,
+      code,
+      result,
+    });
+    if (isBound && !draft.hasSemantics('codeWork')) addFields(context, draft, holder, true);
+    return true;
+  }
+  if (connector !== undefined) bindConnector(context, draft, connector);
+  return connector !== undefined;
+}
+
+const GETTER_CALL = /^\s*[$#]\{\s*(?!execution\b)\w+\.(?:get[A-Z]|is(?!Empty|Blank)[A-Z])\w*\(/;
+
+/** An expression that FEEL can say is evaluated; one that calls a bean is code. */
+export function bindExpression(
+  context: DialectContext,
+  draft: ElementDraft,
+  expression: Written,
+  result: Written | null,
+): void {
+  if (result === null && bindAssignment(context, draft, expression)) return;
+  // As the whole work of a task, a method is that of a bean, even if a string or a getter has its name.
+  const callsBean =
+    hasBehaviour(context, 'camunda7-assignments') &&
+    (result === null ? BEAN_CALL : GETTER_CALL).test(expression.text);
+  const juel = callsBean || readsBean(context, expression.text) ? 'there are no beans here' : null;
+  const feel = isJuel(expression.text) ? (juel ?? tryJuel(context, expression)) : stringLiteral(expression);
+  // A computed name had no translation before scripts had one.
+  if (
+    typeof feel !== 'string' &&
+    (context.translatesScripts || !feel.text.includes(`\`${ALL_VARIABLES}\``))
+  ) {
+    makeValue(context, draft, feel, result);
+    return;
+  }
+  const what = `expression ${shown(expression.text)}${typeof feel === 'string' ? ` (${feel})` : ''}`;
+  bindUnbound(context, draft, {
+    what,
+    at: expression,
+    channel: null,
+    code: () => codeOfExpression(context, expression),
+    result,
+  });
+}
+
+/** Without a result variable Camunda 7 keeps nothing, where our script would make variables of a context. */
+export function makeValue(
+  context: DialectContext,
+  draft: ElementDraft,
+  feel: Written,
+  result: Written | null,
+): void {
+  const mayBeContext =
+    result === null && context.isCamunda7 && !/^(?:true|false|null|[\d.]+|"[^"]*")$/.test(feel.text);
+  const isDropped =
+    mayBeContext &&
+    isCorrected(context, 'camunda7-readings', feel, 'a context that this gives becomes variables');
+  makeScript(context, draft, isDropped ? joined(feel, ['[', feel, ']']) : feel, result);
+}
+
+/** Whether a task of BPMN says itself what it does. */
+export function isBound(draft: ElementDraft): boolean {
+  const implementation = attributeOf(draft.base, 'implementation');
+  return implementation !== null && !/^(?:|##unspecified|##WebService)$/i.test(implementation);
+}
+
+export function hasEventDefinition(draft: ElementDraft): boolean {
+  return draft.children.some(
+    ({ namespace, localName }) => namespace === BPMN_NAMESPACE && isEventDefinition(localName),
+  );
+}

@@ -1,0 +1,109 @@
+import type { XmlElement } from '../../data/xml/document.ts';
+import { shown } from '../../data/xml/shown.ts';
+import { filled, joined, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
+import { hasBehaviour } from '../../edition.ts';
+/** Values of Camunda 7's mappings as FEEL: texts, expressions, lists and maps. */
+import { isFeelLanguage } from '../../notations/bpmn/expressions.ts';
+import {
+  type DialectContext,
+  isCorrected,
+  labelOf,
+  leaveToWorker,
+  made,
+  refuse,
+} from '../dialect-context.ts';
+import { contextParts, hidesName, quoted } from '../juel/feel-text.ts';
+import { feelOfValue } from '../juel/written.ts';
+import { tryScript } from '../script/translate.ts';
+import { ownAttribute } from '../vendor-settings.ts';
+
+/** What an `inputParameter`, `outputParameter` or `entry` holds; null when it was reported. */
+export function feelOfHolder(context: DialectContext, holder: XmlElement): Written | null {
+  const [inner] = holder.children;
+  return inner === undefined ? feelOfText(context, holder) : feelOfElement(context, inner);
+}
+
+function feelOfText(context: DialectContext, element: XmlElement): Written | null {
+  const text = trimmed(writtenText(context.document, element));
+  return text.text === '' ? made(context, element, 'null') : feelOfValue(context, text);
+}
+
+function feelOfElement(context: DialectContext, element: XmlElement): Written | null {
+  switch (element.localName) {
+    case 'list':
+      return feelOfList(inside(context), element);
+    case 'map':
+      return feelOfMap(inside(context), element);
+    case 'value':
+    case 'string':
+    case 'expression':
+      return feelOfText(context, element);
+    default: {
+      const text = trimmed(writtenText(context.document, element));
+      const format = ownAttribute(context, element, 'scriptFormat')?.text.trim() ?? '';
+      if (element.localName === 'script' && text.text !== '')
+        return feelOfScript(context, format, text, 'value');
+      const resource =
+        element.localName === 'script' ? filled(ownAttribute(context, element, 'resource')) : null;
+      const variable = resource === null ? undefined : leaveToWorker(context, resource, format, true);
+      if (variable !== undefined) return variable;
+      const message = `${labelOf(element)} is not run: write the value as an expression, \${…}`;
+      return refuse(context, 'SUTRA.DIALECT.CODE_NOT_EXECUTED', made(context, element, ''), message);
+    }
+  }
+}
+
+/** Null: it was reported, or sets an output by itself. */
+export function feelOfScript(
+  context: DialectContext,
+  format: string,
+  script: Written,
+  use: 'value' | 'event',
+): Written | null {
+  // The line break ends a comment on the last line.
+  if (isFeelLanguage(format)) return joined(script, [script, '\n']);
+  if (format.toLowerCase() === 'juel') return feelOfValue(context, script);
+  const isRead = context.isCamunda7 && hasBehaviour(context, 'code-as-work');
+  const feel = isRead ? tryScript(context, format, script, use) : 'it has no translation';
+  if (typeof feel !== 'string') return feel;
+  const variable = leaveToWorker(context, script, format);
+  if (variable !== undefined) return variable;
+  const message = `the script in ${shown(format)} is not run: ${feel}; write the value as an expression, \${…}, or let a worker compute it in a task`;
+  return refuse(context, 'SUTRA.DIALECT.CODE_NOT_EXECUTED', script, message);
+}
+
+/** A task after the element sets a whole output, not a part of one. */
+function inside(context: DialectContext): DialectContext {
+  return context.site?.side === 'after' ? { ...context, site: null } : context;
+}
+
+function feelOfList(context: DialectContext, list: XmlElement): Written | null {
+  const read = list.children.flatMap((item) => feelOfElement(context, item) ?? []);
+  if (read.length < list.children.length) return null;
+  const listed = read.flatMap((item, index) => (index === 0 ? [item] : [', ', item]));
+  return joined(made(context, list, ''), ['[', ...listed, ']']);
+}
+
+/** Of entries with one key the last counts. */
+function feelOfMap(context: DialectContext, map: XmlElement): Written | null {
+  const at = made(context, map, '');
+  const entries = map.children.flatMap((entry) => {
+    const [key, value] = [ownAttribute(context, entry, 'key'), feelOfHolder(context, entry)];
+    return key === null || value === null ? [] : [[key.text, value] as const];
+  });
+  if (entries.length < map.children.length) return null;
+  const textOf = ({ text }: Written): string => text;
+  const byKey = new Map(entries);
+  const isPlain = byKey.size === entries.length && !hidesName(entries, textOf);
+  if (
+    isPlain ||
+    isCorrected(context, 'variable-names', at, 'an entry of this map hides the variable or entry of its name')
+  )
+    return joined(at, contextParts(byKey, textOf));
+  const listed = entries.flatMap(([key, value], index) => [
+    index === 0 ? '' : ', ',
+    `${quoted(key)}: `,
+    value,
+  ]);
+  return joined(at, ['{', ...listed, '}']);
+}

@@ -1,0 +1,208 @@
+/** What every translator of one file shares. */
+import type { Place } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
+import { shown } from '../data/xml/shown.ts';
+import { madeFor, type Written } from '../data/xml/source-text.ts';
+import { type Edition, type Behaviour, hasBehaviour, keptMeaning } from '../edition.ts';
+import type { CodeFacts } from '../model/vendor-model.ts';
+import type { ElementMaker } from '../notations/bpmn/element-maker.ts';
+import { channelNameFault } from '../notations/bpmn/q-values.ts';
+import { Report } from '../notations/bpmn/report.ts';
+import type { RequiredVariables } from '../notations/bpmn/required-variables.ts';
+import type { AddedErrors } from './added-errors.ts';
+import type { DialectCode } from './codes.ts';
+
+/** What becomes of a task whose work is code of another engine, or not given at all. */
+export type UnboundTasks = 'refuse' | 'external-task';
+
+/**
+ * What becomes of listeners that the engine cannot evaluate itself. `ignore`: they are left out, each with a warning.
+ * `ignore-unsupported`: only those that no worker can run either.
+ */
+export type Listeners = 'refuse' | 'ignore' | 'ignore-unsupported';
+
+/** Who runs the scripts, or the connectors, that have a translation. */
+export type Runner = 'translate' | 'worker';
+
+/** The element beside which a task can compute a value for it (camunda7/worker-values.ts). */
+export interface ValueSite {
+  readonly node: XmlElement;
+  readonly side: 'before' | 'after';
+  /** The mapping that holds the value. */
+  readonly parameter?: XmlElement;
+}
+
+export interface WorkerValue {
+  readonly site: ValueSite;
+  readonly code: Written;
+  /** Of a script. Null: JUEL. */
+  readonly format: string | null;
+  /** `code` is the name of the script's file. */
+  readonly isResource: boolean;
+  readonly variable: string;
+  /** The variable was made up for it. */
+  readonly isOwn: boolean;
+}
+
+/** A channel that a file uses without an author having declared it. */
+export interface ChannelRequest {
+  readonly name: string;
+  /** `work`: workers take tasks and answer. `catch`, `throw`: messages of that name come in, go out. */
+  readonly use: 'work' | 'catch' | 'throw';
+  readonly place: Place;
+  /** The name of the message, if it is not that of the channel. */
+  readonly messageName?: string;
+  /** The header `priority` of its tasks says theirs. */
+  readonly hasPriority?: boolean;
+  /** A Camunda 8 model catches the message. */
+  readonly isPublished?: true;
+  /** The work is a request that the engine sends. A null origin is computed. */
+  readonly http?: { readonly origin: string | null; readonly contentType: string };
+}
+
+export interface DialectContext {
+  /** As the author wrote it: the source of all places. */
+  readonly document: XmlDocument;
+  readonly report: Report<DialectCode>;
+  readonly make: ElementMaker;
+  readonly unboundTasks: UnboundTasks;
+  readonly listeners: Listeners;
+  readonly translatesScripts: boolean;
+  readonly translatesConnectors: boolean;
+  /** The one channel for all code. Null: each task has its own. */
+  readonly codeChannel: string | null;
+  /** Of the value that is being translated. Absent: no task could compute it. */
+  readonly site?: ValueSite | null;
+  readonly workerValues: WorkerValue[];
+  /** The value is an output parameter that can read `decisionResult`. */
+  readonly hasDecisionResult?: boolean;
+  /** Of the listener that is being translated. */
+  readonly listener?: Pick<CodeFacts, 'event' | 'element' | 'listener'>;
+  /** What `execution.currentActivityId` means, where that is not the id of the element that evaluates it. */
+  readonly activityId?: string;
+  readonly edition: Edition;
+  /** The elements beside the processes, by id, as written. */
+  readonly roots: ReadonlyMap<string, XmlElement>;
+  /** Elements that are added beside the processes. */
+  readonly addedRoots: XmlElement[];
+  readonly addedErrors: AddedErrors;
+  readonly channelRequests: ChannelRequest[];
+  readonly required: RequiredVariables;
+  /** Whether the file was made for Camunda 7 or one of its forks: then it has their defaults. */
+  readonly isCamunda7: boolean;
+  /** Whether its JUEL has Java's properties, methods and texts (juel/exact.ts). */
+  readonly isExactJuel: boolean;
+  /** Whether it was made for Camunda 8, or uses its extensions. */
+  readonly isCamunda8: boolean;
+  /** Whether it was made for jBPM. */
+  readonly isJbpm: boolean;
+  /** The process around the element that is translated, and its id. */
+  process: XmlElement | null;
+  processId: string;
+}
+
+export function labelOf(element: XmlElement): string {
+  const id = element.attributes.find(
+    ({ namespace, localName }) => namespace === '' && localName === 'id',
+  )?.value;
+  return id === undefined ? element.localName : `${element.localName} ${shown(id)}`;
+}
+
+const unreadReports = new WeakMap<XmlDocument, Report<DialectCode>>();
+
+/** For trying a translation: nothing is reported, and nothing is left to a worker. */
+export function quietly(context: DialectContext): DialectContext {
+  const report = getOrAdd(unreadReports, context.document, () => new Report<DialectCode>(context.document));
+  return { ...context, report, site: null, unboundTasks: 'refuse', channelRequests: [] };
+}
+
+/** For a setting of the node, which a task before it may compute. */
+export function ofSetting(context: DialectContext, node: XmlElement): DialectContext {
+  return { ...context, site: { node, side: 'before', parameter: node } };
+}
+
+/**
+ * Has a task compute the value, and gives the variable that then holds it. Null: the task sets an output parameter by
+ * itself. Undefined: no task can compute it.
+ */
+export function leaveToWorker(
+  context: DialectContext,
+  code: Written,
+  format: string | null,
+  isResource = false,
+): Written | null | undefined {
+  const { site = null, workerValues } = context;
+  const isAllowed = context.unboundTasks === 'external-task' && hasBehaviour(context, 'code-as-work');
+  if (site === null || !isAllowed || !context.isCamunda7) return undefined;
+  const output = site.parameter?.localName === 'outputParameter' ? attributeOf(site.parameter, 'name') : null;
+  const number = workerValues.filter((value) => value.site.node === site.node).length + 1;
+  const variable = output ?? `value${number}_${(attributeOf(site.node, 'id') ?? '').replaceAll(/\W/g, '_')}`;
+  workerValues.push({ site, code, format, isResource, variable, isOwn: output === null });
+  return output === null ? { ...code, text: variable, inside: code.place } : null;
+}
+
+/** Whether a file is Camunda 7's, and its edition accepts what that engine accepts. */
+export function readsAsCamunda7(context: DialectContext): boolean {
+  return context.isCamunda7 && hasBehaviour(context, 'camunda7-readings');
+}
+
+/** A text that stands for `element`. */
+export function made({ document }: DialectContext, element: XmlElement, text: string): Written {
+  return madeFor(document, element, text);
+}
+
+/** Reports a fault of something that was written. */
+export function refuse({ report }: DialectContext, code: DialectCode, at: Written, message: string): null {
+  report.at(code, at.place(), message);
+  return null;
+}
+
+export function warnOfDifference({ report }: DialectContext, at: Written, message: string): void {
+  report.warningAt('SUTRA.DIALECT.BEHAVIOUR_DIFFERS', at.place(), message);
+}
+
+/**
+ * As `hasBehaviour`, but a deployment of an earlier edition gets a warning.
+ * @param effect what that edition does, as a sentence without its full stop
+ */
+export function isCorrected(
+  context: DialectContext,
+  behaviour: Behaviour,
+  at: Written,
+  effect: string,
+): boolean {
+  if (hasBehaviour(context, behaviour)) return true;
+  const { code, message } = keptMeaning(effect);
+  context.report.warningAt(code, at.place(), message);
+  return false;
+}
+
+/** The channel's name, requested; null when it is none, which was reported. */
+export function requestChannel(
+  context: DialectContext,
+  name: Written,
+  use: ChannelRequest['use'],
+  messageName?: string,
+): Written | null {
+  // Job types and topics may have spaces between their words.
+  const fault = channelNameFault(use === 'work' ? name.text.replace(/(?<=\S) +(?=\S)/g, '-') : name.text);
+  if (fault !== null) {
+    return refuse(
+      context,
+      'SUTRA.DIALECT.VALUE_INVALID',
+      name,
+      `the name ${shown(name.text)} of a channel ${fault}`,
+    );
+  }
+  const request = {
+    name: name.text,
+    use,
+    place: name.place(),
+    ...(messageName === undefined ? {} : { messageName }),
+  };
+  context.channelRequests.push(
+    use === 'catch' && context.isCamunda8 ? { isPublished: true, ...request } : request,
+  );
+  return name;
+}

@@ -1,0 +1,149 @@
+import { attributeOf, findAttribute, type XmlElement } from '../data/xml/document.ts';
+import { shown } from '../data/xml/shown.ts';
+import { filled, joined, type Written, writtenAttribute } from '../data/xml/source-text.ts';
+/** What vendors add to signal, error, escalation, terminate and conditional events. */
+import { compileExpression } from '../feel.ts';
+import { callMapping } from './camunda7/activities.ts';
+import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
+import type { ElementDraft } from './element-draft.ts';
+import { contextParts } from './juel/feel-text.ts';
+import { feelOfJuel, feelOfValue, isJuel } from './juel/written.ts';
+import { camundaAttribute, camundaElements, ownAttribute, zeebeElement } from './vendor-settings.ts';
+import { feelOfZeebe, isZeebeExpression } from './zeebe/expressions.ts';
+
+/** `around`: the elements around the definition, from the outermost. */
+export function mapSignal(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {
+  const signal = rootOf(context, draft, 'signalRef');
+  const [scope, event] = around.slice(-2);
+  // A signal that starts a process is known by its name when the package is deployed.
+  const mayCompute =
+    event !== undefined && !(event.localName === 'startEvent' && scope?.localName === 'process');
+  if (mayCompute) addComputedName(context, draft, rootAttribute(context, signal, 'name'), context.isCamunda7);
+  const reach = signal === null ? null : camundaAttribute(context, signal, 'scope');
+  if (
+    reach?.text === 'processInstance' &&
+    isCorrected(context, 'vendor-settings', reach, 'this signal reaches all instances')
+  ) {
+    draft.addExtension(context.make.semantics('signalInInstance', reach));
+  }
+  addSignalPayload(context, draft);
+}
+
+/** `camunda:in` on the definition. */
+function addSignalPayload(context: DialectContext, draft: ElementDraft): void {
+  const elements = camundaElements(draft.base, 'in');
+  const at = made(context, elements[0] ?? draft.base, '');
+  if (elements.length === 0 || !isCorrected(context, 'vendor-settings', at, 'this signal has no payload'))
+    return;
+  const entries = new Map<string, Written>();
+  for (const element of elements) {
+    const key = ownAttribute(context, element, 'businessKey');
+    const local = ownAttribute(context, element, 'local');
+    const unsupported = key ?? (local?.text === 'true' ? local : null);
+    if (unsupported !== null) {
+      const message = `${element.name} of a signal is not executed with ${key === null ? 'local' : 'businessKey'}; name the variables with source and target`;
+      refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', unsupported, message);
+    } else if (ownAttribute(context, element, 'variables')?.text === 'all') {
+      draft.addExtension(context.make.semantics('signalWithAllVariables', at));
+    } else {
+      const { source, target } = callMapping(context, element) ?? {};
+      if (source === undefined || target === undefined) continue;
+      entries.set(target.text, source);
+    }
+  }
+  if (entries.size === 0) return;
+  draft.addExtension(
+    context.make.q('signal', at, {
+      body: joined(
+        at,
+        contextParts(entries, ({ text }) => text),
+      ),
+    }),
+  );
+}
+
+/** The code and the message of an error or escalation that is thrown. */
+export function mapThrownCode(
+  context: DialectContext,
+  draft: ElementDraft,
+  around: readonly XmlElement[],
+  kind: 'error' | 'escalation',
+): void {
+  if (!/^(?:intermediateThrow|end)Event$/.test(around.at(-1)?.localName ?? '')) return;
+  const root = rootOf(context, draft, `${kind}Ref`);
+  addComputedName(context, draft, rootAttribute(context, root, `${kind}Code`), false);
+  const message = root === null ? null : filled(camundaAttribute(context, root, 'errorMessage'));
+  if (message === null || !isCorrected(context, 'vendor-settings', message, 'this error message is not used'))
+    return;
+  const expression = feelOfValue(context, message);
+  if (expression !== null)
+    draft.addExtension(context.make.semantics('errorMessage', message, { expression }));
+}
+
+function addComputedName(
+  context: DialectContext,
+  draft: ElementDraft,
+  name: Written | null,
+  hasJuel: boolean,
+): void {
+  if (name === null) return;
+  const isFeel = context.isCamunda8 && isZeebeExpression(name);
+  if (!isFeel && !(hasJuel && isJuel(name.text))) return;
+  const expression = isFeel ? feelOfZeebe(name) : feelOfJuel(context, name);
+  draft.addExtension(context.make.semantics('computedName', name, { expression }));
+}
+
+export function mapTerminate(context: DialectContext, draft: ElementDraft): void {
+  const all = camundaAttribute(context, draft.base, 'terminateAll');
+  if (
+    all?.text === 'true' &&
+    isCorrected(context, 'vendor-settings', all, 'this event ends only its own scope')
+  ) {
+    draft.addExtension(context.make.semantics('terminateAll', all));
+  }
+}
+
+/**
+ * A condition is evaluated here whenever a variable changes. A filter of variables and of their events is therefore
+ * accepted only when it lets through every change that can make the condition true.
+ */
+export function checkConditionFilter(context: DialectContext, draft: ElementDraft): void {
+  const filter = zeebeElement(draft.base, 'conditionalFilter');
+  const read = (zeebeName: string, camundaName: string): Written | null =>
+    filled(
+      filter === null
+        ? camundaAttribute(context, draft.base, camundaName)
+        : ownAttribute(context, filter, zeebeName),
+    );
+  const [names, events] = [read('variableNames', 'variableName'), read('variableEvents', 'variableEvents')];
+  const leavesOut = (list: Written | null, needed: readonly string[]): Written | null => {
+    const listed = list?.text.split(',').map((item) => item.trim());
+    return listed !== undefined && needed.some((item) => !listed.includes(item)) ? list : null;
+  };
+  const narrow =
+    leavesOut(names, namesIn(draft.bpmn('condition')[0])) ?? leavesOut(events, ['create', 'update']);
+  if (narrow === null || !isCorrected(context, 'vendor-settings', narrow, 'this filter is not applied'))
+    return;
+  const attribute =
+    narrow === names ? (filter === null ? 'variableName' : 'variableNames') : 'variableEvents';
+  const message = `${attribute} ${shown(narrow.text)} of ${labelOf(draft.base)} is not executed: the condition is evaluated whenever one of its variables is created or updated; remove the filter, or express it in the condition`;
+  refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', narrow, message);
+}
+
+export function namesIn(expression: XmlElement | undefined): readonly string[] {
+  try {
+    return compileExpression(expression?.text ?? 'null', 'camunda').names;
+  } catch {
+    // The reader reports it.
+    return [];
+  }
+}
+
+function rootOf({ roots }: DialectContext, { base }: ElementDraft, reference: string): XmlElement | null {
+  return roots.get((attributeOf(base, reference) ?? '').trim().replace(/^[^:]*:/, '')) ?? null;
+}
+
+function rootAttribute({ document }: DialectContext, root: XmlElement | null, name: string): Written | null {
+  const attribute = root === null ? null : findAttribute(root, name);
+  return root === null || attribute === null ? null : writtenAttribute(document, root, attribute);
+}

@@ -1,0 +1,29 @@
+import type { XmlElement } from '../data/xml/document.ts';
+import { type Edition, hasBehaviour } from '../edition.ts';
+import type { FeelDialect } from '../feel.ts';
+/** Which FEEL the expressions of a BPMN file are written in. */
+import { Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
+import { camunda7 } from './camunda7/registry.ts';
+import { isOfCamunda7Modeler } from './made-for.ts';
+import { zeebe } from './zeebe/registry.ts';
+
+/**
+ * Camunda's in a file that uses one of Zeebe's elements, or that declares a namespace of Camunda and does not declare
+ * ours. The Modeler declares its namespaces in every file that it saves, so a native file is not judged by them.
+ */
+export function feelDialectOf(root: XmlElement, edition: Edition): FeelDialect {
+  const declared = new Set<string>();
+  let usesZeebe = false;
+  const pending = [root];
+  for (let element = pending.pop(); element !== undefined; element = pending.pop()) {
+    for (const namespace of element.prefixes.values()) declared.add(namespace);
+    usesZeebe ||= zeebe.namespaces.includes(element.namespace);
+    for (const child of element.children) pending.push(child);
+  }
+  const declaresCamunda = [...zeebe.namespaces, ...camunda7.namespaces].some((namespace) =>
+    declared.has(namespace),
+  );
+  // The Modeler drops the namespace from a file that uses nothing of it.
+  if (hasBehaviour({ edition }, 'variable-names') && isOfCamunda7Modeler(root)) return 'camunda';
+  return usesZeebe || (declaresCamunda && !declared.has(Q_NAMESPACE)) ? 'camunda' : 'standard';
+}

@@ -1,0 +1,83 @@
+import { shown } from '../../data/xml/shown.ts';
+import { rewritten, stringLiteral, type Written } from '../../data/xml/source-text.ts';
+import { hasBehaviour } from '../../edition.ts';
+import { ALL_VARIABLES } from '../../model/vendor-model.ts';
+/** Expressions in JUEL, as texts with places. */
+import type { WhenMissing } from '../../notations/bpmn/required-variables.ts';
+import { readsBean } from '../camunda7/beans.ts';
+import { type DialectContext, leaveToWorker } from '../dialect-context.ts';
+import { DECISION_RESULT } from './decision-result.ts';
+import { quoted } from './feel-text.ts';
+import type { Replacements } from './paths.ts';
+import { type JuelOptions, translateJuel } from './translate.ts';
+import { noteVariables } from './variables.ts';
+
+const JUEL = /[$#]\{/;
+
+export function isJuel(text: string): boolean {
+  return JUEL.test(text);
+}
+
+/** What those engines call what is called otherwise here. Their `loopCounter` counts from 0, that of BPMN from 1. */
+const RENAMED = [
+  ['loopCounter', 'loopCounter - 1'],
+  ['execution.processBusinessKey', 'businessKey'],
+  ['execution.businessKey', 'businessKey'],
+] as const;
+const WITH_BPMN_COUNTS: Replacements = new Map([
+  ...RENAMED,
+  ['nrOfInstances', 'numberOfInstances'],
+  ['nrOfActiveInstances', 'numberOfActiveInstances'],
+  ['nrOfCompletedInstances', 'numberOfCompletedInstances'],
+]);
+/** A process of Camunda 7 knows the counts by their own names, so those of BPMN are free for variables. */
+const OF_CAMUNDA7: Replacements = new Map([...RENAMED, [ALL_VARIABLES, `\`${ALL_VARIABLES}\``]]);
+const AFTER_DECISION: Replacements = new Map([...OF_CAMUNDA7, [DECISION_RESULT, DECISION_RESULT]]);
+
+export function replacementsOf(context: DialectContext): Replacements {
+  if (context.hasDecisionResult === true) return AFTER_DECISION;
+  if (!context.isCamunda7 || !hasBehaviour(context, 'variable-names')) return WITH_BPMN_COUNTS;
+  if (context.activityId === undefined) return OF_CAMUNDA7;
+  return new Map([...OF_CAMUNDA7, ['execution.currentActivityId', quoted(context.activityId)]]);
+}
+
+function optionsOf(context: DialectContext): JuelOptions {
+  return { replacements: replacementsOf(context), edition: context.edition, isExact: context.isExactJuel };
+}
+
+/** `${…}` as FEEL; null when it has no translation, which was reported, or sets an output by itself. */
+export function feelOfJuel(
+  context: DialectContext,
+  juel: Written,
+  whenMissing?: WhenMissing,
+): Written | null {
+  const ofBean = readsBean(context, juel.text) ? leaveToWorker(context, juel, null) : undefined;
+  if (ofBean !== undefined) return ofBean;
+  const translation = tryJuel(context, juel, whenMissing);
+  if (typeof translation !== 'string') return translation;
+  const refused = translateJuel(juel.text, optionsOf(context));
+  const isCode = refused.kind === 'refused' && ['call', 'bean', 'assignment'].includes(refused.reason);
+  const variable = isCode ? leaveToWorker(context, juel, null) : undefined;
+  if (variable !== undefined) return variable;
+  const offset = refused.kind === 'refused' ? refused.offset : 0;
+  const message = `${shown(juel.text.trim())} is not translated into FEEL: ${translation}`;
+  context.report.at('SUTRA.DIALECT.EXPRESSION_REFUSED', juel.inside(offset), message);
+  return null;
+}
+
+/** As `feelOfJuel`; a text: why it has no translation, which is not reported. */
+export function tryJuel(
+  context: DialectContext,
+  juel: Written,
+  whenMissing: WhenMissing = 'fails',
+): Written | string {
+  const translation = translateJuel(juel.text, optionsOf(context));
+  if (translation.kind === 'refused') return translation.message;
+  noteVariables(context, juel, whenMissing);
+  return rewritten(juel, translation.text, translation.offsets);
+}
+
+/** A value that may be JUEL and else is a text. */
+export function feelOfValue(context: DialectContext, written: Written): Written | null {
+  return isJuel(written.text) ? feelOfJuel(context, written) : stringLiteral(written);
+}

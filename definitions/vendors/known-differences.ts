@@ -1,0 +1,145 @@
+import { attributeOf, type XmlElement } from '../data/xml/document.ts';
+import { shown } from '../data/xml/shown.ts';
+import { filled, type Written } from '../data/xml/source-text.ts';
+import { hasBehaviour } from '../edition.ts';
+/** Warns where an element of a Camunda file runs here, but can take another path or give another value than there. */
+import { bpmnChildren } from '../notations/bpmn/read/context.ts';
+import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
+import {
+  camundaAttribute,
+  camundaElements,
+  ownAttribute,
+  ownChildren,
+  zeebeElement,
+} from './vendor-settings.ts';
+
+type Difference = readonly [at: Written | null, message: string];
+type Check = (context: DialectContext, element: XmlElement) => readonly Difference[];
+
+const CAMUNDA7: readonly Check[] = [
+  formValues,
+  repeatedCondition,
+  dottedParameters,
+  returnedBusinessKey,
+  cycleEnd,
+];
+const CAMUNDA8: readonly Check[] = [
+  earlyOutputCollection,
+  adHocVariables,
+  noRetries,
+  inboundConnector,
+  userTaskJob,
+];
+
+export function warnOfKnownDifferences(context: DialectContext, element: XmlElement): void {
+  if (!hasBehaviour(context, 'difference-warnings')) return;
+  for (const check of [...(context.isCamunda7 ? CAMUNDA7 : []), ...(context.isCamunda8 ? CAMUNDA8 : [])]) {
+    for (const [at, message] of check(context, element)) {
+      if (at !== null) warnOfDifference(context, at, message);
+    }
+  }
+}
+
+/** Camunda 7 sets these variables when a form is submitted or a user starts the process. */
+function formValues(context: DialectContext, element: XmlElement): readonly Difference[] {
+  const forms = camundaElements(element, 'formData');
+  const fields = [
+    ...forms.flatMap((form) => ownChildren(form, 'formField')),
+    ...camundaElements(element, 'formProperty'),
+  ];
+  const defaults = fields.map((field): Difference => {
+    const value = ownAttribute(context, field, 'defaultValue') ?? ownAttribute(context, field, 'default');
+    return [filled(value), `the default value of ${labelOf(field)} is not applied; send the variable`];
+  });
+  const keys = forms.map((form): Difference => {
+    const message = 'this form field does not become the business key; send the key with the start';
+    return [filled(ownAttribute(context, form, 'businessKey')), message];
+  });
+  const initiator = filled(camundaAttribute(context, element, 'initiator'));
+  return [...defaults, ...keys, [initiator, 'the initiator is not set; send this variable with the start']];
+}
+
+function repeatedCondition(context: DialectContext, element: XmlElement): readonly Difference[] {
+  if (!['cancelActivity', 'isInterrupting'].some((name) => attributeOf(element, name) === 'false')) return [];
+  return bpmnChildren(element, 'conditionalEventDefinition').map((definition) => [
+    made(context, definition, ''),
+    `${labelOf(element)} fires only when its condition turns from false to true; Camunda 7 fires it at every change of a variable while the condition holds`,
+  ]);
+}
+
+function cycleEnd(context: DialectContext, element: XmlElement): readonly Difference[] {
+  return bpmnChildren(element, 'timeCycle')
+    .filter(({ text }) => /^\s*R\d*\/P[^/]*\/./.test(text))
+    .map((cycle) => [
+      made(context, cycle, ''),
+      'the times of this cycle are counted back from its end, as in Camunda 7; Activiti and Flowable count them from when the timer begins',
+    ]);
+}
+
+function dottedParameters(context: DialectContext, element: XmlElement): readonly Difference[] {
+  return camundaElements(element, 'inputOutput')
+    .flatMap(({ children }) => children.flatMap((child) => ownAttribute(context, child, 'name') ?? []))
+    .filter(({ text }) => text.includes('.'))
+    .map((name) => [
+      name,
+      `${shown(name.text)} sets a property of a variable; Camunda 7 sets a variable with the dot in its name`,
+    ]);
+}
+
+function returnedBusinessKey(context: DialectContext, element: XmlElement): readonly Difference[] {
+  const returnsAll = camundaElements(element, 'out').some(
+    (mapping) => ownAttribute(context, mapping, 'variables')?.text === 'all',
+  );
+  if (!returnsAll || hasBehaviour(context, 'called-instances')) return [];
+  return camundaElements(element, 'in')
+    .flatMap((mapping) => filled(ownAttribute(context, mapping, 'businessKey')) ?? [])
+    .filter(({ text }) => !/^\s*[$#]\{\s*execution\.(?:processB|b)usinessKey\s*\}\s*$/.test(text))
+    .map((key) => [
+      key,
+      `${labelOf(element)} copies all variables back, so this key replaces the caller's business key; name the variables that come back`,
+    ]);
+}
+
+function earlyOutputCollection(context: DialectContext, element: XmlElement): readonly Difference[] {
+  const [loop] = bpmnChildren(element, 'multiInstanceLoopCharacteristics');
+  const settings = loop === undefined ? null : zeebeElement(loop, 'loopCharacteristics');
+  const name = settings === null ? null : filled(ownAttribute(context, settings, 'outputCollection'));
+  if (name === null) return [];
+  const reads = (text: string): boolean =>
+    /^\s*=/.test(text) && text.split(/[^\p{L}\p{N}_.]+/u).some((path) => path.split('.')[0] === name.text);
+  // The input collection is evaluated before the output collection exists.
+  const isReadIn = ({ text, attributes, children }: XmlElement): boolean =>
+    reads(text) ||
+    attributes.some(({ localName, value }) => localName !== 'inputCollection' && reads(value)) ||
+    children.some(isReadIn);
+  const message = `an expression in ${labelOf(element)} reads ${shown(name.text)}, which is set only when the loop ends; Camunda 8 fills it as the instances complete`;
+  return isReadIn(element) ? [[name, message]] : [];
+}
+
+function adHocVariables(context: DialectContext, element: XmlElement): readonly Difference[] {
+  if (element.localName !== 'adHocSubProcess') return [];
+  const message = `variables that the activities of ${labelOf(element)} set are visible outside it, and adHocSubProcessElements does not exist; Camunda 8 keeps them inside`;
+  return [[made(context, element, ''), message]];
+}
+
+function noRetries(context: DialectContext, element: XmlElement): readonly Difference[] {
+  const definition = zeebeElement(element, 'taskDefinition');
+  const retries = definition === null ? null : ownAttribute(context, definition, 'retries');
+  return retries?.text.trim() === '0' ? [[retries, 'a job with 0 retries reaches its worker with 1']] : [];
+}
+
+function inboundConnector(context: DialectContext, element: XmlElement): readonly Difference[] {
+  return (zeebeElement(element, 'properties')?.children ?? [])
+    .filter((property) => attributeOf(property, 'name') === 'inbound.type')
+    .map((property) => [
+      made(context, property, ''),
+      `the inbound connector of ${labelOf(element)} is not run; start the process or publish the message through the API`,
+    ]);
+}
+
+/** Without `zeebe:userTask`, Camunda 8 creates a job for the task. */
+function userTaskJob(context: DialectContext, element: XmlElement): readonly Difference[] {
+  if (element.localName !== 'userTask' || zeebeElement(element, 'userTask') !== null) return [];
+  const message = `${labelOf(element)} is completed through the user task API; Camunda 8 also offers it to workers as a job of the type io.camunda.zeebe:userTask. Add zeebe:userTask if no worker takes it`;
+  return [[made(context, element, ''), message]];
+}

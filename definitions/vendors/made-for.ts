@@ -1,0 +1,106 @@
+import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
+import { TranslatedDocument } from '../data/xml/translated-document.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
+import type { TimerDialect } from '../model/timer-definition.ts';
+/**
+ * Whether a file was made for an engine: for Camunda 7 or one of its forks, or for jBPM. Then it has their defaults.
+ *
+ * M1 A file that speaks our vocabulary has our defaults, whatever modeler draws it.
+ * M2 Without a namespace of Camunda 7 only what the file itself says of its engine counts, and none of Zeebe's is declared.
+ * M3 Camunda's Web Modeler declares Camunda 7's namespace in files of Camunda 8 too, so the platform decides first.
+ * M4 A file that was converted to Camunda 8 may keep that namespace and name no platform. Its jobs show what it is.
+ */
+import { BPMN_NAMESPACE, Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
+import { camunda7 } from './camunda7/registry.ts';
+import { JBPM_NAMESPACE } from './jbpm/constants.ts';
+import { startsAsJuel } from './translate-expression.ts';
+import { zeebe } from './zeebe/registry.ts';
+
+/** Of the attribute in which Camunda Modeler names the platform: `Camunda Platform` is 7, `Camunda Cloud` is 8. */
+const MODELER = 'http://camunda.org/schema/modeler/1.0';
+
+/** Target namespaces that the modelers of the forks give to new files, as `http://www.flowable.org/processdef`. */
+const THEIR_TARGET = /^https?:\/\/(?:www\.)?(?:activiti|flowable|operaton)\.org\//;
+
+/** What Camunda 7's own examples and modelers give. */
+const CAMUNDA_TARGET = /^https?:\/\/(?:www\.)?camunda\.(?:org|com)\/(?!schema\/zeebe)/;
+
+export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
+  if (declares(root, [Q_NAMESPACE]) || (hasBehaviour({ edition }, 'file-origin') && isOnlyForCamunda8(root)))
+    return false;
+  if (declares(root, camunda7.namespaces)) return true;
+  const target = attributeOf(root, 'targetNamespace') ?? '';
+  const saysSo =
+    platformOf(root) === 'Camunda Platform' ||
+    THEIR_TARGET.test(target) ||
+    (hasBehaviour({ edition }, 'file-origin') && CAMUNDA_TARGET.test(target));
+  return !declares(root, zeebe.namespaces) && (saysSo || hasJuel(root));
+}
+
+/** The file says so itself, with or without a namespace. */
+export function isOfCamunda7Modeler(root: XmlElement): boolean {
+  const saysSo =
+    /^camunda modeler$/i.test(attributeOf(root, 'exporter') ?? '') || platformOf(root) === 'Camunda Platform';
+  return saysSo && isMadeForCamunda7(root, CURRENT_EDITION);
+}
+
+/** M3, M4. */
+function isOnlyForCamunda8(root: XmlElement): boolean {
+  const platform = platformOf(root);
+  return platform === undefined ? hasZeebeJob(root) && !hasJuel(root) : platform === 'Camunda Cloud';
+}
+
+function hasZeebeJob({ namespace, localName, children }: XmlElement): boolean {
+  return (
+    (localName === 'taskDefinition' && zeebe.namespaces.includes(namespace)) || children.some(hasZeebeJob)
+  );
+}
+
+/** Modelers declare namespaces that a file does not use, so a declaration counts only where no other engine's stands beside it. */
+export function isMadeForCamunda8(root: XmlElement): boolean {
+  if (usesZeebe(root)) return true;
+  if (declares(root, [Q_NAMESPACE])) return false;
+  return (
+    platformOf(root) === 'Camunda Cloud' ||
+    (declares(root, zeebe.namespaces) && !declares(root, camunda7.namespaces))
+  );
+}
+
+export function isMadeForJbpm(root: XmlElement): boolean {
+  return declares(root, [JBPM_NAMESPACE]) && !declares(root, [Q_NAMESPACE]);
+}
+
+/** Whose way of reading timers a file expects. Null: ours, or the file does not say. */
+export function timerDialectOf(document: XmlDocument): TimerDialect | null {
+  const root = document instanceof TranslatedDocument ? document.writtenRoot : document.root;
+  const platform = platformOf(root);
+  if (declares(root, [Q_NAMESPACE])) return null;
+  // A diagram that was converted from Camunda 7 keeps that namespace.
+  if (platform === 'Camunda Cloud') return 'camunda8';
+  if (!isMadeForCamunda7(root, CURRENT_EDITION)) return declares(root, zeebe.namespaces) ? 'camunda8' : null;
+  return platform === 'Camunda Platform' || !declares(root, zeebe.namespaces) ? 'camunda7' : null;
+}
+
+function platformOf({ attributes }: XmlElement): string | undefined {
+  return attributes.find(
+    ({ namespace, localName }) => namespace === MODELER && localName === 'executionPlatform',
+  )?.value;
+}
+
+function usesZeebe({ namespace, children }: XmlElement): boolean {
+  return zeebe.namespaces.includes(namespace) || children.some(usesZeebe);
+}
+
+/** Conditions in `${…}`: the language of theirs, and of those that read what their modelers write. */
+function hasJuel(element: XmlElement): boolean {
+  const isCondition = element.namespace === BPMN_NAMESPACE && element.localName === 'conditionExpression';
+  return (isCondition && startsAsJuel(element.text)) || element.children.some(hasJuel);
+}
+
+/** Modelers declare a namespace at the root, people where they use it. */
+function declares({ prefixes, children }: XmlElement, namespaces: readonly string[]): boolean {
+  return (
+    [...prefixes.values()].some((namespace) => namespaces.includes(namespace)) ||
+    children.some((child) => declares(child, namespaces))
+  );
+}

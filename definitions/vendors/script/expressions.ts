@@ -1,0 +1,219 @@
+/** Expressions of a script as FEEL. The operators are those of the script's language (feel/camunda/script-operators.ts). */
+import { shown } from '../../data/xml/shown.ts';
+import { DECISION_RESULT } from '../juel/decision-result.ts';
+import { getterOf } from '../juel/exact.ts';
+import {
+  asValue,
+  atLeast,
+  called,
+  contextParts,
+  type FeelText,
+  levels,
+  quoted,
+  written,
+} from '../juel/feel-text.ts';
+import { binaryOperators, conditional, unaryOperators } from '../juel/operators.ts';
+import type { Replacements } from '../juel/paths.ts';
+import { translateExactly } from '../juel/translate.ts';
+import type { JuelNode } from '../juel/tree.ts';
+import { type ScriptLanguage, unsupported } from './tokens.ts';
+
+type NodeOf<Kind extends JuelNode['kind']> = Extract<JuelNode, { readonly kind: Kind }>;
+
+/** What the statements so far have done. A value stands in the FEEL wherever it is used. */
+export interface ScriptState {
+  readonly locals: ReadonlyMap<string, FeelText>;
+  readonly variables: ReadonlyMap<string, FeelText>;
+  /** Variables that were set under a computed name. Nothing is read or set after one. */
+  readonly computed: readonly [name: FeelText, value: FeelText] | null;
+}
+
+export interface ScriptSetting {
+  readonly language: ScriptLanguage;
+  readonly replacements: Replacements;
+  /** Is told each node that reads a variable of the process. */
+  readonly reads: (node: JuelNode) => void;
+  /** Counts work, and throws when there is too much: each use of a local variable copies its text. */
+  readonly spend: (units: number, offset: number) => void;
+}
+
+const BOOLEAN = { kind: 'boolean', isTotal: true } as const;
+/** Classes, packages and objects of the script engine. */
+const NO_VARIABLE = /^(?:\p{Lu}.*|java|javax|org|com|task|console|environment)$/u;
+const OF_EXECUTION =
+  /^(?:get|has)Variable$|^(?:get)?(?:id|processInstanceId|currentActivityId|(?:process)?BusinessKey)$/i;
+
+export function isExecution(node: JuelNode): boolean {
+  return node.kind === 'name' && (node.name === 'execution' || node.name === 'connector');
+}
+
+export class ScriptExpressions {
+  readonly #setting: ScriptSetting;
+  readonly #state: ScriptState;
+
+  constructor(setting: ScriptSetting, state: ScriptState) {
+    this.#setting = setting;
+    this.#state = state;
+  }
+
+  /** @throws JuelFault */
+  readonly of = (node: JuelNode): FeelText => {
+    const text = this.#translated(node);
+    this.#setting.spend(text.pieces.length, node.offset);
+    return text;
+  };
+
+  /** Whether the language takes the value for true. */
+  truth(node: JuelNode): FeelText {
+    const [left, right] = node.kind === 'function' && /^@(?:&&|\|\|)$/.test(node.name) ? node.args : [];
+    if (node.kind === 'function' && left !== undefined && right !== undefined)
+      return binaryOperators[node.name === '@&&' ? '&&' : '||'](
+        this.truth(left),
+        this.truth(right),
+        node.offset,
+      );
+    const value = this.of(node);
+    return value.kind === 'boolean' ? asValue(value) : this.#called('scriptTruth', [value], BOOLEAN);
+  }
+
+  #translated(node: JuelNode): FeelText {
+    if (node.kind === 'name') return this.#name(node);
+    if (node.kind === 'function' && node.name.startsWith('@')) return this.#operation(node);
+    if (node.kind === 'method' || node.kind === 'property')
+      return isExecution(node.base) ? this.#ofExecution(node) : this.#member(node);
+    // These are JUEL's own; a script has only Spin's.
+    if (node.kind === 'function' && !/^(?:S|JSON)$/.test(node.name))
+      throw unsupported(`the function ${shown(node.name)}`, node.offset);
+    return this.#asInJuel(node);
+  }
+
+  #asInJuel(node: JuelNode, of = this.of): FeelText {
+    return translateExactly(node, of, this.#setting.replacements);
+  }
+
+  #name(node: NodeOf<'name'>): FeelText {
+    const known = this.#state.locals.get(node.name) ?? this.#variable(node.name, node.offset);
+    if (known !== undefined) return known;
+    if (isExecution(node)) throw unsupported(`${node.name} as a value`, node.offset);
+    this.#setting.reads(node);
+    return this.#asInJuel(node);
+  }
+
+  /** Undefined: the script has not set it. */
+  #variable(name: string | null, offset: number): FeelText | undefined {
+    const { variables, computed } = this.#state;
+    if (computed !== null || (name === null && variables.size > 0))
+      throw unsupported('a computed name beside other variables', offset);
+    return name === null ? undefined : variables.get(name);
+  }
+
+  #ofExecution(node: NodeOf<'method' | 'property'>): FeelText {
+    const member = node.kind === 'method' ? node.method : node.name;
+    if (!OF_EXECUTION.test(member)) throw unsupported(`execution.${member} at this place`, node.offset);
+    const [name] = node.kind === 'method' ? node.args : [];
+    const known = name && this.#variable(name.kind === 'string' ? name.value : null, node.offset);
+    if (known !== undefined)
+      return member === 'hasVariable' ? written(node.offset, ['true'], BOOLEAN) : known;
+    const base: JuelNode = { kind: 'name', name: 'execution', offset: node.base.offset };
+    if (name?.kind === 'string') this.#setting.reads({ ...node, base });
+    const isOwn = (inner: JuelNode): boolean =>
+      inner === base || (inner.kind === 'name' && inner.offset === name?.offset && name.kind === 'string');
+    return this.#asInJuel({ ...node, base }, (inner) =>
+      isOwn(inner) ? this.#asInJuel(inner) : this.of(inner),
+    );
+  }
+
+  #member(node: NodeOf<'method' | 'property'>): FeelText {
+    const { base, offset } = node;
+    const [argument] = node.kind === 'method' && node.args.length === 1 ? node.args : [];
+    if (base.kind === 'name' && !this.#state.locals.has(base.name)) {
+      const call = node.kind === 'method' ? `${base.name}.${node.method}` : '';
+      if (argument !== undefined && call === 'JSON.parse')
+        return called(offset, 'juelJson', [this.of(argument)]);
+      if (argument !== undefined && call === 'JSON.stringify')
+        return called(offset, 'to json', [asValue(this.of(argument))], { kind: 'string' });
+      const mayBeBean =
+        getterOf(node) !== null &&
+        !(base.name === DECISION_RESULT && this.#setting.replacements.has(base.name));
+      if (NO_VARIABLE.test(base.name) || mayBeBean)
+        throw unsupported(`a class or bean such as ${shown(base.name)}`, base.offset);
+    }
+    const [guarded] = base.kind === 'function' && base.name === '@?.' ? base.args : [];
+    const given = this.of(guarded ?? base);
+    // JUEL gives null for a member of null, where a script throws.
+    const value = guarded === undefined ? called(offset, 'scriptPresent', [asValue(given)]) : given;
+    const isJavaScript = this.#setting.language === 'javascript';
+    const own =
+      isJavaScript && node.kind === 'method' && node.method === 'includes'
+        ? { ...node, method: 'contains' }
+        : node;
+    const member =
+      isJavaScript && node.kind === 'property' && node.name === 'length'
+        ? called(offset, 'scriptLength', [value])
+        : this.#asInJuel(own, (inner) => (inner === base ? value : this.of(inner)));
+    if (guarded === undefined) return member;
+    const parts = ['if ', atLeast(levels.sum, given), ' = null then null else ', asValue(member)];
+    return written(offset, parts, { level: levels.conditional });
+  }
+
+  #operation(node: NodeOf<'function'>): FeelText {
+    const { args, offset } = node;
+    const sign = node.name.slice(1);
+    if (sign === 'list') {
+      const items = args.flatMap((item, index) => [index === 0 ? '' : ', ', asValue(this.of(item))]);
+      return written(offset, ['[', ...items, ']']);
+    }
+    if (sign === 'map') return this.#map(node);
+    const [left, right, third] = args;
+    if (sign === 'new' || left === undefined) throw unsupported('an object of a class', offset);
+    if (sign === '!') return unaryOperators['!'](this.truth(left), offset);
+    if (right === undefined) return unaryOperators['-'](this.#number(left), offset);
+    if (third !== undefined) return conditional(this.truth(left), [this.of(right), this.of(third)], offset);
+    if (sign === '&&' || sign === '||') {
+      const isLogic =
+        this.#setting.language === 'groovy' ||
+        [left, right].every((side) => this.of(side).kind === 'boolean');
+      if (isLogic) return this.truth(node);
+      // JavaScript gives one of the operands.
+      const [whenTrue, whenFalse] = sign === '&&' ? [right, left] : [left, right];
+      return conditional(this.truth(left), [this.of(whenTrue), this.of(whenFalse)], offset);
+    }
+    if (sign === '-' || sign === '*')
+      return binaryOperators[sign](this.#number(left), this.#number(right), offset);
+    if (sign === '/' || sign === '%') {
+      const divisor = called(offset, 'juelDivisor', [this.#number(right)], { kind: 'number' });
+      return binaryOperators[sign](this.#number(left), divisor, offset);
+    }
+    const operator = quoted(`${this.#setting.language} ${sign}`);
+    const operands = [asValue(this.of(left)), operator, asValue(this.of(right))];
+    return called(offset, 'scriptOperation', operands, sign === '+' ? {} : BOOLEAN);
+  }
+
+  #map({ args, offset }: NodeOf<'function'>): FeelText {
+    const entries = args.flatMap((key, index) => {
+      const value = args[index + 1];
+      if (index % 2 === 1 || value === undefined) return [];
+      if (key.kind !== 'string') throw unsupported('a computed key', key.offset);
+      return [[key.value, asValue(this.of(value))] as const];
+    });
+    return contextOf(new Map(entries), offset);
+  }
+
+  #number(node: JuelNode): FeelText {
+    const value = this.of(node);
+    return value.kind === 'number'
+      ? value
+      : this.#called('scriptNumber', [asValue(value)], { kind: 'number' });
+  }
+
+  #called(name: string, [value]: readonly [FeelText], said: Parameters<typeof called>[3]): FeelText {
+    return called(value.offset, name, [value, quoted(this.#setting.language)], said);
+  }
+}
+
+export function contextOf(entries: ReadonlyMap<string, FeelText>, offset: number): FeelText {
+  return written(
+    offset,
+    contextParts(entries, ({ pieces }) => pieces.map(({ text }) => text).join('')),
+  );
+}

@@ -1,0 +1,151 @@
+/**
+ * A simple Groovy or JavaScript script as one FEEL expression. Nothing of it is ever run as code.
+ *
+ * The statements are followed at deployment: a local variable is replaced by its value, and an `if` becomes a choice
+ * between the rest of the script after each branch. What the script sets becomes a context.
+ */
+import { rewritten, type Written } from '../../data/xml/source-text.ts';
+import { type DialectContext, warnOfDifference } from '../dialect-context.ts';
+import { JuelFault } from '../juel/fault.ts';
+import { asValue, called, type FeelText, written } from '../juel/feel-text.ts';
+import { conditional } from '../juel/operators.ts';
+import { compiled } from '../juel/translate.ts';
+import type { JuelNode } from '../juel/tree.ts';
+import { noteRead } from '../juel/variables.ts';
+import { replacementsOf } from '../juel/written.ts';
+import {
+  contextOf,
+  isExecution,
+  ScriptExpressions,
+  type ScriptSetting,
+  type ScriptState,
+} from './expressions.ts';
+import { parseScript, type Statement } from './parse.ts';
+import { scriptLanguageOf, unsupported } from './tokens.ts';
+
+/** `value`: of a parameter or condition. `event`: of a conditional event. A task gives the variables that it sets. */
+export type ScriptUse = 'value' | 'event' | { readonly resultVariable: string | null };
+
+const MAX_UNITS = 500_000;
+const MAX_STATEMENTS = 200;
+const UNTYPED = /^(?:def|var|let|const|Object)$/;
+
+/** A string: why the script has no translation, which is not reported. */
+export function tryScript(
+  context: DialectContext,
+  format: string,
+  script: Written,
+  use: ScriptUse,
+): Written | string {
+  const language = scriptLanguageOf(format);
+  if (language === null || !context.isExactJuel)
+    return 'only simple Groovy and JavaScript of Camunda 7 is translated';
+  const read: JuelNode[] = [];
+  let spent = 0;
+  const setting: ScriptSetting = {
+    language,
+    replacements: replacementsOf(context),
+    reads: (node) => read.push(node),
+    spend(units, offset) {
+      spent += units;
+      if (spent > MAX_UNITS) throw unsupported('a script of this size', offset);
+    },
+  };
+  try {
+    const { statements } = parseScript(script.text, language);
+    const start = { locals: new Map(), variables: new Map(), computed: null };
+    const { pieces } = new ScriptPaths(setting, use).follow(statements, start, null, 0);
+    const { text, offsets } = compiled(pieces, 'camunda');
+    for (const node of read) noteRead(context, script, node, use === 'event' ? 'false' : 'fails');
+    if (language === 'javascript' && /juelDivisor|\d\.\d| \* /.test(text))
+      warnOfDifference(
+        context,
+        script,
+        'this script calculates in exact decimals; JavaScript calculates in binary',
+      );
+    return rewritten(script, text, offsets);
+  } catch (error) {
+    if (error instanceof JuelFault) return error.message;
+    throw error;
+  }
+}
+
+class ScriptPaths {
+  readonly #setting: ScriptSetting;
+  readonly #use: ScriptUse;
+
+  constructor(setting: ScriptSetting, use: ScriptUse) {
+    this.#setting = setting;
+    this.#use = use;
+  }
+
+  /** @param last the value of the script if it ends here @throws JuelFault */
+  follow(
+    statements: readonly Statement[],
+    state: ScriptState,
+    last: FeelText | null,
+    depth: number,
+  ): FeelText {
+    const [statement, ...rest] = statements;
+    if (statement === undefined) return this.#result(state, last);
+    if (statement.kind === 'import') return this.follow(rest, state, last, depth);
+    const { node } = statement;
+    if (depth > MAX_STATEMENTS) throw unsupported('a script of this length', node.offset);
+    this.#setting.spend(statements.length, node.offset);
+    const expressions = new ScriptExpressions(this.#setting, state);
+    if (statement.kind === 'if') {
+      const after = (branch: readonly Statement[]): FeelText =>
+        this.follow([...branch, ...rest], state, null, depth + 1);
+      const [whenTrue, whenFalse] = statement.branches;
+      const choice = conditional(expressions.truth(node), [after(whenTrue), after(whenFalse)], node.offset);
+      // Each further `if` doubles the text, and each enclosing one copies it.
+      this.#setting.spend(choice.pieces.length, node.offset);
+      return choice;
+    }
+    if (statement.kind === 'local') {
+      const value = localValue(statement.type, node, expressions);
+      const locals = new Map(state.locals).set(statement.name, value);
+      const isValue = this.#setting.language === 'groovy' || statement.type === null;
+      return this.follow(rest, { ...state, locals }, isValue ? value : last, depth + 1);
+    }
+    const remaining = statement.kind === 'return' ? [] : rest;
+    const changed = this.#afterSetting(node, state, expressions);
+    if (changed !== null) return this.follow(remaining, changed, null, depth + 1);
+    const isUsed =
+      remaining.length === 0 && (typeof this.#use === 'string' || this.#use.resultVariable !== null);
+    if (!isUsed && node.kind === 'method') throw unsupported('a call for its effect', node.offset);
+    return this.follow(remaining, state, expressions.of(node), depth + 1);
+  }
+
+  /** Null: the node does not set a variable. */
+  #afterSetting(node: JuelNode, state: ScriptState, { of }: ScriptExpressions): ScriptState | null {
+    if (node.kind !== 'method' || node.method !== 'setVariable' || !isExecution(node.base)) return null;
+    const [name, value, more] = node.args;
+    if (typeof this.#use === 'string' || state.computed !== null || !name || !value || more)
+      throw unsupported('setting a variable here', node.offset);
+    if (name.kind !== 'string') return { ...state, computed: [of(name), asValue(of(value))] };
+    return { ...state, variables: new Map(state.variables).set(name.value, asValue(of(value))) };
+  }
+
+  #result({ variables, computed }: ScriptState, last: FeelText | null): FeelText {
+    const value = last === null ? written(0, ['null'], { kind: 'null' }) : asValue(last);
+    if (typeof this.#use === 'string') return value;
+    const { resultVariable } = this.#use;
+    const all = contextOf(
+      resultVariable === null ? variables : new Map(variables).set(resultVariable, value),
+      0,
+    );
+    return computed === null ? all : called(0, 'scriptPut', [all, ...computed]);
+  }
+}
+
+/** Groovy converts a value to the type of its variable. */
+function localValue(type: string | null, node: JuelNode, expressions: ScriptExpressions): FeelText {
+  if (type === 'boolean') return expressions.truth(node);
+  const value = expressions.of(node);
+  if (type === null || UNTYPED.test(type)) return value;
+  if (type !== 'String') throw unsupported(`a variable of the type ${type}`, node.offset);
+  return value.kind === 'string'
+    ? value
+    : called(node.offset, 'juelMethod', [asValue(value), '"toString"', '[]']);
+}

@@ -1,0 +1,104 @@
+import { attributeOf, type XmlElement } from '../data/xml/document.ts';
+import { hasBehaviour } from '../edition.ts';
+/**
+ * Conditions and default flows, as BPMN and the engine of the file read them.
+ *
+ * F1 The condition of a default flow is ignored. BPMN 2.0.2, attribute `default` of gateways and activities.
+ * F2 Camunda 7 takes the one flow without a condition for the default of an exclusive gateway that names none
+ *    (BpmnParse, validateExclusiveGateway), and always takes such a flow out of an inclusive gateway.
+ * F3 Camunda 7 and 8 ignore conditions after parallel and event-based gateways.
+ */
+import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
+import { bpmnChildren } from '../notations/bpmn/read/context.ts';
+import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
+
+const SCOPES: ReadonlySet<string> = new Set(['process', 'subProcess', 'transaction', 'adHocSubProcess']);
+
+/** The children of an element, with flows and gateways changed as F1 to F3 say. Runs before they are translated. */
+export function withFlowRules(context: DialectContext, scope: XmlElement): readonly XmlElement[] {
+  if (!SCOPES.has(scope.localName)) return scope.children;
+  const outgoing = new Map<string | null, XmlElement[]>();
+  for (const flow of bpmnChildren(scope, 'sequenceFlow')) {
+    const sourceId = attributeOf(flow, 'sourceRef');
+    const known = outgoing.get(sourceId);
+    if (known === undefined) outgoing.set(sourceId, [flow]);
+    else known.push(flow);
+  }
+  const changed = new Map<XmlElement, XmlElement>();
+  for (const node of scope.children) {
+    const id = node.namespace === BPMN_NAMESPACE ? attributeOf(node, 'id') : null;
+    const flows = id === null ? undefined : outgoing.get(id);
+    if (flows === undefined) continue;
+    for (const flow of flows) changed.set(flow, flowAsRead(context, node, flow, flows.length));
+    changed.set(node, withImplicitDefault(context, node, flows));
+  }
+  return scope.children.map((child) => changed.get(child) ?? child);
+}
+
+function flowAsRead(
+  context: DialectContext,
+  source: XmlElement,
+  flow: XmlElement,
+  flowCount: number,
+): XmlElement {
+  const [condition] = bpmnChildren(flow, 'conditionExpression');
+  const isDefault =
+    attributeOf(source, 'default') !== null && attributeOf(source, 'default') === attributeOf(flow, 'id');
+  if (condition === undefined) {
+    const isAlwaysTaken =
+      context.isCamunda7 && source.localName === 'inclusiveGateway' && !isDefault && flowCount > 1;
+    if (!isAlwaysTaken) return flow;
+    const always = context.make.bpmnText('conditionExpression', made(context, flow, 'true'));
+    return { ...flow, children: [...flow.children, always] };
+  }
+  const isAfterFork = /^(?:parallel|eventBased)Gateway$/.test(source.localName);
+  if (isDefault || (isAfterFork && (context.isCamunda7 || context.isCamunda8))) {
+    const why = isDefault ? `is the default of ${labelOf(source)}` : `leaves ${labelOf(source)}`;
+    const code = isDefault ? 'SUTRA.BPMN.DEFAULT_FLOW_CONDITION' : 'SUTRA.DIALECT.CONDITION_IGNORED';
+    context.report.warning(code, flow, `${labelOf(flow)} ${why}, so its condition is ignored`);
+    return { ...flow, children: flow.children.filter((child) => child !== condition) };
+  }
+  if (
+    context.isCamunda7 &&
+    hasBehaviour(context, 'strict-conditions') &&
+    condition.text.trim() === '' &&
+    condition.attributes.every(({ localName }) => localName === 'type')
+  ) {
+    const at = made(context, condition, 'null');
+    warnOfDifference(
+      context,
+      at,
+      `the condition of ${labelOf(flow)} is empty; an instance that reaches it fails, as in Camunda 7`,
+    );
+    const failing = context.make.bpmnText('conditionExpression', at);
+    return { ...flow, children: flow.children.map((child) => (child === condition ? failing : child)) };
+  }
+  if (context.isCamunda8 && !source.localName.endsWith('Gateway')) {
+    const message = `the condition of ${labelOf(flow)} is evaluated here; Camunda 8 evaluates conditions only after exclusive and inclusive gateways`;
+    warnOfDifference(context, made(context, condition, ''), message);
+  }
+  return flow;
+}
+
+function withImplicitDefault(
+  context: DialectContext,
+  node: XmlElement,
+  flows: readonly XmlElement[],
+): XmlElement {
+  if (!context.isCamunda7 || node.localName !== 'exclusiveGateway' || flows.length < 2) return node;
+  const [flow, second] = flows.filter((each) => bpmnChildren(each, 'conditionExpression').length === 0);
+  const id = flow === undefined ? null : attributeOf(flow, 'id');
+  if (flow === undefined || id === null || second !== undefined || attributeOf(node, 'default') !== null)
+    return node;
+  // Camunda 7 announces a default flow at deployment, but its ExclusiveGatewayActivityBehavior goes by the file's order.
+  const order =
+    flow === flows.at(-1)
+      ? ''
+      : '. Here it is taken only when no condition holds; Camunda 7 takes it without evaluating the flows that follow it in the file';
+  const message = `${labelOf(flow)} leaves ${labelOf(node)} without a condition and counts as its default flow${order}`;
+  context.report.warning('SUTRA.DIALECT.DEFAULT_FLOW_ASSUMED', flow, message);
+  return {
+    ...node,
+    attributes: [...node.attributes, context.make.attribute('default', made(context, flow, id))],
+  };
+}

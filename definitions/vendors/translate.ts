@@ -1,0 +1,202 @@
+/**
+ * What vendors write into BPMN files, as what BPMN and the q: vocabulary have.
+ *
+ * D1 What has no meaning of its own here stays as it is; what would change what runs is translated or refused.
+ * D2 Every place in the result is one in the author's file.
+ */
+import type { Finding } from '../../base/engine-error.ts';
+import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
+import { Origins, TranslatedDocument } from '../data/xml/translated-document.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
+import { isDocumentation } from '../notations/bpmn/check/structure.ts';
+import { ElementMaker } from '../notations/bpmn/element-maker.ts';
+import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
+import { bpmnChildren } from '../notations/bpmn/read/context.ts';
+import { Report } from '../notations/bpmn/report.ts';
+import { RequiredVariables } from '../notations/bpmn/required-variables.ts';
+import { AddedErrors } from './added-errors.ts';
+import { withListenerScopes } from './camunda7/listener-scopes.ts';
+import { siteOfExpression } from './camunda7/worker-values.ts';
+import { checkNames } from './check-names.ts';
+import type { DialectCode } from './codes.ts';
+import {
+  type ChannelRequest,
+  type DialectContext,
+  type Listeners,
+  isCorrected,
+  made,
+  type Runner,
+  type UnboundTasks,
+} from './dialect-context.ts';
+import { ElementDraft } from './element-draft.ts';
+import { feelDialectOf } from './feel-dialect.ts';
+import { isMadeForCamunda7, isMadeForCamunda8, isMadeForJbpm } from './made-for.ts';
+import { withFlowRules } from './sequence-flows.ts';
+import { translateExpression } from './translate-expression.ts';
+import { translateNode } from './translate-node.ts';
+
+export interface Translation {
+  readonly document: XmlDocument;
+  readonly findings: readonly Finding[];
+  /** Channels that the file uses without an author having declared them. */
+  readonly channelRequests: readonly ChannelRequest[];
+  readonly isCamunda7: boolean;
+  readonly required: RequiredVariables;
+}
+
+/** What the author of a package allows. Default: nothing. */
+export interface TranslateOptions {
+  readonly unboundTasks?: UnboundTasks;
+  readonly listeners?: Listeners;
+  /** `historyTimeToLive` of a process is its retention. */
+  readonly usesTimeToLive?: boolean;
+  /** Default of both: `worker` if `unboundTasks` allows one, as before they had a translation. */
+  readonly scripts?: Runner | undefined;
+  readonly connectors?: Runner | undefined;
+  readonly codeChannel?: string | undefined;
+  /** Default: the current one. */
+  readonly edition?: Edition;
+}
+
+function contextOf(base: XmlDocument, origins: Origins, options: TranslateOptions): DialectContext {
+  const {
+    unboundTasks = 'refuse',
+    listeners = 'refuse',
+    edition = CURRENT_EDITION,
+    codeChannel = null,
+  } = options;
+  const isCamunda7 = isMadeForCamunda7(base.root, edition);
+  const isExactJuel =
+    hasBehaviour({ edition }, 'exact-juel') && feelDialectOf(base.root, edition) === 'camunda';
+  const translates = (runner: Runner = unboundTasks === 'refuse' ? 'translate' : 'worker'): boolean =>
+    runner === 'translate' && isCamunda7 && isExactJuel && hasBehaviour({ edition }, 'code-as-work');
+  return {
+    document: base,
+    report: new Report<DialectCode>(base),
+    make: new ElementMaker(origins),
+    unboundTasks,
+    listeners,
+    translatesScripts: translates(options.scripts),
+    translatesConnectors: translates(options.connectors),
+    codeChannel,
+    workerValues: [],
+    edition,
+    roots: rootsById(base.root),
+    addedRoots: [],
+    addedErrors: new AddedErrors(base.root),
+    channelRequests: [],
+    required: new RequiredVariables(hasBehaviour({ edition }, 'variable-names')),
+    isCamunda7,
+    isExactJuel,
+    isCamunda8: isMadeForCamunda8(base.root),
+    isJbpm: isMadeForJbpm(base.root),
+    process: null,
+    processId: '',
+  };
+}
+
+export function translateDialects(base: XmlDocument, options: TranslateOptions): Translation {
+  const origins = new Origins();
+  const context = contextOf(base, origins, options);
+  const { report } = context;
+  if (base.root.namespace !== BPMN_NAMESPACE || base.root.localName !== 'definitions') {
+    return {
+      document: base,
+      findings: [],
+      channelRequests: [],
+      isCamunda7: false,
+      required: context.required,
+    };
+  }
+  if (
+    hasBehaviour(context, 'exact-juel') &&
+    !context.isExactJuel &&
+    feelDialectOf(base.root, CURRENT_EDITION) === 'camunda'
+  )
+    isCorrected(
+      context,
+      'variable-names',
+      made(context, base.root, ''),
+      'the JUEL of this file follows FEEL’s rules',
+    );
+  const marked = withPoolsMarked(context, base.root);
+  checkNames(context, marked, isDocumentation);
+  const root = translateRoot(context, marked);
+  const document = root === base.root ? base : new TranslatedDocument(base, root, origins);
+  return {
+    document,
+    findings: report.findings,
+    channelRequests: context.channelRequests,
+    isCamunda7: context.isCamunda7,
+    required: context.required,
+  };
+}
+
+/** Camunda deploys only processes that say `isExecutable="true"`, and its modeler draws other pools without the attribute. */
+function withPoolsMarked(context: DialectContext, root: XmlElement): XmlElement {
+  const processes = bpmnChildren(root, 'process');
+  const participants = bpmnChildren(root, 'collaboration').flatMap((each) =>
+    bpmnChildren(each, 'participant'),
+  );
+  const pools = new Set(participants.map((participant) => attributeOf(participant, 'processRef')));
+  const unmarked = processes.filter(
+    (process) => attributeOf(process, 'isExecutable') === null && pools.has(attributeOf(process, 'id')),
+  );
+  const isCamunda = hasBehaviour(context, 'unmarked-pools') && (context.isCamunda7 || context.isCamunda8);
+  // Activiti and Flowable execute them.
+  const isFork = [...root.prefixes.values()].some((namespace) => /activiti|flowable/.test(namespace));
+  if (!isCamunda || isFork || unmarked.length === 0) return root;
+  if (!processes.some((process) => attributeOf(process, 'isExecutable') === 'true')) return root;
+  const mark = (process: XmlElement): XmlElement => ({
+    ...process,
+    attributes: [
+      ...process.attributes,
+      context.make.attribute('isExecutable', made(context, process, 'false')),
+    ],
+  });
+  return {
+    ...root,
+    children: root.children.map((child) => (unmarked.includes(child) ? mark(child) : child)),
+  };
+}
+
+/** Event definitions beside the processes that vendors add to. */
+const ROOT_DEFINITIONS = /^(?:error|signal|terminate)EventDefinition$/;
+
+function rootsById(root: XmlElement): ReadonlyMap<string, XmlElement> {
+  return new Map(
+    root.children.flatMap((element) => {
+      const id = element.namespace === BPMN_NAMESPACE ? attributeOf(element, 'id') : null;
+      return id === null ? [] : [[id, element] as const];
+    }),
+  );
+}
+
+function translateRoot(context: DialectContext, root: XmlElement): XmlElement {
+  const children = root.children.map((child) => {
+    if (child.namespace !== BPMN_NAMESPACE || isDocumentation(child)) return child;
+    const isProcess = child.localName === 'process';
+    if (!isProcess && !ROOT_DEFINITIONS.test(child.localName)) return child;
+    context.process = isProcess ? child : null;
+    context.processId = isProcess ? (attributeOf(child, 'id') ?? '') : '';
+    return translated(context, child, [root]);
+  });
+  const draft = new ElementDraft(root, children);
+  // Camunda 7 and its forks read JUEL whatever the modeler has written here.
+  if (context.isCamunda7) draft.drop('expressionLanguage');
+  draft.addChildren(...context.addedRoots);
+  return draft.build(context.make, made(context, root, ''));
+}
+
+function translated(context: DialectContext, element: XmlElement, around: readonly XmlElement[]): XmlElement {
+  if (element.namespace !== BPMN_NAMESPACE || element.localName === 'extensionElements') return element;
+  const expression = translateExpression(context, element, () => siteOfExpression(element, around));
+  if (expression !== null) return expression;
+  const base = withListenerScopes(context, element);
+  const draft = new ElementDraft(
+    base,
+    withFlowRules(context, base).map((child) => translated(context, child, [...around, base])),
+  );
+  translateNode(context, draft, around);
+  return draft.build(context.make, made(context, base, ''));
+}

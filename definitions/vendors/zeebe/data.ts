@@ -1,0 +1,165 @@
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import { shown } from '../../data/xml/shown.ts';
+import { filled, joined, stringLiteral, type Written } from '../../data/xml/source-text.ts';
+import { hasBehaviour } from '../../edition.ts';
+/** Zeebe: variable mappings and loops. The rules by which they run are in engine/core/data/camunda8-mappings.ts. */
+import { isVariableName } from '../../notations/bpmn/q-values.ts';
+import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
+import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
+import type { ElementDraft } from '../element-draft.ts';
+import { addInputs, addOutputs, isEvent, mapEventData, type VariableMapping } from '../task-drafts.ts';
+import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
+import { feelOfZeebe } from './expressions.ts';
+
+const OLD_RULES = "its variables do not follow all of Camunda 8's rules of scope";
+
+/** What an output element can name without making it a local variable. */
+const NO_LOCALS = ['loopCounter', 'null', 'true', 'false'];
+
+/** Gives the process of a Camunda 8 file that engine's rules for variables. */
+export function useCamunda8Variables(context: DialectContext, draft: ElementDraft): void {
+  if (!context.isCamunda8 || !hasBehaviour(context, 'camunda8-variables')) return;
+  draft.addExtension(context.make.semantics('camunda8Variables', made(context, draft.base, '')));
+}
+
+/** `zeebe:ioMapping`. With output mappings nothing else leaves the activity. */
+export function mapIo(context: DialectContext, draft: ElementDraft): void {
+  const io = zeebeElement(draft.base, 'ioMapping');
+  if (io === null) return;
+  const at = made(context, io, '');
+  const isCurrent = isCorrected(context, 'camunda8-variables', at, OLD_RULES);
+  let inputs = zeebeMappings(context, io, 'input');
+  const outputs = zeebeMappings(context, io, 'output');
+  if (inputs.length > 0 && outputs.length === 0 && throwsSignal(draft)) {
+    draft.addExtension(context.make.q('signal', at, { body: contextOf(at, inputs, 0) }));
+    inputs = [];
+  }
+  if (isEvent(draft) && mapEventData(context, draft, io, inputs, outputs)) return;
+  const isEventSubProcess = attributeOf(draft.base, 'triggeredByEvent') === 'true';
+  if (isCurrent && isEventSubProcess && inputs.length > 0 && outputs.length > 0) {
+    const message = `${labelOf(draft.base)} is an event sub-process with input and output mappings, which is not executed; move the output mappings to its end events`;
+    refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', at, message);
+  }
+  addInputs(context, draft, inputs);
+  addOutputs(context, draft, outputs);
+  if (outputs.length > 0 && !/^(?:subProcess|transaction|adHocSubProcess)$/.test(draft.localName)) {
+    draft.addExtension(context.make.q('local', at));
+  }
+}
+
+/** A mapping without a source gives null. */
+export function zeebeMappings(
+  context: DialectContext,
+  io: XmlElement,
+  kind: 'input' | 'output',
+): readonly VariableMapping[] {
+  return ownChildren(io, kind).flatMap((element) => {
+    const source = ownAttribute(context, element, 'source');
+    const target = ownAttribute(context, element, 'target');
+    if (target === null || (source === null && !hasBehaviour(context, 'camunda8-variables'))) return [];
+    const isEmpty = source === null || (source.text === '' && hasBehaviour(context, 'camunda8-variables'));
+    return [{ source: isEmpty ? made(context, element, 'null') : feelOfZeebe(source), target, element }];
+  });
+}
+
+function throwsSignal(draft: ElementDraft): boolean {
+  return (
+    /^(?:intermediateThrow|end)Event$/.test(draft.localName) && draft.bpmn('signalEventDefinition').length > 0
+  );
+}
+
+/** The mappings as one FEEL context, from segment `depth` of their targets on. */
+function contextOf(at: Written, mappings: readonly VariableMapping[], depth: number): Written {
+  const pathOf = ({ target }: VariableMapping): readonly string[] => target.text.trim().split('.');
+  const keys = [...new Set(mappings.map((mapping) => pathOf(mapping)[depth] ?? ''))];
+  const entries = keys.flatMap((key, index) => {
+    const same = mappings.filter((mapping) => pathOf(mapping)[depth] === key);
+    const lastWhole = same.findLastIndex((mapping) => pathOf(mapping).length === depth + 1);
+    const nested = same.slice(lastWhole + 1);
+    const value = nested.length > 0 ? contextOf(at, nested, depth + 1) : (same[lastWhole]?.source ?? at);
+    // The line break ends a comment at the end of the source.
+    return [index === 0 ? '' : ', ', stringLiteral({ ...at, text: key }), ': ', value, '\n'];
+  });
+  return joined(at, ['{', ...entries, '}']);
+}
+
+/** `zeebe:loopCharacteristics`. */
+export function mapZeebeLoop(context: DialectContext, draft: ElementDraft): void {
+  const loop = zeebeElement(draft.base, 'loopCharacteristics');
+  if (loop === null || draft.hasQ('loop')) return;
+  const at = made(context, loop, '');
+  const collection = ownAttribute(context, loop, 'inputCollection');
+  const item = filled(ownAttribute(context, loop, 'inputElement'));
+  const output = filled(ownAttribute(context, loop, 'outputCollection'));
+  const element = ownAttribute(context, loop, 'outputElement');
+  // `q:loop` can collect a whole variable, but would hide `loopCounter` behind a null.
+  const name = element === null ? '' : feelOfZeebe(element).text.trim();
+  const isWhole = isVariableName(name) && !NO_LOCALS.includes(name);
+  const isComputed =
+    output !== null &&
+    element !== null &&
+    !isWhole &&
+    isCorrected(context, 'camunda8-variables', element, OLD_RULES);
+  if (isComputed) addLoopOutput(context, draft, output, feelOfZeebe(element), item);
+  draft.addExtension(
+    context.make.q('loop', at, {
+      collection: collection === null ? null : feelOfZeebe(collection),
+      item,
+      ...(isComputed || output === null ? {} : { output, outputItem: collectedVariable(context, loop) }),
+    }),
+  );
+}
+
+/**
+ * An output element that is a variable, or a property of one, makes that variable local to each instance.
+ * Source: MultiInstanceBodyProcessor, setLoopVariables.
+ */
+function addLoopOutput(
+  context: DialectContext,
+  draft: ElementDraft,
+  collection: Written,
+  expression: Written,
+  item: Written | null,
+): void {
+  if (!isVariableName(collection.text)) {
+    const message = `the outputCollection ${shown(collection.text)} is no name of a variable: letters, digits and _`;
+    refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', collection, message);
+  }
+  const path = expression.text.split('.').map((segment) => segment.trim());
+  const [root = ''] = path;
+  const isLocal = path.every(isVariableName) && ![item?.text, ...NO_LOCALS].includes(root);
+  const local = isLocal ? { ...expression, text: root } : null;
+  draft.addExtension(context.make.semantics('loopOutput', expression, { expression, collection, local }));
+}
+
+const MADE_ITEM = 'outputElement';
+
+/** The variable that `outputElement` names. For any other expression edition 1 makes one. */
+function collectedVariable(context: DialectContext, loop: XmlElement): Written | null {
+  const element = ownAttribute(context, loop, 'outputElement');
+  if (element === null) return null;
+  const feel = feelOfZeebe(element);
+  const name = feel.text.trim();
+  return isVariableName(name) ? { ...feel, text: name } : made(context, loop, MADE_ITEM);
+}
+
+/** Edition 1: fills the variable that is made for an `outputElement`. Called for the activity around the loop. */
+export function addFirstEditionOutput(context: DialectContext, draft: ElementDraft): void {
+  if (hasBehaviour(context, 'camunda8-variables')) return;
+  for (const loop of bpmnChildren(draft.base, 'multiInstanceLoopCharacteristics')) {
+    const characteristics = zeebeElement(loop, 'loopCharacteristics');
+    if (characteristics === null) continue;
+    const element = ownAttribute(context, characteristics, 'outputElement');
+    const item = collectedVariable(context, characteristics);
+    if (element === null || item?.text !== MADE_ITEM) continue;
+    addOutputs(context, draft, [{ source: feelOfZeebe(element), target: item, element: characteristics }]);
+  }
+}
+
+/** `zeebe:adHoc`. */
+export function mapAdHoc(context: DialectContext, draft: ElementDraft): void {
+  const adHoc = zeebeElement(draft.base, 'adHoc');
+  const active = adHoc === null ? null : filled(ownAttribute(context, adHoc, 'activeElementsCollection'));
+  if (active === null) return;
+  draft.addExtension(context.make.semantics('activeElements', active, { expression: feelOfZeebe(active) }));
+}

@@ -1,0 +1,27 @@
+import { part, stringLiteral, type Written } from '../../data/xml/source-text.ts';
+/** Zeebe's attribute values: FEEL after `=`, else plain text. */
+import { compileExpression, TurnBudget } from '../../feel.ts';
+
+const VARYING_CALL = /\b(?:now|today|uuid|random number)\s*\(/;
+
+export function isZeebeExpression({ text }: Written): boolean {
+  return /^\s*=/.test(text);
+}
+
+export function feelOfZeebe(written: Written): Written {
+  return isZeebeExpression(written) ? part(written, written.text.indexOf('=') + 1) : stringLiteral(written);
+}
+
+/** The text, or the string that an expression without variables gives. Null: it is only known at run time. */
+export function constantText(written: Written): Written | null {
+  if (!isZeebeExpression(written)) return written;
+  try {
+    const expression = compileExpression(feelOfZeebe(written).text, 'camunda');
+    if (expression.names.length > 0 || VARYING_CALL.test(expression.text)) return null;
+    const value = expression.evaluate(() => undefined, new TurnBudget(0));
+    return typeof value === 'string' ? { ...written, text: value } : null;
+  } catch {
+    // The reader reports a syntax error at its place.
+    return null;
+  }
+}

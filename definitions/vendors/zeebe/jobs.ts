@@ -1,0 +1,108 @@
+import type { XmlElement } from '../../data/xml/document.ts';
+import { shown } from '../../data/xml/shown.ts';
+import { filled, stringLiteral, trimmed, type Written } from '../../data/xml/source-text.ts';
+import { ANY_JOB_TYPE } from '../../model/vendor-model.ts';
+/** Zeebe: the job of a task, with its type, retries, headers and priority. */
+import { valueFault } from '../../notations/bpmn/q-values.ts';
+import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
+import type { ElementDraft } from '../element-draft.ts';
+import { makeCall, makeComputedCall, silence } from '../task-drafts.ts';
+import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
+import { addPriority } from '../work-priority.ts';
+import { constantText, feelOfZeebe, isZeebeExpression } from './expressions.ts';
+
+/**
+ * @param definition has `type` and `retries`
+ * @param holder the BPMN element whose extensions have the headers and the priority
+ */
+export function bindJob(
+  context: DialectContext,
+  draft: ElementDraft,
+  definition: XmlElement,
+  holder: XmlElement,
+): void {
+  const type = ownAttribute(context, definition, 'type');
+  if (type === null) {
+    const message = `the ${definition.localName} of ${labelOf(holder)} has no type; add one`;
+    refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', made(context, definition, ''), message);
+    silence(context, draft);
+    return;
+  }
+  const channel = constantText(type);
+  if (channel === null) makeComputedCall(context, draft, feelOfZeebe(type));
+  else makeCall(context, draft, channel);
+  addRetries(context, draft, filled(ownAttribute(context, definition, 'retries')));
+  addHeaders(context, draft, [
+    zeebeElement(holder, 'taskHeaders'),
+    ...ownChildren(definition, 'taskHeaders'),
+  ]);
+  addJobPriority(context, draft, holder, trimmed(channel ?? { ...type, text: ANY_JOB_TYPE }));
+}
+
+function addRetries(context: DialectContext, draft: ElementDraft, retries: Written | null): void {
+  if (
+    retries === null ||
+    !isCorrected(context, 'camunda8-job-settings', retries, 'the retries of this task are not read')
+  )
+    return;
+  if (!isZeebeExpression(retries) && !/^\s*\d{1,9}\s*$/.test(retries.text)) {
+    const message = `the retries ${shown(retries.text)} of ${labelOf(draft.base)} must be a whole number, or FEEL after =`;
+    refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', retries, message);
+    return;
+  }
+  const expression = isZeebeExpression(retries) ? feelOfZeebe(retries) : retries;
+  draft.addExtension(context.make.semantics('jobRetries', retries, { expression }));
+}
+
+/** Of two headers with the same key the later one counts. */
+function addHeaders(
+  context: DialectContext,
+  draft: ElementDraft,
+  lists: readonly (XmlElement | null)[],
+): void {
+  const headers = new Map<string, { readonly name: Written; readonly value: Written }>();
+  for (const header of lists.flatMap((list) => (list === null ? [] : ownChildren(list, 'header')))) {
+    const name = filled(ownAttribute(context, header, 'key'));
+    const value = ownAttribute(context, header, 'value');
+    if (name !== null && value !== null) headers.set(name.text, { name, value });
+  }
+  const plainNames = new Set<string>();
+  for (const { name, value: written } of headers.values()) {
+    const hasBreaks = /[\t\n\r]/.test(written.text);
+    const isExact =
+      hasBreaks &&
+      isCorrected(context, 'camunda8-job-settings', written, 'the line breaks of this header are spaces');
+    const value = isExact ? written : { ...written, text: written.text.replace(/[\t\n\r]/g, ' ') };
+    const key = name.text.toLowerCase();
+    const isPlain = !isExact && valueFault('header-name', name.text) === null && !plainNames.has(key);
+    // Reserved names go the ordinary way, where they are reported and left out.
+    if (isPlain || key.startsWith('sutra-park-')) {
+      plainNames.add(key);
+      draft.addExtension(context.make.q('header', name, { name, value: stringLiteral(value) }));
+    } else {
+      draft.addExtension(context.make.semantics('jobHeader', name, { name, value }));
+    }
+  }
+}
+
+/** The priority of the process applies to tasks that have none of their own. */
+function addJobPriority(
+  context: DialectContext,
+  draft: ElementDraft,
+  holder: XmlElement,
+  channel: Written,
+): void {
+  for (const element of [holder, draft.base, context.process]) {
+    const definition = element === null ? null : zeebeElement(element, 'jobPriorityDefinition');
+    const priority = definition === null ? null : ownAttribute(context, definition, 'priority');
+    if (priority === null) continue;
+    addPriority(
+      context,
+      draft,
+      channel,
+      priority,
+      isZeebeExpression(priority) ? feelOfZeebe(priority) : null,
+    );
+    return;
+  }
+}
