@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { Command } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
-import { bpmnToFlows, flowToBpmn } from '../definitions/notations/flows/convert/convert.ts';
+import { bpmnToFlows, flowToBpmn } from '../definitions/package/compile/convert.ts';
 import { layoutBpmn } from '../definitions/package/diagram/layout-bpmn.ts';
 import { formatFindings } from '../definitions/package/lint/format.ts';
 import type { CliCode } from './codes.ts';

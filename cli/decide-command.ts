@@ -2,13 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { Command, Option } from 'commander';
 import type { Finding } from '../base/engine-error.ts';
 import { ownProperty, type Context } from '../definitions/data/values/value.ts';
+import { compileDecisions, type Decision, type DecisionProblem } from '../definitions/dmn/decisions.ts';
 import { defaultCostLimits, FeelEvaluationError, TurnBudget, TurnBudgetError } from '../definitions/feel.ts';
 import type { FeelValue } from '../definitions/feel/runtime.ts';
-import {
-  compileDecisions,
-  type Decision,
-  type DecisionProblem,
-} from '../definitions/notations/dmn/decisions.ts';
 import { formatFindings } from '../definitions/package/lint/format.ts';
 import { readDecisionFiles, readInputFile } from './decision-files.ts';
 import { findDecision, readInputs, refuseUnknownInputs } from './decision-input.ts';

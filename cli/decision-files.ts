@@ -3,9 +3,9 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { EngineError } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
+import type { DmnModel } from '../definitions/dmn/model.ts';
+import { readDmn } from '../definitions/dmn/read/read-dmn.ts';
 import type { PackageFile } from '../definitions/model/package-model.ts';
-import type { DmnModel } from '../definitions/notations/dmn/model.ts';
-import { readDmn } from '../definitions/notations/dmn/read/read-dmn.ts';
 import { standardFileName } from '../definitions/package/standard-names.ts';
 import type { CliCode } from './codes.ts';
 

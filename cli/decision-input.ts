@@ -4,7 +4,7 @@ import { nearestName } from '../base/nearest-name.ts';
 import { quoteText } from '../base/quote-text.ts';
 import { parseExactJsonFile } from '../definitions/data/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../definitions/data/values/value.ts';
-import type { Decision } from '../definitions/notations/dmn/decisions.ts';
+import type { Decision } from '../definitions/dmn/decisions.ts';
 import type { CliCode } from './codes.ts';
 
 /** Names that a message lists. */

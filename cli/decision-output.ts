@@ -1,7 +1,7 @@
+/** What a decision gives, as JSON for people and programs. */
 import { toPlainJson } from '../definitions/data/values/plain-json.ts';
 import { tooDeep } from '../definitions/data/values/value-codec.ts';
 import { MAX_VALUE_DEPTH, type Value } from '../definitions/data/values/value.ts';
-/** What a decision gives, as JSON for people and programs. */
 import { Meter, TurnBudget } from '../definitions/feel/budget.ts';
 import { writeValue } from '../definitions/feel/builtins/write-value.ts';
 import { Evaluation } from '../definitions/feel/compile/evaluation.ts';

@@ -1,7 +1,7 @@
+/** Tells each transport which of its channels are live. */
 import { statusRuleOf } from '../definitions/model/connector.ts';
 import type { ChannelDefinition, PackageModel, TaskPolicy } from '../definitions/model/package-model.ts';
 import { isGated, withoutVersion } from '../definitions/model/service-policy.ts';
-/** Tells each transport which of its channels are live. */
 import { transportKindOf } from '../definitions/notations/channels/transports.ts';
 import { buildRoutingTable, routeOf, type LiveDeployment } from '../engine/deployments/routing.ts';
 import type { ServiceCatalog } from '../engine/deployments/service-catalog.ts';

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { Command, Option } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import type { PackageFile } from '../../definitions/package-file.ts';
+import type { PackageFile } from '../../definitions/data/package-file.ts';
 import { readInputFile } from '../decision-files.ts';
 import { assess, type Handler } from './assessment.ts';
 import { modelPaths } from './project-files.ts';

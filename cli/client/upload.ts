@@ -1,5 +1,5 @@
 import { basename, resolve } from 'node:path';
-import type { PackageFile } from '../../definitions/package-file.ts';
+import type { PackageFile } from '../../definitions/data/package-file.ts';
 import type { EngineClient } from './engine-client.ts';
 import type { Row } from './row.ts';
 

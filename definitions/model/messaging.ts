@@ -1,7 +1,7 @@
 /** How an element takes, finds, sends and answers messages: the q: vocabulary of the process model. */
 import type { Place } from '../../base/engine-error.ts';
+import type { Decision } from '../dmn/decisions.ts';
 import type { CompiledExpression } from '../feel.ts';
-import type { Decision } from '../notations/dmn/decisions.ts';
 
 /** `q:source`: messages on `channel` arrive here. */
 export interface SourceDefinition {

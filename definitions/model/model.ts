@@ -8,9 +8,9 @@
  * M4 Everything carries a `place`, so that a fault at run time names file, line, column and element.
  */
 import type { Place } from '../../base/engine-error.ts';
+import type { Decision } from '../dmn/decisions.ts';
 import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
-import type { Decision } from '../notations/dmn/decisions.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
 import type { CoverageTask, Route } from './coverage.ts';

@@ -5,11 +5,11 @@ import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { Place } from '../../base/engine-error.ts';
 import type { ChannelAuth } from '../../base/http/channel-auth.ts';
 import type { CsvOptions } from '../data/formats/read-csv.ts';
+import type { PackageFile } from '../data/package-file.ts';
 import type { XsdCodec } from '../data/xsd/xsd-codec.ts';
+import type { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
-import type { DecisionDirectory } from '../notations/dmn/decision-directory.ts';
-import type { PackageFile } from '../package-file.ts';
 import type { Computed, Connector } from './connector.ts';
 import type { DeclaredStore } from './data-store.ts';
 import type { ProcessDefinition } from './model.ts';
@@ -20,7 +20,7 @@ import type { Forms } from './user-task.ts';
 import { ANY_JOB_TYPE, ANY_MESSAGE } from './vendor-model.ts';
 
 export type { ChannelAuth } from '../../base/http/channel-auth.ts';
-export type { PackageFile } from '../package-file.ts';
+export type { PackageFile } from '../data/package-file.ts';
 
 export interface PackageIdentity {
   readonly tenant: string;

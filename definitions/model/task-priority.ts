@@ -1,6 +1,6 @@
+/** What the priority of a task may be: a whole number of 32 bits, as the column that holds it. */
 import { isFeelNumber } from '../data/values/number.ts';
 import type { Value } from '../data/values/value.ts';
-/** What the priority of a task may be: a whole number of 32 bits, as the column that holds it. */
 import { kindOf } from '../feel/value-kind.ts';
 
 export const MIN_TASK_PRIORITY = -2_147_483_648;

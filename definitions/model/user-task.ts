@@ -1,8 +1,8 @@
+/** What a model says about a user task, and the values that each setting takes. */
+import { toText } from '../data/values/number-text.ts';
 import { isFeelNumber } from '../data/values/number.ts';
 import { Temporal, type Context, type Value } from '../data/values/value.ts';
-/** What a model says about a user task, and the values that each setting takes. */
 import type { CompiledExpression } from '../feel.ts';
-import { toText } from '../feel/number-text.ts';
 import { timeOfValue, timerKindOf } from './time/timer-text.ts';
 import { firstTimesOf } from './time/timer-times.ts';
 

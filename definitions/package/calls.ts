@@ -1,8 +1,8 @@
+/** The calls that the processes of a package make, of other processes and of decisions. */
+import type { Decision, DecisionModel } from '../dmn/decisions.ts';
 import type { CallBinding, Pin } from '../model/call-binding.ts';
 import type { FlowNode, ProcessDefinition } from '../model/model.ts';
 import type { PackageModel } from '../model/package-model.ts';
-/** The calls that the processes of a package make, of other processes and of decisions. */
-import type { Decision, DecisionModel } from '../notations/dmn/decisions.ts';
 
 export type CalledKind = 'process' | 'decision';
 

@@ -3,9 +3,9 @@ import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import { prepareXsd } from '../data/xsd/libxml.ts';
 import { XsdFiles } from '../data/xsd/xsd-codec.ts';
-import { YamlFile } from '../data/yaml/reader.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { ChannelDefinition, CodecFolder, PackageFile } from '../model/package-model.ts';
+import { YamlFile } from '../notations/yaml/reader.ts';
 import type { PackageLayout } from './layout.ts';
 import { readSchemas, type SchemasReading } from './schemas.ts';
 

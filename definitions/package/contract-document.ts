@@ -1,7 +1,7 @@
 /** The part of a contract that workers rely on, and that therefore cannot change under a version. */
 import { createHash } from 'node:crypto';
+import { withSortedKeys } from '../data/formats/compile-schema.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
-import { withSortedKeys } from './compile-schema.ts';
 
 export interface ContractDocument {
   readonly effect: string;

@@ -2,11 +2,11 @@
 import type { Finding } from '../../base/engine-error.ts';
 import { decodeFileText } from '../../base/file-text.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { YamlFile, type YamlCodes, type YamlEntry } from '../data/yaml/reader.ts';
 import { hasBehaviour, keptMeaning, type Edition } from '../edition.ts';
 import type { DeclaredStore } from '../model/data-store.ts';
 import type { PackageFile } from '../model/package-model.ts';
 import { REFERENCE } from '../notations/channels/auth.ts';
+import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/reader.ts';
 
 export const STORES_FILE = 'datastores.yaml';
 

@@ -1,6 +1,6 @@
 /** `environment` of `package.yaml`: the variables whose values may stand in addresses and names of `channels.yaml`. */
 import { isScalar, isSeq } from 'yaml';
-import type { YamlEntry } from '../data/yaml/reader.ts';
+import type { YamlEntry } from '../notations/yaml/reader.ts';
 
 /** The engine's settings are not for packages. */
 const VARIABLE_NAME = /^(?!SUTRA_)[A-Za-z_]\w{0,199}$/;

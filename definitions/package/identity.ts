@@ -7,10 +7,10 @@
 import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { YamlFile, type YamlCodes, type YamlEntry } from '../data/yaml/reader.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
 import { channelNameFault } from '../notations/bpmn/q-values.ts';
+import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/reader.ts';
 import type { TranslateOptions } from '../vendors/translate.ts';
 import { readEnvironmentNames } from './environment.ts';
 import { readRetention, type WrittenRetention } from './retention.ts';

@@ -10,9 +10,10 @@ import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { checkUses } from '../checks/expressions/check-uses.ts';
-import type { ModelExpression } from '../checks/expressions/expression-use.ts';
-import { type BpmnOptions, bpmnSteps } from '../compile-bpmn.ts';
+import { DecisionDirectory } from '../dmn/decision-directory.ts';
+import { decisionSteps } from '../dmn/decisions.ts';
 import { CURRENT_EDITION, hasBehaviour, type Edition } from '../edition.ts';
+import type { ModelExpression } from '../model/expression-use.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import { addImplicitChannels } from '../notations/channels/implicit-channels.ts';
@@ -21,9 +22,6 @@ import {
   type ChannelsReading,
   type TaskCeilings,
 } from '../notations/channels/read-channels.ts';
-import { DecisionDirectory } from '../notations/dmn/decision-directory.ts';
-import { decisionSteps } from '../notations/dmn/decisions.ts';
-import { compileFlow } from '../notations/flows/compile-flow.ts';
 import { inFlowWords } from '../notations/flows/flow-words.ts';
 import { readForms } from '../notations/forms/read-forms.ts';
 import { TemplateDirectory } from '../notations/templates/template-directory.ts';
@@ -31,6 +29,8 @@ import type { ChannelRequest } from '../vendors/dialect-context.ts';
 import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
 import { readCodecFolders } from './codec-folders.ts';
+import { type BpmnOptions, bpmnSteps } from './compile/compile-bpmn.ts';
+import { compileFlow } from './compile/compile-flow.ts';
 import { linkCoverageTasks } from './coverage-tasks.ts';
 import { crossCheck } from './cross-check.ts';
 import { readStores } from './data-stores.ts';

@@ -2,8 +2,8 @@
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { formatDuration, parseDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import type { YamlEntry } from '../data/yaml/reader.ts';
 import type { ProcessDefinition } from '../model/model.ts';
+import type { YamlEntry } from '../notations/yaml/reader.ts';
 
 /** A duration as it was written, by process id. */
 export type WrittenRetention = ReadonlyMap<string, { readonly text: string; readonly place: Place }>;

@@ -1,9 +1,9 @@
 /** `schemas/<folder>/<name>.json`: read exactly, and compiled once to see that each can be. */
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
+import { schemaCompiler } from '../data/formats/compile-schema.ts';
 import { defaultJsonLimits, parseExactJsonFile } from '../data/values/exact-json.ts';
 import type { PackageModel } from '../model/package-model.ts';
-import { schemaCompiler } from './compile-schema.ts';
 import type { PackageLayout } from './layout.ts';
 
 export interface SchemasReading {

@@ -3,8 +3,8 @@ import { isScalar, isSeq } from 'yaml';
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { isValuePath, PATH_RULE } from '../data/values/value-path.ts';
-import type { YamlEntry } from '../data/yaml/reader.ts';
 import type { ProcessDefinition } from '../model/model.ts';
+import type { YamlEntry } from '../notations/yaml/reader.ts';
 import { declaredSensitiveNames } from './sensitive-names.ts';
 
 /** Every turn looks at each path. A guess at more than a person searches by. */

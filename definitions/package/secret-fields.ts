@@ -9,7 +9,7 @@
  * alternative is therefore secret in all.
  */
 import type { Ajv, ValidateFunction } from 'ajv';
-import { schemaCompiler } from './compile-schema.ts';
+import { schemaCompiler } from '../data/formats/compile-schema.ts';
 
 type Entries = Readonly<Record<string, unknown>>;
 

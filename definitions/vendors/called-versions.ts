@@ -1,11 +1,11 @@
-import { attributeOf, type XmlElement } from '../data/xml/document.ts';
-import { shown } from '../data/xml/shown.ts';
-import { filled, part, stringLiteral, trimmed, type Written } from '../data/xml/source-text.ts';
 /**
  * Camunda 7 and 8: which version of a process or decision a call takes, as the attributes of `q:call`.
  *
  * Source: their manuals on call activities and business rule tasks. Without a binding both take the latest version.
  */
+import { attributeOf, type XmlElement } from '../data/xml/document.ts';
+import { shown } from '../data/xml/shown.ts';
+import { filled, part, stringLiteral, trimmed, type Written } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
 import { camunda7 } from './camunda7/registry.ts';
 import { type DialectContext, isCorrected, made, ofSetting, refuse } from './dialect-context.ts';

@@ -1,8 +1,8 @@
+/** Reports extensions of known vendors that have no meaning, or one that is refused. */
 import { attributeOf, type XmlAttribute, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { writtenAttribute } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
-/** Reports extensions of known vendors that have no meaning, or one that is refused. */
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { camunda7 } from './camunda7/registry.ts';
 import { type DialectContext, isCorrected, made } from './dialect-context.ts';

@@ -1,11 +1,11 @@
-import { attributeOf, findAttribute, type XmlAttribute, type XmlElement } from '../data/xml/document.ts';
-import type { Written } from '../data/xml/source-text.ts';
 /**
  * A BPMN element while it is translated.
  *
  * E1 What is not changed stays the very object of the base document.
  * E2 A changed element keeps its name and offset as written; what it is now is its `localName`.
  */
+import { attributeOf, findAttribute, type XmlAttribute, type XmlElement } from '../data/xml/document.ts';
+import type { Written } from '../data/xml/source-text.ts';
 import type { ElementMaker } from '../notations/bpmn/element-maker.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE, SEMANTICS_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import type { VendorSemantics } from '../notations/bpmn/vendor-semantics.ts';

@@ -1,12 +1,12 @@
+/** What vendors add to signal, error, escalation, terminate and conditional events. */
 import { attributeOf, findAttribute, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { filled, joined, type Written, writtenAttribute } from '../data/xml/source-text.ts';
-/** What vendors add to signal, error, escalation, terminate and conditional events. */
 import { compileExpression } from '../feel.ts';
+import { contextParts } from '../feel/camunda/juel/feel-text.ts';
 import { callMapping } from './camunda7/activities.ts';
 import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
-import { contextParts } from './juel/feel-text.ts';
 import { feelOfJuel, feelOfValue, isJuel } from './juel/written.ts';
 import { camundaAttribute, camundaElements, ownAttribute, zeebeElement } from './vendor-settings.ts';
 import { feelOfZeebe, isZeebeExpression } from './zeebe/expressions.ts';

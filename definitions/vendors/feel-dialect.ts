@@ -1,7 +1,7 @@
+/** Which FEEL the expressions of a BPMN file are written in. */
 import type { XmlElement } from '../data/xml/document.ts';
 import { type Edition, hasBehaviour } from '../edition.ts';
 import type { FeelDialect } from '../feel.ts';
-/** Which FEEL the expressions of a BPMN file are written in. */
 import { Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { camunda7 } from './camunda7/registry.ts';
 import { isOfCamunda7Modeler } from './made-for.ts';

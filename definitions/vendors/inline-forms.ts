@@ -1,7 +1,7 @@
+/** Forms that are written in the model: Zeebe's `userTaskForm`, and the form fields of Camunda 7. */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import type { Written } from '../data/xml/source-text.ts';
-/** Forms that are written in the model: Zeebe's `userTaskForm`, and the form fields of Camunda 7. */
 import { hasBehaviour } from '../edition.ts';
 import { parseForm } from '../notations/forms/parse-form.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';

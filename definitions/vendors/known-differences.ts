@@ -1,8 +1,8 @@
+/** Warns where an element of a Camunda file runs here, but can take another path or give another value than there. */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { filled, type Written } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
-/** Warns where an element of a Camunda file runs here, but can take another path or give another value than there. */
 import { bpmnChildren } from '../notations/bpmn/read/context.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
 import {

@@ -1,7 +1,3 @@
-import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
-import { TranslatedDocument } from '../data/xml/translated-document.ts';
-import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
-import type { TimerDialect } from '../model/timer-definition.ts';
 /**
  * Whether a file was made for an engine: for Camunda 7 or one of its forks, or for jBPM. Then it has their defaults.
  *
@@ -10,6 +6,10 @@ import type { TimerDialect } from '../model/timer-definition.ts';
  * M3 Camunda's Web Modeler declares Camunda 7's namespace in files of Camunda 8 too, so the platform decides first.
  * M4 A file that was converted to Camunda 8 may keep that namespace and name no platform. Its jobs show what it is.
  */
+import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
+import { TranslatedDocument } from '../data/xml/translated-document.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
+import type { TimerDialect } from '../model/timer-definition.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { camunda7 } from './camunda7/registry.ts';
 import { JBPM_NAMESPACE } from './jbpm/constants.ts';

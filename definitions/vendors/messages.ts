@@ -1,12 +1,12 @@
-import { attributeOf, findAttribute, type XmlElement } from '../data/xml/document.ts';
-import { shown } from '../data/xml/shown.ts';
-import { type Written, writtenAttribute } from '../data/xml/source-text.ts';
 /**
  * Messages of BPMN whose file names no channel: they come and go on the channel of the message's name.
  *
  * A caught message finds its instance by the key that Zeebe's subscription says, else by the variable `businessKey`.
  * The message brings the key in a header, or else in its payload; the rest of its payload becomes variables.
  */
+import { attributeOf, findAttribute, type XmlElement } from '../data/xml/document.ts';
+import { shown } from '../data/xml/shown.ts';
+import { type Written, writtenAttribute } from '../data/xml/source-text.ts';
 import { ANY_MESSAGE, channelOfMessage } from '../model/vendor-model.ts';
 import { type DialectContext, isCorrected, made, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';

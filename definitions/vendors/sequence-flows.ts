@@ -1,5 +1,3 @@
-import { attributeOf, type XmlElement } from '../data/xml/document.ts';
-import { hasBehaviour } from '../edition.ts';
 /**
  * Conditions and default flows, as BPMN and the engine of the file read them.
  *
@@ -8,6 +6,8 @@ import { hasBehaviour } from '../edition.ts';
  *    (BpmnParse, validateExclusiveGateway), and always takes such a flow out of an inclusive gateway.
  * F3 Camunda 7 and 8 ignore conditions after parallel and event-based gateways.
  */
+import { attributeOf, type XmlElement } from '../data/xml/document.ts';
+import { hasBehaviour } from '../edition.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../notations/bpmn/read/context.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';

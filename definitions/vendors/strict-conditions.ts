@@ -1,8 +1,8 @@
-import type { XmlElement } from '../data/xml/document.ts';
 /**
  * Camunda 7 and 8 stop at a condition that they cannot decide, where BPMN takes it for false.
  * Sources: UelExpressionCondition (7), ExpressionProcessor (8).
  */
+import type { XmlElement } from '../data/xml/document.ts';
 import { hasBehaviour } from '../edition.ts';
 import { type DialectContext, made } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';

@@ -1,8 +1,8 @@
+/** What a translator makes of a task: a call, a script, data of its own. */
 import type { XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { joined, type Written } from '../data/xml/source-text.ts';
 import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
-/** What a translator makes of a task: a call, a script, data of its own. */
 import { isEventDefinition } from '../notations/bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { isCamundaName, isVariableName } from '../notations/bpmn/q-values.ts';

@@ -1,7 +1,7 @@
+/** Expressions of BPMN that are written in JUEL. */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { joined, trimmed, writtenText } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
-/** Expressions of BPMN that are written in JUEL. */
 import { isFeelLanguage } from '../notations/bpmn/expressions.ts';
 import { feelOfScript } from './camunda7/values.ts';
 import { type DialectContext, made, type ValueSite } from './dialect-context.ts';

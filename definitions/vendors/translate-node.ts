@@ -1,8 +1,8 @@
+/** One element of a process: what the vendors' settings on it become. */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { filled, writtenAttribute } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
-/** One element of a process: what the vendors' settings on it become. */
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import {
   addIndexVariable,

@@ -1,14 +1,14 @@
-import { attributeOf, type XmlElement } from '../data/xml/document.ts';
-import { shown } from '../data/xml/shown.ts';
-import { filled, joined, part, trimmed, type Written, writtenText } from '../data/xml/source-text.ts';
-import { compileExpression, FeelSyntaxError } from '../feel.ts';
-import { isSettingExpression, settingFault, type UserTaskSetting } from '../model/user-task.ts';
 /**
  * The settings of a user task in Camunda 7 and 8, jBPM and BPMN itself, as `q:userTask`.
  *
  * U1 A setting that cannot be read is left out with a warning. Release 0.1.0 read none, and its files must still deploy.
  * U2 Candidates from several places are added up. Of other settings, those of the file's own engine come first.
  */
+import { attributeOf, type XmlElement } from '../data/xml/document.ts';
+import { shown } from '../data/xml/shown.ts';
+import { filled, joined, part, trimmed, type Written, writtenText } from '../data/xml/source-text.ts';
+import { compileExpression, FeelSyntaxError } from '../feel.ts';
+import { isSettingExpression, settingFault, type UserTaskSetting } from '../model/user-task.ts';
 import { bpmnChildren, withoutPrefix } from '../notations/bpmn/read/context.ts';
 import { readsBean } from './camunda7/beans.ts';
 import { type DialectContext, labelOf, leaveToWorker, made, warnOfDifference } from './dialect-context.ts';

@@ -1,6 +1,6 @@
+/** Reads the settings of a vendor at an element. */
 import type { XmlElement } from '../data/xml/document.ts';
 import { type Written, writtenAttribute } from '../data/xml/source-text.ts';
-/** Reads the settings of a vendor at an element. */
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { camunda7 } from './camunda7/registry.ts';
 import type { DialectContext } from './dialect-context.ts';

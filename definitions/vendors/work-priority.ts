@@ -1,9 +1,9 @@
-import { shown } from '../data/xml/shown.ts';
-import { joined, stringLiteral, trimmed, type Written } from '../data/xml/source-text.ts';
 /**
  * The priority that a vendor's file gives the tasks of a call: the header `priority` of the task, which is what the
  * channel's own priority is read from (channels/implicit-channels.ts).
  */
+import { shown } from '../data/xml/shown.ts';
+import { joined, stringLiteral, trimmed, type Written } from '../data/xml/source-text.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY } from '../model/task-priority.ts';
 import { type DialectContext, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';

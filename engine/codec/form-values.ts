@@ -1,9 +1,9 @@
+/** The rules of form-js for the value of one field. Source: form-js, Validator. */
 import { readNumberLiteral } from '../../definitions/data/values/number-literal.ts';
+import { toText } from '../../definitions/data/values/number-text.ts';
 import { compare, isFeelNumber, toDecimal, type FeelNumber } from '../../definitions/data/values/number.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
-/** The rules of form-js for the value of one field. Source: form-js, Validator. */
-import { toText } from '../../definitions/feel/number-text.ts';
 import { boundedCheck } from './bounded-check.ts';
 
 /** Gives a property of a component, which may be FEEL after `=`. */

@@ -2,10 +2,10 @@
  * Names what an upgrade would change for a task. It compares the stored policy with the one that the replay would write, and
  * the two channels, field by field. So a field that is added later is compared too, and is shown by its key until it has a name.
  */
+import { withSortedKeys } from '../../definitions/data/formats/compile-schema.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { serviceOf } from '../../definitions/model/service-policy.ts';
 import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
-import { withSortedKeys } from '../../definitions/package/compile-schema.ts';
 import { contractDocumentOf } from '../../definitions/package/contract-document.ts';
 
 interface Standing {

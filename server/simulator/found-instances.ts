@@ -1,5 +1,5 @@
-import type { Context } from '../../definitions/data/values/value.ts';
 /** What the engine knows of the instances that a scenario has started, read as an operator reads it. */
+import type { Context } from '../../definitions/data/values/value.ts';
 import type { ExpectedStatus } from '../../definitions/package/scenarios/scenario.ts';
 import { decodePart } from '../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../engine/core/state/snapshot.ts';

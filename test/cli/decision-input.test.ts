@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { findDecision, readInputs, refuseUnknownInputs } from '../../cli/decision-input.ts';
+import { toText } from '../../definitions/data/values/number-text.ts';
 import { isFeelNumber } from '../../definitions/data/values/number.ts';
+import type { Decision } from '../../definitions/dmn/decisions.ts';
 import { anyType } from '../../definitions/feel/compile/conformance.ts';
-import { toText } from '../../definitions/feel/number-text.ts';
-import type { Decision } from '../../definitions/notations/dmn/decisions.ts';
 
 function decision(name: string, id: string | null, ...inputs: readonly string[]): Decision {
   return {

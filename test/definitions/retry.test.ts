@@ -1,7 +1,7 @@
 /** `retry` as it is read from flows, BPMN files and `channels.yaml`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { bpmnToFlows, flowToBpmn } from '../../definitions/notations/flows/convert/convert.ts';
+import { bpmnToFlows, flowToBpmn } from '../../definitions/package/compile/convert.ts';
 import { lintFiles } from '../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../definitions/package/package.ts';
 import { call, flows, packageFiles } from '../support/packages.ts';

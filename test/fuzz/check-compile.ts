@@ -1,10 +1,10 @@
 /**
- * What holds for every file, whatever its bytes: the compiler's promises (definitions/compile-bpmn.ts, P1 to
+ * What holds for every file, whatever its bytes: the compiler's promises (definitions/package/compile/compile-bpmn.ts, P1 to
  * P4, definitions/model/model.ts, M1).
  */
 import type { Finding } from '../../base/engine-error.ts';
-import { compileBpmn } from '../../definitions/compile-bpmn.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import { compileBpmn } from '../../definitions/package/compile/compile-bpmn.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import type { CallWatch } from './call-watch.ts';
 import { FuzzFailure } from './fuzz-failure.ts';

@@ -1,6 +1,6 @@
 /** All that is checked of one input, and what it was found to be. Runs in a process of its own (`child.ts`). */
-import { compileBpmn } from '../../definitions/compile-bpmn.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import { compileBpmn } from '../../definitions/package/compile/compile-bpmn.ts';
 import { CallWatch } from './call-watch.ts';
 import { checkCompile } from './check-compile.ts';
 import { failureOf, type Failure } from './fuzz-failure.ts';

@@ -1,7 +1,7 @@
 /** The inputs: reproducible, of all kinds, and made in little time. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { compileBpmn } from '../../definitions/compile-bpmn.ts';
+import { compileBpmn } from '../../definitions/package/compile/compile-bpmn.ts';
 import { byteMutations } from './byte-mutations.ts';
 import { makeInput } from './make-input.ts';
 import { minimise } from './minimise.ts';

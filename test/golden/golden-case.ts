@@ -1,5 +1,5 @@
-import { type Value } from '../../definitions/data/values/value.ts';
 /** What a golden file is made from: a model, and what happens to an instance of it. */
+import { type Value } from '../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { Stimulus } from '../../engine/core/state/stimulus.ts';
 import { type InstanceOptions, type StartOptions } from '../core/instance.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { prepareXsd } from '../../definitions/data/xsd/libxml.ts';
-import { bpmnToFlows, flowToBpmn } from '../../definitions/notations/flows/convert/convert.ts';
+import { bpmnToFlows, flowToBpmn } from '../../definitions/package/compile/convert.ts';
 import { lintPackage } from '../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../definitions/package/package.ts';
 import { takesMessageType } from '../../engine/core/data/correlation.ts';

@@ -1,8 +1,8 @@
 /** Values of every type, for properties: odd keys, odd texts, numbers of every form. */
 import fc from 'fast-check';
+import { fromText } from '../../definitions/data/values/number-text.ts';
 import { canonical, type FeelNumber } from '../../definitions/data/values/number.ts';
 import { Temporal, type TemporalKind, type Value } from '../../definitions/data/values/value.ts';
-import { fromText } from '../../definitions/feel/number-text.ts';
 
 const kinds: readonly TemporalKind[] = [
   'date',

@@ -1,6 +1,6 @@
 /** Small decision models for tests, written as text and compiled by the real compiler. */
 import assert from 'node:assert/strict';
-import { compileDecisions, type Decision } from '../../definitions/notations/dmn/decisions.ts';
+import { compileDecisions, type Decision } from '../../definitions/dmn/decisions.ts';
 
 /** A model with `inside`. */
 export function decisionModel(inside: string, name = 'test'): string {

@@ -1,11 +1,12 @@
-import { compare, equals, isFeelNumber } from '../../definitions/data/values/number.ts';
-import { Temporal } from '../../definitions/data/values/value.ts';
 /**
  * FEEL evaluated straight from the syntax tree: what compiled code is compared with.
  *
  * It is written for being read. Names are looked up in a chain of maps while it runs, everything is copied, nothing
  * is known beforehand, nothing is paid for and nothing is warned of. Numbers and dates are those of the engine.
  */
+import { fromText } from '../../definitions/data/values/number-text.ts';
+import { compare, equals, isFeelNumber } from '../../definitions/data/values/number.ts';
+import { Temporal } from '../../definitions/data/values/value.ts';
 import type {
   Arguments,
   Expression,
@@ -16,7 +17,6 @@ import type {
 import { argumentValues, childExpressions } from '../../definitions/feel/ast.ts';
 import { add, divide, multiply, negate, subtract } from '../../definitions/feel/number-arithmetic.ts';
 import { power } from '../../definitions/feel/number-functions.ts';
-import { fromText } from '../../definitions/feel/number-text.ts';
 import {
   FeelFunction,
   FeelRange,

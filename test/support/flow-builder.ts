@@ -1,9 +1,9 @@
-import type { Written } from '../../definitions/data/xml/source-text.ts';
-import type { PlaceSource } from '../../definitions/data/xml/translated-document.ts';
 /**
  * Flows as trees, one call a step, as they are when they have been read. Every text stands on a line of its own, in
  * the order in which the calls are made.
  */
+import type { Written } from '../../definitions/data/xml/source-text.ts';
+import type { PlaceSource } from '../../definitions/data/xml/translated-document.ts';
 import type {
   Branch,
   CallStep,

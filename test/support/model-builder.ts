@@ -1,3 +1,8 @@
+/**
+ * The flow nodes of a test's model, one call each. What they are made of (events, loops, data):
+ * `model-parts.ts`; how they become a process: `process-model.ts`.
+ */
+import type { Decision } from '../../definitions/dmn/decisions.ts';
 import { compileExpression } from '../../definitions/feel.ts';
 import type {
   AdHocVariant,
@@ -11,11 +16,6 @@ import type {
   SubProcess,
   ThrowDefinition,
 } from '../../definitions/model/model.ts';
-/**
- * The flow nodes of a test's model, one call each. What they are made of (events, loops, data):
- * `model-parts.ts`; how they become a process: `process-model.ts`.
- */
-import type { Decision } from '../../definitions/notations/dmn/decisions.ts';
 import {
   activityData,
   aliases,

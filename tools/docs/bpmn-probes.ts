@@ -1,9 +1,9 @@
-import { compileBpmn } from '../../definitions/compile-bpmn.ts';
 /**
  * Small models that ask the compiler what it does: with each event at each position, and with attributes that
  * readers restrict. The reference page shows the answers, so it cannot say anything else than the compiler.
  */
 import { bpmnCodes } from '../../definitions/notations/bpmn/codes.ts';
+import { compileBpmn } from '../../definitions/package/compile/compile-bpmn.ts';
 
 export type Outcome =
   | { readonly isExecuted: true }

@@ -26,9 +26,8 @@ import { MEMORY_SIZES } from '../../definitions/data/values/memory-size.ts';
 import { Decimal128 } from '../../definitions/data/values/number.ts';
 import { MAX_PATH_LENGTH } from '../../definitions/data/values/value-path.ts';
 import { xmlBounds } from '../../definitions/data/xml/bounds.ts';
-import * as yamlFile from '../../definitions/data/yaml/reader.ts';
-import { MAX_EXPRESSIONS } from '../../definitions/expression-count.ts';
 import * as feel from '../../definitions/feel/check-text.ts';
+import { MAX_EXPRESSIONS } from '../../definitions/feel/expression-count.ts';
 import { MAX_PATTERN_LENGTH } from '../../definitions/feel/pattern.ts';
 import { MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../../definitions/model/backoff.ts';
 import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../definitions/model/service-policy.ts';
@@ -39,6 +38,7 @@ import { MAX_STICKY_MS } from '../../definitions/notations/channels/task-policy.
 import { MAX_CREDENTIAL_SLOTS } from '../../definitions/notations/channels/worker-rules.ts';
 import * as flow from '../../definitions/notations/flows/read/read-flow.ts';
 import { MAX_FORM_BYTES } from '../../definitions/notations/forms/parse-form.ts';
+import * as yamlFile from '../../definitions/notations/yaml/reader.ts';
 import { MAX_LAID_OUT_NODES } from '../../definitions/package/diagram/process-diagram.ts';
 import { packageLimits } from '../../definitions/package/layout.ts';
 import { MAX_SEARCHABLE_PATHS } from '../../definitions/package/searchable.ts';

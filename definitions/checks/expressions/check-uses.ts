@@ -4,10 +4,10 @@ import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType } from '../../feel/check/static-type.ts';
+import { expectations, type ChannelExpression, type ModelExpression } from '../../model/expression-use.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { CheckedProcess } from './checked-process.ts';
-import { expectations, type ChannelExpression, type ModelExpression } from './expression-use.ts';
 import { messageNames, PayloadTypes } from './payload-types.ts';
 
 /** A person corrects tens of faults, not thousands. */

@@ -11,6 +11,7 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { checkExpression, type CheckScope, type FeelFinding } from '../../feel/check/check-expression.ts';
 import type { KnownTypes } from '../../feel/check/scope.ts';
 import { anyType, simple, unionOf, type StaticType } from '../../feel/check/static-type.ts';
+import { expectations, type ExpressionRole, type ModelExpression } from '../../model/expression-use.ts';
 import {
   messageTriggersOf,
   type FlowNode,
@@ -18,7 +19,6 @@ import {
   type ProcessDefinition,
   type SourceDefinition,
 } from '../../model/model.ts';
-import { expectations, type ExpressionRole, type ModelExpression } from './expression-use.ts';
 import { messageNames, type PayloadTypes } from './payload-types.ts';
 import { variablesOf, type ProcessVariables } from './process-variables.ts';
 

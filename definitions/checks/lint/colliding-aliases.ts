@@ -8,12 +8,12 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { constantOf } from '../../model/constant-values.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import { writesOf } from '../../model/variables/variable-writes.ts';
 import { familyOf } from './called-processes.ts';
-import { constantOf } from './constant-values.ts';
 import { labelOf, warning, type LintCheck } from './lint-check.ts';
 import { registeredAliasesOf, type RegisteredAlias } from './registered-aliases.ts';
-import { writesOf } from './variable-writes.ts';
 
 export const checkAliases: LintCheck = (model) => [
   ...[...model.processes.values()].flatMap(constantsIn),

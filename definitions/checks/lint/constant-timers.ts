@@ -1,9 +1,9 @@
 /** Timers whose expression always gives the same value, and one that is not a time of their kind. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { constantOf } from '../../model/constant-values.ts';
 import type { FlowNode, TimerDefinition } from '../../model/model.ts';
 import { timeOfValue, WANTED_TIMES } from '../../model/time/timer-text.ts';
-import { constantOf } from './constant-values.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 
 export const checkConstantTimers: ProcessCheck = ({ nodes }) =>

@@ -11,23 +11,23 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { AliasDefinition, ProcessDefinition } from '../../model/model.ts';
-import type { PackageModel } from '../../model/package-model.ts';
-import { transportKindOf } from '../../notations/channels/transports.ts';
-import { PayloadTypes } from '../expressions/payload-types.ts';
-import { variablesOf } from '../expressions/process-variables.ts';
-import { familyOf } from './called-processes.ts';
 import {
   channelUsesOf,
   messageWaitsOf,
   sendsOf,
   type ChannelUses,
   type MessageWait,
-} from './channel-uses.ts';
-import { valueOfNothing } from './constant-values.ts';
+} from '../../model/channel-uses.ts';
+import { valueOfNothing } from '../../model/constant-values.ts';
+import type { AliasDefinition, ProcessDefinition } from '../../model/model.ts';
+import type { PackageModel } from '../../model/package-model.ts';
+import { writesOf } from '../../model/variables/variable-writes.ts';
+import { transportKindOf } from '../../notations/channels/transports.ts';
+import { PayloadTypes } from '../expressions/payload-types.ts';
+import { variablesOf } from '../expressions/process-variables.ts';
+import { familyOf } from './called-processes.ts';
 import { labelOf, warning, type LintCheck } from './lint-check.ts';
 import { registeredAliasesOf } from './registered-aliases.ts';
-import { writesOf } from './variable-writes.ts';
 
 export const checkMessageWaits: LintCheck = (model) => {
   const uses = channelUsesOf(model);

@@ -7,11 +7,11 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import { decisionInputsOf, expressionsIn } from '../../model/variables/variable-reads.ts';
+import { localsOf, writesOf } from '../../model/variables/variable-writes.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf } from './scope-graph.ts';
 import { done, entering, TurnGraph, type Moment, type TurnStart } from './turn-graph.ts';
-import { decisionInputsOf, expressionsIn } from './variable-reads.ts';
-import { localsOf, writesOf } from './variable-writes.ts';
 
 export const checkTransientVariables: ProcessCheck = (process) => {
   const names = [...process.variables.values()].flatMap(({ name, isTransient }) =>

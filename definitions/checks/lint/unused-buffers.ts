@@ -1,7 +1,7 @@
 /** Channels with a `buffer` on which nothing waits. A start event takes its message at once, and needs no buffer. */
 import { quoteText } from '../../../base/quote-text.ts';
+import { messageWaitsOf } from '../../model/channel-uses.ts';
 import { messageTriggersOf } from '../../model/model.ts';
-import { messageWaitsOf } from './channel-uses.ts';
 import { warning, type LintCheck } from './lint-check.ts';
 
 export const checkUnusedBuffers: LintCheck = ({ channels, processes }) => {

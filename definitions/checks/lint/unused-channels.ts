@@ -4,7 +4,7 @@
  * Where the data say to which channel is sent, any channel that takes messages out may be meant.
  */
 import { quoteText } from '../../../base/quote-text.ts';
-import { channelUsesOf } from './channel-uses.ts';
+import { channelUsesOf } from '../../model/channel-uses.ts';
 import { warning, type LintCheck } from './lint-check.ts';
 
 export const checkUnusedChannels: LintCheck = (model) => {

@@ -13,9 +13,9 @@ import {
   type ProcessDefinition,
   type VariableDeclaration,
 } from '../../model/model.ts';
+import { namesReadIn, readsAll } from '../../model/variables/variable-reads.ts';
+import { localsOf, writesOf } from '../../model/variables/variable-writes.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
-import { namesReadIn, readsAll } from './variable-reads.ts';
-import { localsOf, writesOf } from './variable-writes.ts';
 
 export const checkUnusedVariables: ProcessCheck = (process) => {
   const nodes = [...process.nodes.values()];

@@ -1,5 +1,5 @@
 /** Writes a list of contexts, or one context, as CSV with CRLF line ends. Source: RFC 4180. */
-import { toText } from '../../feel/number-text.ts';
+import { toText } from '../values/number-text.ts';
 import { isFeelNumber } from '../values/number.ts';
 import { isContext, ownProperty, Temporal, type Value } from '../values/value.ts';
 import { MAX_COLUMNS } from './csv-rows.ts';

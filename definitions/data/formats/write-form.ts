@@ -5,7 +5,7 @@
 import { encodeIn } from '../../../base/http/charset.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { sha256 } from '../../../base/sha256.ts';
-import { toText } from '../../feel/number-text.ts';
+import { toText } from '../values/number-text.ts';
 import { isFeelNumber } from '../values/number.ts';
 import { toPlainJson } from '../values/plain-json.ts';
 import { isContext, ownProperty, Temporal, type Context, type Value } from '../values/value.ts';

@@ -5,7 +5,7 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { toText } from '../../feel/number-text.ts';
+import { toText } from '../values/number-text.ts';
 import { isFeelNumber } from '../values/number.ts';
 import { isContext, setProperty, Temporal, type Value } from '../values/value.ts';
 import type { XmlElement } from '../xml/document.ts';

@@ -6,7 +6,7 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { runAtOnce, type Steps } from '../../../base/steps.ts';
-import type { PackageFile } from '../../package-file.ts';
+import type { PackageFile } from '../package-file.ts';
 import { xmlBounds } from './bounds.ts';
 import { decodeXmlBytes, type XmlFault } from './decode-bytes.ts';
 import { ParsedXmlDocument, type XmlDocument } from './document.ts';

@@ -1,7 +1,7 @@
 /** Validates XML against XSD (library: libxml2 as WebAssembly). It has no file system and no network: it reads what it is given. */
 import type * as Libxml from 'libxml2-wasm';
 import { InvariantError } from '../../../base/invariant-error.ts';
-import type { PackageFile } from '../../package-file.ts';
+import type { PackageFile } from '../package-file.ts';
 
 export interface XsdFault {
   readonly message: string;

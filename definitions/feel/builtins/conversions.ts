@@ -3,9 +3,9 @@
  *
  * Source: DMN 1.5, 10.3.4.1 (table 72), 10.3.4.2 (table 73), 10.3.4.6 (table 77).
  */
+import { fromText } from '../../data/values/number-text.ts';
 import type { Temporal } from '../../data/values/value.ts';
 import { sameValues } from '../equality.ts';
-import { fromText } from '../number-text.ts';
 import type { FeelValue, Run } from '../runtime.ts';
 import * as temporals from '../temporal/functions.ts';
 import { binary, overloaded, quaternary, ternary, unary, type Builtin } from './define.ts';

@@ -6,8 +6,8 @@
  *
  * Source: DMN 1.5, 10.3.1.2, rules 60, 66 and 67; 10.3.4.1, table 72; 10.3.2.7 (the start is not after the end).
  */
+import { fromText } from '../../data/values/number-text.ts';
 import { SyntaxFault } from '../check-text.ts';
-import { fromText } from '../number-text.ts';
 import { compareValues } from '../order.ts';
 import { unescapeString } from '../parse-literals.ts';
 import { FeelRange, type FeelValue, type Run } from '../runtime.ts';

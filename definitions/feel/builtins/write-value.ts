@@ -4,9 +4,9 @@
  * Inside of lists, contexts and ranges strings have quotes, so that numbers and strings are told apart. A range is written
  * so that `range()` reads it. The standard says nothing of all this.
  */
+import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
 import { Temporal } from '../../data/values/value.ts';
-import { toText } from '../number-text.ts';
 import { FeelRange, type FeelContext, type FeelValue, type Run } from '../runtime.ts';
 import { temporalUnits } from '../temporal-units.ts';
 import { fieldsOf } from '../temporal/fields.ts';

@@ -8,13 +8,13 @@
  */
 import { classOf, isCamundaObject } from '../../data/values/camunda-object.ts';
 import { readNumberLiteral } from '../../data/values/number-literal.ts';
+import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber, type FeelNumber } from '../../data/values/number.ts';
 import { Temporal } from '../../data/values/value.ts';
 import { binary, ternary, unary, type Builtin } from '../builtins/define.ts';
 import { any, text, type Kind, type Parameter } from '../builtins/parameter.ts';
 import { equalValues } from '../equality.ts';
 import { FeelEvaluationError } from '../errors.ts';
-import { toText } from '../number-text.ts';
 import { compareValues } from '../order.ts';
 import { FeelFunction, type FeelValue, type Run } from '../runtime.ts';
 import { temporalUnits } from '../temporal-units.ts';

@@ -4,6 +4,7 @@
  */
 import { isCamundaObject } from '../../data/values/camunda-object.ts';
 import { parseExactJsonText } from '../../data/values/exact-json.ts';
+import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';
 import { Temporal } from '../../data/values/value.ts';
@@ -11,7 +12,6 @@ import { binary, ternary, unary, type Builtin } from '../builtins/define.ts';
 import { list, text, type Parameter } from '../builtins/parameter.ts';
 import { equalValues } from '../equality.ts';
 import { FeelEvaluationError } from '../errors.ts';
-import { toText } from '../number-text.ts';
 import type { FeelContext, FeelValue, Run } from '../runtime.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
 import { data, juelNumber, kindOf } from './juel-conversions.ts';

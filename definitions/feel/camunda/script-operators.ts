@@ -3,12 +3,12 @@
  * where its result is no value here, such as `NaN`, the element fails.
  */
 import { isCamundaObject } from '../../data/values/camunda-object.ts';
+import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber, type FeelNumber } from '../../data/values/number.ts';
 import { binary, ternary, unary, type Builtin } from '../builtins/define.ts';
 import { text, type Parameter } from '../builtins/parameter.ts';
 import { equalValues } from '../equality.ts';
 import { add } from '../number-arithmetic.ts';
-import { toText } from '../number-text.ts';
 import { compareValues } from '../order.ts';
 import type { FeelValue, Run } from '../runtime.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';

@@ -1,6 +1,6 @@
 /** Literals, and lists of them: values that are known before anything runs. */
+import { fromText } from '../../data/values/number-text.ts';
 import type { Expression } from '../ast.ts';
-import { fromText } from '../number-text.ts';
 import type { FeelValue } from '../runtime.ts';
 import { temporalFromText } from '../temporal/functions.ts';
 

@@ -10,10 +10,10 @@
  * Source: DMN 1.5, tables 57, 59 and 62. By their formula 31 January and a month would be null, as there is no
  * 31 February; that it is the month's last day is XML Schema's rule, which other engines follow too.
  */
+import { fromText, toText } from '../../data/values/number-text.ts';
 import type { FeelNumber } from '../../data/values/number.ts';
 import type { Temporal } from '../../data/values/value.ts';
 import { divide } from '../number-arithmetic.ts';
-import { fromText, toText } from '../number-text.ts';
 import { addMonths, isInRange } from './calendar.ts';
 import { nanosBetweenTimes } from './compare.ts';
 import { dateTimeAtInstant, dateTimeAtLocal, pointOf, type Point } from './date-time.ts';

@@ -7,9 +7,9 @@
  * Source: DMN 1.5, 10.3.4.1 (conversion), 10.3.4.9 (temporal functions), 10.3.4.12 (`now`, `today`); and the
  * standard's conformance tests where it is silent: a date's time is midnight of UTC.
  */
+import { toText } from '../../data/values/number-text.ts';
 import type { FeelNumber } from '../../data/values/number.ts';
 import type { Temporal } from '../../data/values/value.ts';
-import { toText } from '../number-text.ts';
 import * as calendar from './calendar.ts';
 import { dateTimeAtInstant, dateTimeAtLocal } from './date-time.ts';
 import { fieldsOf, temporalOf } from './fields.ts';

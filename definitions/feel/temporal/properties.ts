@@ -5,9 +5,9 @@
  *
  * Source: DMN 1.5, tables 65 and 66.
  */
+import { fromText } from '../../data/values/number-text.ts';
 import type { FeelNumber } from '../../data/values/number.ts';
 import type { Temporal, TemporalKind } from '../../data/values/value.ts';
-import { fromText } from '../number-text.ts';
 import { civilDate, weekday } from './calendar.ts';
 import { timeOffset } from './date-time.ts';
 import { fieldsOf, temporalOf } from './fields.ts';

@@ -1,16 +1,12 @@
 /** FEEL in a BPMN file: compiled, or reported where in the file it is wrong. */
 import type { Place } from '../../../base/engine-error.ts';
-import {
-  roleOf,
-  type ExpressionRole,
-  type ModelExpression,
-} from '../../checks/expressions/expression-use.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from '../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
-import { ExpressionCount } from '../../expression-count.ts';
 import { compileExpression, type CompiledExpression, type FeelDialect, FeelSyntaxError } from '../../feel.ts';
 import { shortLimitFault } from '../../feel/check-text.ts';
+import { ExpressionCount } from '../../feel/expression-count.ts';
+import { roleOf, type ExpressionRole, type ModelExpression } from '../../model/expression-use.ts';
 import type { Report } from './report.ts';
 import { RequiredVariables } from './required-variables.ts';
 import { sharedExpression } from './shared-parts.ts';

@@ -1,7 +1,5 @@
-import { expressionsIn } from '../../checks/lint/variable-reads.ts';
-import { writesOf } from '../../checks/lint/variable-writes.ts';
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 /** What a process means without saying it at each element: the key of its waits, and variables that no element declares. */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { compileExpression, type CompiledExpression } from '../../feel.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import { MESSAGE_VARIABLES, type MessageVariable } from '../../model/messaging.ts';
@@ -12,6 +10,8 @@ import {
   type ProcessDefinition,
   type SubProcess,
 } from '../../model/model.ts';
+import { expressionsIn } from '../../model/variables/variable-reads.ts';
+import { writesOf } from '../../model/variables/variable-writes.ts';
 import type { GraphDraft } from './graph.ts';
 import { hasOrKeeps, qChild, type ReadContext } from './read/context.ts';
 

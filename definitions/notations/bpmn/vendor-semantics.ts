@@ -1,10 +1,10 @@
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 /**
  * Behaviour of other engines that neither BPMN nor the q: vocabulary can express.
  *
  * The dialect translator leaves these elements in `extensionElements` and the readers turn them into optional fields of
  * the model. Authors cannot write them, so they are not a public format.
  */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import type { CodeFacts, CodeOperand, CodeWork, JobDefinition } from '../../model/vendor-model.ts';
 import { SEMANTICS_NAMESPACE } from './namespaces.ts';

@@ -1,10 +1,10 @@
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 /**
  * `auth:` of a channel: how it proves who calls. Secrets are references; nothing under `auth` is ever
  * repeated in a message.
  */
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { ChannelAuth } from '../../model/package-model.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import { urlFault } from './bind.ts';
 import { readDuration } from './read-duration.ts';
 import { VARIABLE } from './variables.ts';

@@ -1,10 +1,10 @@
 /** Reads the keys of a channel on a broker or a folder. See docs/reference/transports.md. */
 import { KAFKA_TOPIC, type BrokerAddress } from '../../../base/broker-address.ts';
 import { sha256 } from '../../../base/sha256.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import { hasBehaviour, keptMeaning, type Edition } from '../../edition.ts';
 import { compileExpression } from '../../feel.ts';
 import type { ChannelDefinition, ComputedTarget, PackageIdentity } from '../../model/package-model.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import { readReference, readWrittenSecret } from './auth.ts';
 import { readDuration } from './read-duration.ts';
 import type { BrokerKind, TransportKind } from './transports.ts';

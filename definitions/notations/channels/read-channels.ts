@@ -9,13 +9,12 @@
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { nearest } from '../../../base/nearest.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { ChannelExpression } from '../../checks/expressions/expression-use.ts';
 import { messageNames } from '../../checks/expressions/payload-types.ts';
-import { YamlFile, type YamlCodes, type YamlEntry } from '../../data/yaml/reader.ts';
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType } from '../../feel/check/static-type.ts';
+import type { ChannelExpression } from '../../model/expression-use.ts';
 import type {
   ChannelDefinition,
   Codec,
@@ -23,6 +22,7 @@ import type {
   PackageIdentity,
   ServiceSeed,
 } from '../../model/package-model.ts';
+import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { HEADER_NAME, readAuth } from './auth.ts';
 import { listensAt, resolveBind } from './bind.ts';
 import { hostBind, readLogin, readBroker } from './read-broker.ts';

@@ -1,11 +1,11 @@
 /** Reads `request` and `response` of an outbound HTTP channel. */
 import { isMap, isScalar } from 'yaml';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../../feel.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType } from '../../feel/check/static-type.ts';
 import { HTTP_METHODS, type Computed, type Connector, type StatusRule } from '../../model/connector.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import { HEADER_NAME } from './auth.ts';
 
 const requestKeys = ['method', 'path', 'url', 'any-host', 'query', 'headers', 'body', 'content-type'];

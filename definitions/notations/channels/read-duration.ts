@@ -1,7 +1,7 @@
 /** A duration in `channels.yaml`. */
 import { formatDuration, parseDuration } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 
 /** Null when there is none, or when it is wrong, which is noted. @param owner follows the key in messages */
 export function readDuration(

@@ -4,9 +4,9 @@ import { isCharset } from '../../../base/http/charset.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { CSV_DELIMITERS, type CsvOptions } from '../../data/formats/read-csv.ts';
 import { Shape } from '../../data/formats/shape.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import { hasBehaviour, keptMeaning, type Edition } from '../../edition.ts';
 import type { ChannelDefinition, CloudEventDefinition, PackageIdentity } from '../../model/package-model.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import { readValues } from './read-connector.ts';
 import type { TransportKind } from './transports.ts';
 

@@ -1,7 +1,7 @@
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 /** Reads how an HTTP channel connects to its URL: `timeout` and `tls`. */
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { ChannelDefinition } from '../../model/package-model.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import { readTls } from './read-broker.ts';
 import { readDuration } from './read-duration.ts';
 

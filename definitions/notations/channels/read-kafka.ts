@@ -1,8 +1,8 @@
 /** Reads the keys that only a Kafka channel has. They have the names of Kafka's own client settings. */
 import { DEFAULT_SESSION_TIMEOUT_MS, KAFKA_PORT, type BrokerAddress } from '../../../base/broker-address.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { ChannelDefinition } from '../../model/package-model.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 
 const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
 const NOT_APPLICABLE = 'SUTRA.CHANNELS.KEY_NOT_APPLICABLE';

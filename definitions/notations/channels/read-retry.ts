@@ -1,8 +1,8 @@
 /** `retry` of a channel's task or of a service: a number of attempts, a preset's name, or a mapping. */
 import { isScalar } from 'yaml';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import { parseRetry, RETRY_KEYS, type RetryKey, type RetrySettings } from '../../model/retry.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 
 const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
 /** The keys that `retry` takes the place of. */

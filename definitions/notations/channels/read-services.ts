@@ -2,7 +2,6 @@
 import { formatDuration } from '../../../base/iso8601.ts';
 import { nearest } from '../../../base/nearest.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import type { Edition } from '../../edition.ts';
 import { BACKOFF_PRESETS } from '../../model/backoff.ts';
 import type { ChannelDefinition, ServiceSeed } from '../../model/package-model.ts';
@@ -16,6 +15,7 @@ import {
   type Circuit,
   type ServicePolicy,
 } from '../../model/service-policy.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
 import { readRetry, retryKeyIn } from './read-retry.ts';
 import { readBackoff } from './task-contract.ts';

@@ -1,7 +1,6 @@
 /** Reads the keys of `task:` that make a channel a contract, and reports those that contradict each other. */
 import { formatDuration } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import {
   BACKOFF_PRESETS,
   MAX_BACKOFF_ATTEMPTS,
@@ -11,6 +10,7 @@ import {
 } from '../../model/backoff.ts';
 import { completed, type RetrySettings } from '../../model/retry.ts';
 import { DEFAULT_TERMS, TASK_EFFECTS, type Backoff, type TaskContract } from '../../model/task-contract.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
 
 /** Any of these makes the channel a contract. */

@@ -3,15 +3,15 @@
  * the deployment; nothing is lowered silently.
  */
 import { formatDuration } from '../../../base/iso8601.ts';
-import { constantOf } from '../../checks/lint/constant-values.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
+import { constantOf } from '../../model/constant-values.ts';
 import type { TaskPolicy } from '../../model/package-model.ts';
 import { MAX_ATTEMPTS } from '../../model/retry.ts';
 import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../model/service-policy.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityFault } from '../../model/task-priority.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
 import { readRetry, retryKeyIn } from './read-retry.ts';
 import { CONTRACT_KEYS, readContract } from './task-contract.ts';

@@ -7,7 +7,7 @@
  * V2 Without a value or a default, a valid stand-in takes its place. It is under `.invalid`, which names no host.
  */
 import { isMap, isScalar, isSeq, type ParsedNode, type Scalar } from 'yaml';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import { transportKindOf } from './transports.ts';
 
 export type VariableValue =

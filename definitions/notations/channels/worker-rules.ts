@@ -1,8 +1,8 @@
 /** `task.release` and `task.credentials`: which workers get a channel's tasks, and which secrets they may lease. */
 import { quoteText } from '../../../base/quote-text.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import type { TaskPolicy } from '../../model/package-model.ts';
 import { DIGEST_FORM, isReleaseDigest } from '../../model/release-digest.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 
 export const MAX_CREDENTIAL_SLOTS = 100;
 

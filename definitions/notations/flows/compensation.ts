@@ -1,5 +1,5 @@
-import type { Written } from '../../data/xml/source-text.ts';
 /** Which steps of a flow can be undone, and which of them each `compensate` step reaches. */
+import type { Written } from '../../data/xml/source-text.ts';
 import { isVariableName } from '../bpmn/q-values.ts';
 import { partsOf } from './flow-parts.ts';
 import type { CompensateStep, Flow, Step, Steps, Trigger } from './flow.ts';

@@ -1,5 +1,3 @@
-import type { Written } from '../../data/xml/source-text.ts';
-import type { PlaceSource } from '../../data/xml/translated-document.ts';
 /**
  * A flow: a process as a list of steps that is read from top to bottom (docs/reference/flows.md).
  *
@@ -9,6 +7,8 @@ import type { PlaceSource } from '../../data/xml/translated-document.ts';
  *    (step-ids.ts).
  * F3 Expressions are FEEL texts here, with or without `=`; they are compiled as those of BPMN files are.
  */
+import type { Written } from '../../data/xml/source-text.ts';
+import type { PlaceSource } from '../../data/xml/translated-document.ts';
 import type { RetryKey } from '../../model/retry.ts';
 
 export interface Flow {

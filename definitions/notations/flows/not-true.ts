@@ -1,5 +1,5 @@
-import { joined, part, trimmed, type Written } from '../../data/xml/source-text.ts';
 /** BPMN repeats while a condition holds, a flow until one does: each is the other turned round. */
+import { joined, part, trimmed, type Written } from '../../data/xml/source-text.ts';
 import { compileExpression, FeelSyntaxError } from '../../feel.ts';
 
 /** What is true unless `expression` is: what is not known to be true goes on. */

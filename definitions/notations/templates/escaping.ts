@@ -1,12 +1,12 @@
+/** How a value is written into a template, so that it stays one value of the format around it. */
 import { FormatError } from '../../data/formats/format-error.ts';
 import { formatOf } from '../../data/formats/media-format.ts';
 import { csvCell } from '../../data/formats/write-csv.ts';
 import { escapeXml } from '../../data/formats/xml-value.ts';
+import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';
 import { Temporal, type Value } from '../../data/values/value.ts';
-/** How a value is written into a template, so that it stays one value of the format around it. */
-import { toText } from '../../feel/number-text.ts';
 
 /** `xml` is that of HTML too. */
 export type TemplateFormat = 'xml' | 'json' | 'csv' | 'form' | 'text';

@@ -1,8 +1,8 @@
+/** The helpers of templates. Each is a pure function of values. */
 import { FormatError } from '../../data/formats/format-error.ts';
 import { compare, Decimal128, isFeelNumber, toDecimal } from '../../data/values/number.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';
 import { isContext, ownProperty, type Value } from '../../data/values/value.ts';
-/** The helpers of templates. Each is a pure function of values. */
 import type { Meter } from '../../feel/budget.ts';
 import { escapeJson, textOf, written, type TemplateFormat } from './escaping.ts';
 

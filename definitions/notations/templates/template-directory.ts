@@ -2,8 +2,8 @@
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { decodeFileText } from '../../../base/file-text.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { PackageFile } from '../../data/package-file.ts';
 import { compileExpression, type CompiledExpression } from '../../feel.ts';
-import type { PackageFile } from '../../package-file.ts';
 import { contentTypeOf, formatOfContentType } from './escaping.ts';
 import { compileHandlebars } from './handlebars.ts';
 import { TemplateFault } from './template.ts';

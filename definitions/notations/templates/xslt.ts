@@ -1,11 +1,11 @@
 /** The small part of XSLT 1.0 that packages of the original format use. Anything else is refused. */
 import { quoteText } from '../../../base/quote-text.ts';
 import { escapeXml, readXmlRoot } from '../../data/formats/xml-value.ts';
+import type { PackageFile } from '../../data/package-file.ts';
 import { isContext, type Value } from '../../data/values/value.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../data/xml/document.ts';
 import { readXml } from '../../data/xml/read-xml.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import type { PackageFile } from '../../package-file.ts';
 import { textOf } from './escaping.ts';
 import { partOf } from './functions.ts';
 import { atTag, Reads, SOURCE_TEXT, TemplateFault, templateOf, type Rendering } from './template.ts';

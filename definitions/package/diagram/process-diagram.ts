@@ -1,13 +1,13 @@
+/** The diagram of a deployed process: the one that its author drew, or else an automatic layout. */
+import type { PackageFile } from '../../data/package-file.ts';
 import { decodeXmlBytes } from '../../data/xml/decode-bytes.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
-/** The diagram of a deployed process: the one that its author drew, or else an automatic layout. */
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';
 import { writeBpmn } from '../../notations/flows/convert/write-bpmn.ts';
 import { readFlow } from '../../notations/flows/read/read-flow.ts';
-import type { PackageFile } from '../../package-file.ts';
 import { isFlow } from '../layout.ts';
 import { layoutBpmn } from './layout-bpmn.ts';
 

@@ -2,8 +2,8 @@
 import { isSeq } from 'yaml';
 import { parseDuration } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import type { CompiledExpression } from '../../feel.ts';
+import type { YamlEntry } from '../../notations/yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
 import { refuseTogether } from './read-steps.ts';
 import type { Answer, AnswerOutcome, AnswerResult, BpmnErrorOutcome, ChannelAnswers } from './scenario.ts';

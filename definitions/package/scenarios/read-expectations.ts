@@ -1,8 +1,8 @@
 /** `expect:`, what must be true in the end. */
 import type { Place } from '../../../base/engine-error.ts';
 import type { Value } from '../../data/values/value.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import { METHOD_HEADER, URL_HEADER } from '../../model/connector.ts';
+import type { YamlEntry } from '../../notations/yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
 import { refuseTogether, requireText } from './read-steps.ts';
 import {

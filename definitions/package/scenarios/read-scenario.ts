@@ -6,9 +6,9 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { YamlFile, type YamlCodes, type YamlEntry } from '../../data/yaml/reader.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
 import { parseZonedTime } from '../../model/time/calendar-text.ts';
+import { YamlFile, type YamlCodes, type YamlEntry } from '../../notations/yaml/reader.ts';
 import { SCENARIOS_FOLDER } from '../identity.ts';
 import { checkNames } from './check-names.ts';
 import type { ScenarioCode } from './codes.ts';

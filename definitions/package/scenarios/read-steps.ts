@@ -1,8 +1,8 @@
 /** What comes in, and how time passes: `start`, `signal` and `send` at the top, then `later` in order. */
 import { isBase64 } from '../../../base/base64.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { YamlEntry } from '../../data/yaml/reader.ts';
 import { parseTimerText } from '../../model/time/timer-text.ts';
+import type { YamlEntry } from '../../notations/yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
 import type { AfterStep, CompleteStep, ScenarioStep, SendStep, SignalStep, StartStep } from './scenario.ts';
 import { contextOf, entriesOf, textsOf, valueOf } from './yaml-values.ts';

@@ -9,7 +9,7 @@ import type { ParsedNode, Scalar } from 'yaml';
 import { quoteText } from '../../../base/quote-text.ts';
 import { parseExactJsonText } from '../../data/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
-import { YamlEntry, type YamlFile } from '../../data/yaml/reader.ts';
+import { YamlEntry, type YamlFile } from '../../notations/yaml/reader.ts';
 
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 

@@ -1,3 +1,4 @@
+/** Camunda 7: data, calls and loops of activities. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import {
@@ -10,7 +11,7 @@ import {
   writtenText,
 } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
-/** Camunda 7: data, calls and loops of activities. */
+import { isFeelName } from '../../feel/camunda/juel/feel-text.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { isCamundaName, isVariableName } from '../../notations/bpmn/q-values.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
@@ -26,7 +27,6 @@ import {
   warnOfDifference,
 } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
-import { isFeelName } from '../juel/feel-text.ts';
 import { noteRead } from '../juel/variables.ts';
 import { feelOfJuel, feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
 import {

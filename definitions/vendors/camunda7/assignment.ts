@@ -1,5 +1,5 @@
-import { joined, part, stringLiteral, type Written } from '../../data/xml/source-text.ts';
 /** Expressions and scripts that do nothing but set variables: they become a script with a result. */
+import { joined, part, stringLiteral, type Written } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
 import type { DialectContext } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';

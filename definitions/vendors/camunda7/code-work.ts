@@ -1,12 +1,12 @@
+/** What a worker is told of the code that its task stands for (engine/core/data/code-work.ts). */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { joined, part, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
-/** What a worker is told of the code that its task stands for (engine/core/data/code-work.ts). */
+import { JuelFault } from '../../feel/camunda/juel/fault.ts';
+import { tokensOf } from '../../feel/camunda/juel/tokens.ts';
+import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
 import type { CodeFacts, CodeOperand } from '../../model/vendor-model.ts';
 import { type DialectContext, made, quietly } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
-import { JuelFault } from '../juel/fault.ts';
-import { tokensOf } from '../juel/tokens.ts';
-import type { JuelNode } from '../juel/tree.ts';
 import { readsUnprovided } from '../juel/variables.ts';
 import { feelOfValue } from '../juel/written.ts';
 import { parseScript, type Script } from '../script/parse.ts';

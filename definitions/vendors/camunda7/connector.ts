@@ -1,10 +1,10 @@
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
-import { joined, type Written } from '../../data/xml/source-text.ts';
 /**
  * `camunda:connector`. An HTTP or SOAP connector becomes a call of an outbound HTTP channel of its own.
  *
  * As in Camunda 7, every status is an answer, and the output parameters see `statusCode`, `headers` and `response`.
  */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import { joined, type Written } from '../../data/xml/source-text.ts';
 import { valueFault } from '../../notations/bpmn/q-values.ts';
 import { type DialectContext, made, quietly } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';

@@ -1,8 +1,8 @@
+/** Activiti and Flowable: a `dataObject` with a `value` is a variable of its process or sub-process with that value. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { joined, stringLiteral, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
-/** Activiti and Flowable: a `dataObject` with a `value` is a variable of its process or sub-process with that value. */
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';

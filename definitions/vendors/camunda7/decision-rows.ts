@@ -1,11 +1,11 @@
+/** A business rule task whose output parameters read `decisionResult` keeps the rows in a local variable of that name. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, type Written } from '../../data/xml/source-text.ts';
-/** A business rule task whose output parameters read `decisionResult` keeps the rows in a local variable of that name. */
-import { RESULT_FORMS } from '../../notations/dmn/result-rows.ts';
+import { RESULT_FORMS } from '../../dmn/result-rows.ts';
+import { DECISION_RESULT, FORMS_OF_ROWS } from '../../feel/camunda/juel/decision-result.ts';
 import { type DialectContext, made, readsAsCamunda7, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
-import { DECISION_RESULT, FORMS_OF_ROWS } from '../juel/decision-result.ts';
 import { addInputs, addOutputs } from '../task-drafts.ts';
 import { camundaAttribute, camundaElements, ownChildren } from '../vendor-settings.ts';
 

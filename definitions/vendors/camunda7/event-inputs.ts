@@ -1,5 +1,5 @@
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 /** Input parameters of events, which Camunda 7 makes local variables of the event. */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { type DialectContext, labelOf, made, readsAsCamunda7, warnOfDifference } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';

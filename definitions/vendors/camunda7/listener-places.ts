@@ -1,5 +1,5 @@
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 /** Where an execution listener of Camunda 7 can run when no task can stand directly beside its element. */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { type DialectContext, readsAsCamunda7 } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';

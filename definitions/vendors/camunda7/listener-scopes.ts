@@ -1,4 +1,3 @@
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 /**
  * Camunda 7 runs execution listeners after the input mappings, before the output mappings, and for each instance of a loop.
  *
@@ -6,6 +5,7 @@ import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
  * element with listeners. It keeps its outputs only if they may read a result that never leaves it.
  * An output that a worker computes from the inputs needs the same sub-process, for its task.
  */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { ACTIVITIES } from '../../notations/bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';

@@ -1,7 +1,7 @@
+/** Scripts of tasks and listeners: evaluated by the engine where they have a translation, and else work for a worker. */
 import { shown } from '../../data/xml/shown.ts';
 import { trimmed, type Written, writtenAttribute, writtenText } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
-/** Scripts of tasks and listeners: evaluated by the engine where they have a translation, and else work for a worker. */
 import { isFeelLanguage } from '../../notations/bpmn/expressions.ts';
 import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';

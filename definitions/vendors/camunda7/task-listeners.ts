@@ -1,7 +1,7 @@
+/** Camunda 7's task listeners, as work for the worker that runs the code. See engine/core/semantics/task-changes.ts. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { trimmed, writtenText } from '../../data/xml/source-text.ts';
-/** Camunda 7's task listeners, as work for the worker that runs the code. See engine/core/semantics/task-changes.ts. */
 import type { TaskListenerEvent } from '../../model/user-task.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';

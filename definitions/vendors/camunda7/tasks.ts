@@ -1,3 +1,4 @@
+/** Camunda 7: what does the work of a task. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import {
@@ -10,7 +11,6 @@ import {
 } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
 import { ALL_VARIABLES, ANY_JOB_TYPE, type CodeFacts } from '../../model/vendor-model.ts';
-/** Camunda 7: what does the work of a task. */
 import { isEventDefinition } from '../../notations/bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { camunda7Binding } from '../called-versions.ts';

@@ -1,8 +1,9 @@
+/** Values of Camunda 7's mappings as FEEL: texts, expressions, lists and maps. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, joined, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
-/** Values of Camunda 7's mappings as FEEL: texts, expressions, lists and maps. */
+import { contextParts, hidesName, quoted } from '../../feel/camunda/juel/feel-text.ts';
 import { isFeelLanguage } from '../../notations/bpmn/expressions.ts';
 import {
   type DialectContext,
@@ -12,7 +13,6 @@ import {
   made,
   refuse,
 } from '../dialect-context.ts';
-import { contextParts, hidesName, quoted } from '../juel/feel-text.ts';
 import { feelOfValue } from '../juel/written.ts';
 import { tryScript } from '../script/translate.ts';
 import { ownAttribute } from '../vendor-settings.ts';

@@ -1,12 +1,12 @@
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
-import { shown } from '../../data/xml/shown.ts';
-import type { Written } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 /**
  * Conditions, parameters and other values that only the application's code can compute, such as `${stock.has(item)}`.
  *
  * With `unbound-tasks`, a task beside the element gets the code, and the element reads the variable that it sets.
  */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import { shown } from '../../data/xml/shown.ts';
+import type { Written } from '../../data/xml/source-text.ts';
+import { hasBehaviour } from '../../edition.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import {
   type DialectContext,

@@ -1,10 +1,10 @@
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
-import { part, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
 /**
  * jBPM: what an input is set to is a text, whatever the language of the file, and `#{…}` in it an expression.
  *
  * Source: jBPM's TaskHandler, readDataInputAssociation: without a sourceRef the text of `from` is the parameter.
  */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import { part, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import type { DialectContext } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';

@@ -1,7 +1,7 @@
+/** jBPM: work items, and the order in which a gateway tries its flows. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, type Written, writtenAttribute } from '../../data/xml/source-text.ts';
-/** jBPM: work items, and the order in which a gateway tries its flows. */
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { type DialectContext, isCorrected, labelOf, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';

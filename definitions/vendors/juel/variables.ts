@@ -1,7 +1,3 @@
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
-import type { Written } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
-import { builtinsOf } from '../../feel/dialect.ts';
 /**
  * The names that a JUEL text of a Camunda 7 file reads.
  *
@@ -11,14 +7,18 @@ import { builtinsOf } from '../../feel/dialect.ts';
  * V3 Where a result may differ and no value at run time can tell, the text gets a warning.
  * V4 A name is that of a variable, whatever FEEL has of the same name.
  */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import type { Written } from '../../data/xml/source-text.ts';
+import { hasBehaviour } from '../../edition.ts';
+import { DECISION_RESULT } from '../../feel/camunda/juel/decision-result.ts';
+import { getterOf } from '../../feel/camunda/juel/exact.ts';
+import { parseJuel } from '../../feel/camunda/juel/parse.ts';
+import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
+import { builtinsOf } from '../../feel/dialect.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import type { WhenMissing } from '../../notations/bpmn/required-variables.ts';
 import { type DialectContext, isCorrected } from '../dialect-context.ts';
 import { camundaAttribute } from '../vendor-settings.ts';
-import { DECISION_RESULT } from './decision-result.ts';
-import { getterOf } from './exact.ts';
-import { parseJuel } from './parse.ts';
-import type { JuelNode } from './tree.ts';
 
 /** `task` is not among them: outside of task listeners it is an ordinary variable. */
 const NOT_PROVIDED = ['externalTask', 'authenticatedUserId'];

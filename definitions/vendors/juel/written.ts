@@ -1,15 +1,15 @@
+/** Expressions in JUEL, as texts with places. */
 import { shown } from '../../data/xml/shown.ts';
 import { rewritten, stringLiteral, type Written } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
+import { DECISION_RESULT } from '../../feel/camunda/juel/decision-result.ts';
+import { quoted } from '../../feel/camunda/juel/feel-text.ts';
+import type { Replacements } from '../../feel/camunda/juel/paths.ts';
+import { type JuelOptions, translateJuel } from '../../feel/camunda/juel/translate.ts';
 import { ALL_VARIABLES } from '../../model/vendor-model.ts';
-/** Expressions in JUEL, as texts with places. */
 import type { WhenMissing } from '../../notations/bpmn/required-variables.ts';
 import { readsBean } from '../camunda7/beans.ts';
 import { type DialectContext, leaveToWorker } from '../dialect-context.ts';
-import { DECISION_RESULT } from './decision-result.ts';
-import { quoted } from './feel-text.ts';
-import type { Replacements } from './paths.ts';
-import { type JuelOptions, translateJuel } from './translate.ts';
 import { noteVariables } from './variables.ts';
 
 const JUEL = /[$#]\{/;

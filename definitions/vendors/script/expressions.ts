@@ -1,7 +1,7 @@
 /** Expressions of a script as FEEL. The operators are those of the script's language (feel/camunda/script-operators.ts). */
 import { shown } from '../../data/xml/shown.ts';
-import { DECISION_RESULT } from '../juel/decision-result.ts';
-import { getterOf } from '../juel/exact.ts';
+import { DECISION_RESULT } from '../../feel/camunda/juel/decision-result.ts';
+import { getterOf } from '../../feel/camunda/juel/exact.ts';
 import {
   asValue,
   atLeast,
@@ -11,11 +11,11 @@ import {
   levels,
   quoted,
   written,
-} from '../juel/feel-text.ts';
-import { binaryOperators, conditional, unaryOperators } from '../juel/operators.ts';
-import type { Replacements } from '../juel/paths.ts';
-import { translateExactly } from '../juel/translate.ts';
-import type { JuelNode } from '../juel/tree.ts';
+} from '../../feel/camunda/juel/feel-text.ts';
+import { binaryOperators, conditional, unaryOperators } from '../../feel/camunda/juel/operators.ts';
+import type { Replacements } from '../../feel/camunda/juel/paths.ts';
+import { translateExactly } from '../../feel/camunda/juel/translate.ts';
+import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
 import { type ScriptLanguage, unsupported } from './tokens.ts';
 
 type NodeOf<Kind extends JuelNode['kind']> = Extract<JuelNode, { readonly kind: Kind }>;

@@ -3,7 +3,7 @@
  * What JUEL lacks or means otherwise is a function whose name begins with `@`, such as `@+`, `@list` and `@new`.
  */
 import { shown } from '../../data/xml/shown.ts';
-import type { JuelNode } from '../juel/tree.ts';
+import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
 import { type ScriptLanguage, type ScriptToken, scriptTokens, unsupported } from './tokens.ts';
 
 export type Statement =

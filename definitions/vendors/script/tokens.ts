@@ -1,6 +1,6 @@
 /** Words and signs that Groovy and JavaScript share. Anything else is a fault, and the script is left to a worker. */
 import { shown } from '../../data/xml/shown.ts';
-import { JuelFault } from '../juel/fault.ts';
+import { JuelFault } from '../../feel/camunda/juel/fault.ts';
 
 export type ScriptLanguage = 'groovy' | 'javascript';
 

@@ -5,12 +5,12 @@
  * between the rest of the script after each branch. What the script sets becomes a context.
  */
 import { rewritten, type Written } from '../../data/xml/source-text.ts';
+import { JuelFault } from '../../feel/camunda/juel/fault.ts';
+import { asValue, called, type FeelText, written } from '../../feel/camunda/juel/feel-text.ts';
+import { conditional } from '../../feel/camunda/juel/operators.ts';
+import { compiled } from '../../feel/camunda/juel/translate.ts';
+import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
 import { type DialectContext, warnOfDifference } from '../dialect-context.ts';
-import { JuelFault } from '../juel/fault.ts';
-import { asValue, called, type FeelText, written } from '../juel/feel-text.ts';
-import { conditional } from '../juel/operators.ts';
-import { compiled } from '../juel/translate.ts';
-import type { JuelNode } from '../juel/tree.ts';
 import { noteRead } from '../juel/variables.ts';
 import { replacementsOf } from '../juel/written.ts';
 import {

@@ -1,8 +1,8 @@
+/** Zeebe: variable mappings and loops. The rules by which they run are in engine/core/data/camunda8-mappings.ts. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, joined, stringLiteral, type Written } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
-/** Zeebe: variable mappings and loops. The rules by which they run are in engine/core/data/camunda8-mappings.ts. */
 import { isVariableName } from '../../notations/bpmn/q-values.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';

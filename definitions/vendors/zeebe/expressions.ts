@@ -1,5 +1,5 @@
-import { part, stringLiteral, type Written } from '../../data/xml/source-text.ts';
 /** Zeebe's attribute values: FEEL after `=`, else plain text. */
+import { part, stringLiteral, type Written } from '../../data/xml/source-text.ts';
 import { compileExpression, TurnBudget } from '../../feel.ts';
 
 const VARYING_CALL = /\b(?:now|today|uuid|random number)\s*\(/;

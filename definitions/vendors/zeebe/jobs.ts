@@ -1,8 +1,8 @@
+/** Zeebe: the job of a task, with its type, retries, headers and priority. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, stringLiteral, trimmed, type Written } from '../../data/xml/source-text.ts';
 import { ANY_JOB_TYPE } from '../../model/vendor-model.ts';
-/** Zeebe: the job of a task, with its type, retries, headers and priority. */
 import { valueFault } from '../../notations/bpmn/q-values.ts';
 import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';

@@ -1,11 +1,11 @@
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
-import type { Written } from '../../data/xml/source-text.ts';
 /**
  * A sub-process around an activity whose listeners need its input mappings, or run for each instance of its loop.
  *
  * The sub-process `<id>.scope` takes the inputs, the loop, the flows and the boundary events. The activity keeps its id
  * and its outputs, so workers and people see it as before, and the tasks of the listeners stand beside it inside.
  */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import type { Written } from '../../data/xml/source-text.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { type DialectContext, made } from '../dialect-context.ts';

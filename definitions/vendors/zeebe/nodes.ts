@@ -1,7 +1,7 @@
+/** Zeebe: what does the work of a task, and what a call activity calls. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { joined, trimmed, type Written } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
-/** Zeebe: what does the work of a task, and what a call activity calls. */
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { zeebeBinding } from '../called-versions.ts';
 import { type DialectContext, isCorrected, made } from '../dialect-context.ts';

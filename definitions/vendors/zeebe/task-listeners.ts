@@ -1,8 +1,8 @@
+/** Camunda 8's task listeners. They run as engine/core/semantics/task-changes.ts says. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import type { Written } from '../../data/xml/source-text.ts';
 import { TASK_LISTENER_EVENTS, type TaskListenerEvent } from '../../model/user-task.ts';
-/** Camunda 8's task listeners. They run as engine/core/semantics/task-changes.ts says. */
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';

@@ -1,10 +1,3 @@
-import type { CallBinding } from '../../../definitions/model/call-binding.ts';
-import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import {
-  channelOfTask,
-  type ChannelDefinition,
-  type PackageModel,
-} from '../../../definitions/model/package-model.ts';
 /**
  * The processes and decisions that calls reach, as the turns of one batch find them: by the models that the batch has
  * loaded, and by the deployments that were live as it began.
@@ -12,8 +5,15 @@ import {
  * T1 A process that was found stays found for the rest of the batch, whatever is deployed meanwhile.
  * T2 Calls never leave their tenant.
  */
+import type { Decision } from '../../../definitions/dmn/decisions.ts';
+import type { CallBinding } from '../../../definitions/model/call-binding.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import {
+  channelOfTask,
+  type ChannelDefinition,
+  type PackageModel,
+} from '../../../definitions/model/package-model.ts';
 import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
-import type { Decision } from '../../../definitions/notations/dmn/decisions.ts';
 import { tagIn, type CalledKind } from '../../../definitions/package/calls.ts';
 import { inputViolation } from '../../codec/contract-checks.ts';
 import type { Scope, Snapshot } from '../../core/state/snapshot.ts';

@@ -1,11 +1,11 @@
-import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
-import { memorySize } from '../../../definitions/data/values/memory-size.ts';
-import { parseWithValues } from '../../../definitions/data/values/value-codec.ts';
-import type { Value } from '../../../definitions/data/values/value.ts';
 /**
  * What a batch reads and locks before anything is applied: a constant number of statements, whatever
  * the batch's size, each only when some turn needs it.
  */
+import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
+import { parseWithValues } from '../../../definitions/data/values/value-codec.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
 import type { CostLimits } from '../../../definitions/feel.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';

@@ -1,11 +1,11 @@
-import { firstNamesOf, leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
-import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * Keeps the index of searchable values in step with the snapshots.
  *
  * T1 An instance has exactly the terms of its stored snapshot, at the paths that its deployment declares.
  * T2 A turn that changes none of those values writes nothing, and walks no variable that it has left alone.
  */
+import { firstNamesOf, leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
+import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';

@@ -1,7 +1,7 @@
+/** `q:alias`: the author's correlation keys, as canonical text. */
 import { numberLiteral } from '../../../definitions/data/values/number-literal.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
-/** `q:alias`: the author's correlation keys, as canonical text. */
 import type { AliasDefinition } from '../../../definitions/model/model.ts';
 import { BUSINESS_KEY } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';

@@ -1,5 +1,3 @@
-import { isFeelNumber } from '../../../definitions/data/values/number.ts';
-import { isContext, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * What the history may know of data: payloads of audited elements (`q:audit`), never what is sensitive.
  *
@@ -11,6 +9,8 @@ import { isContext, Temporal, type Context, type Value } from '../../../definiti
  * A3 In doubt the payload is withheld as a whole, and the history says because of which variable.
  * A4 An element that is not audited pays nothing; the turn pays for one that is.
  */
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { isContext, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import type {

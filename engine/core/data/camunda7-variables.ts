@@ -1,9 +1,9 @@
-import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * Variables that only a process of Camunda 7 has: the local variables of a worker's result, and the counts of a loop.
  *
  * Local variables belong to the task. Its output mappings and error conditions see them, and then they are gone.
  */
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
 import { BUSINESS_KEY, isCalledInstance } from '../state/called-instance.ts';

@@ -1,10 +1,3 @@
-import {
-  isContext,
-  ownProperty,
-  setProperty,
-  type Context,
-  type Value,
-} from '../../../definitions/data/values/value.ts';
 /**
  * Variable mappings and event payloads as Camunda 8 treats them.
  *
@@ -17,6 +10,13 @@ import {
  *
  * Source: Camunda 8 manual, "Variables"; BpmnVariableMappingBehavior.
  */
+import {
+  isContext,
+  ownProperty,
+  setProperty,
+  type Context,
+  type Value,
+} from '../../../definitions/data/values/value.ts';
 import type { DataMapping, FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';

@@ -1,6 +1,6 @@
+/** Tells a worker which code of another engine its task stands for, so that one worker can serve all such tasks. */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
-/** Tells a worker which code of another engine its task stands for, so that one worker can serve all such tasks. */
 import { CODE_HEADER, type CodeOperand, type CodeWork } from '../../../definitions/model/vendor-model.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';

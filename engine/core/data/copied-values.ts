@@ -1,3 +1,7 @@
+/**
+ * Expressions whose result becomes a variable. Expressions see only the content of a Camunda 7 `Object`, so these
+ * functions give the result its Java class back.
+ */
 import {
   asObject,
   elementClassOf,
@@ -5,10 +9,6 @@ import {
   type CamundaObject,
 } from '../../../definitions/data/values/camunda-object.ts';
 import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
-/**
- * Expressions whose result becomes a variable. Expressions see only the content of a Camunda 7 `Object`, so these
- * functions give the result its Java class back.
- */
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { argumentValues, type Expression } from '../../../definitions/feel/ast.ts';
 import type { Step } from '../state/step.ts';

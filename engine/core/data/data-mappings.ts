@@ -1,8 +1,8 @@
-import type { Value } from '../../../definitions/data/values/value.ts';
 /**
  * Data that an activity reads when it begins and writes when it is done. BPMN 2.0.2 §10.4.2.
  * Mappings run in document order; each sees what those before it wrote.
  */
+import type { Value } from '../../../definitions/data/values/value.ts';
 import type { Activity, DataMapping, LoopDefinition } from '../../../definitions/model/model.ts';
 import { readStore, writeStore } from '../semantics/store-records.ts';
 import type { LiveToken } from '../state/live-state.ts';

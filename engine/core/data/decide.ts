@@ -1,18 +1,14 @@
+/** Decisions, found and made at a token. */
 import type { Value } from '../../../definitions/data/values/value.ts';
+import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
+import type { Decision, DecisionProblem, DecisionResult } from '../../../definitions/dmn/decisions.ts';
+import { inForm, rowsOf, type ResultForm } from '../../../definitions/dmn/result-rows.ts';
 import { TurnBudgetError, type TurnBudget } from '../../../definitions/feel.ts';
 import { Meter } from '../../../definitions/feel/budget.ts';
 import { toVariableValue } from '../../../definitions/feel/result.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import type { DecisionCall } from '../../../definitions/model/call-binding.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
-/** Decisions, found and made at a token. */
-import type { DecisionStep } from '../../../definitions/notations/dmn/decision-run.ts';
-import type {
-  Decision,
-  DecisionProblem,
-  DecisionResult,
-} from '../../../definitions/notations/dmn/decisions.ts';
-import { inForm, rowsOf, type ResultForm } from '../../../definitions/notations/dmn/result-rows.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';

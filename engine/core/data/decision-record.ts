@@ -1,7 +1,3 @@
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
-import { FeelFunction, FeelRange, type FeelValue } from '../../../definitions/feel/runtime.ts';
-import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
-import type { ServiceTask } from '../../../definitions/model/model.ts';
 /**
  * Writes into the history how a decision came out: its inputs, the tables and decisions that it went through, and its result.
  *
@@ -9,9 +5,13 @@ import type { ServiceTask } from '../../../definitions/model/model.ts';
  *    sensitive, only its other inputs are kept.
  * R2 Recording never fails a turn: it takes nothing of the turn's budget, and has bounds of its own instead.
  */
-import type { DecisionStep } from '../../../definitions/notations/dmn/decision-run.ts';
-import type { Decision } from '../../../definitions/notations/dmn/decisions.ts';
-import { expressionText } from '../../../definitions/notations/dmn/model-parts.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
+import type { Decision } from '../../../definitions/dmn/decisions.ts';
+import { expressionText } from '../../../definitions/dmn/model-parts.ts';
+import { FeelFunction, FeelRange, type FeelValue } from '../../../definitions/feel/runtime.ts';
+import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
+import type { ServiceTask } from '../../../definitions/model/model.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { DecisionAudit } from './audit.ts';

@@ -1,10 +1,10 @@
+/** Expressions of a model, evaluated at a token. */
+import { toText } from '../../../definitions/data/values/number-text.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { ownProperty, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import { TurnBudgetError, type CompiledExpression, type VariableLookup } from '../../../definitions/feel.ts';
-import { toText } from '../../../definitions/feel/number-text.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { ALL_VARIABLES } from '../../../definitions/model/vendor-model.ts';
-/** Expressions of a model, evaluated at a token. */
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';

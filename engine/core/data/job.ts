@@ -1,5 +1,5 @@
-import type { CompiledExpression } from '../../../definitions/feel.ts';
 /** What a task of another engine's file says about its job, evaluated when the task begins. */
+import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { channelNameFault } from '../../../definitions/notations/bpmn/q-values.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';

@@ -1,12 +1,3 @@
-import { contentOf, isCamundaObject } from '../../../definitions/data/values/camunda-object.ts';
-import {
-  isContext,
-  mergeContext,
-  ownProperty,
-  setProperty,
-  type Context,
-  type Value,
-} from '../../../definitions/data/values/value.ts';
 /**
  * Reading and writing variables over the chain of scopes.
  *
@@ -17,6 +8,15 @@ import {
  *    activity with `q:local` keeps what no inner scope has.
  * V3 A context that was handed out is never written to: the first write after that copies it.
  */
+import { contentOf, isCamundaObject } from '../../../definitions/data/values/camunda-object.ts';
+import {
+  isContext,
+  mergeContext,
+  ownProperty,
+  setProperty,
+  type Context,
+  type Value,
+} from '../../../definitions/data/values/value.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';

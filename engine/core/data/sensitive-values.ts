@@ -1,9 +1,9 @@
-import { isFeelNumber } from '../../../definitions/data/values/number.ts';
-import { isContext, Temporal, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * Finds the values of an instance's sensitive variables in other data, and takes them out. It applies the rule of the
  * history (audit.ts) to what is stored in full, such as a task's body or a worker's error message.
  */
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { isContext, Temporal, type Value } from '../../../definitions/data/values/value.ts';
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import { REDACTED, Redactions } from '../messages/redactions.ts';
 import { cutValuesIn } from './cut-values.ts';

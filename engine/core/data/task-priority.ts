@@ -1,4 +1,3 @@
-import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * The priority of what is sent to a channel on which workers take tasks: `task: priority` of channels.yaml, evaluated
  * as the message is made, over its `payload` and `header` alone.
@@ -6,6 +5,7 @@ import { ownProperty, type Context, type Value } from '../../../definitions/data
  * P1 What gives no whole number of 32 bits fails the element, null included: a task that goes behind all others, or
  *    before them, because of a slip is not noticed by anybody.
  */
+import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import {
   MAX_TASK_PRIORITY,
   MIN_TASK_PRIORITY,

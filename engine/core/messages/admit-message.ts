@@ -1,3 +1,4 @@
+/** Decides whether an element takes a message that may be invalid, and works out the variables that describe it. */
 import {
   isContext,
   ownProperty,
@@ -5,7 +6,6 @@ import {
   type Context,
   type Value,
 } from '../../../definitions/data/values/value.ts';
-/** Decides whether an element takes a message that may be invalid, and works out the variables that describe it. */
 import type { TurnBudget } from '../../../definitions/feel.ts';
 import {
   REDACTED_VALUES,

@@ -1,9 +1,9 @@
-import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
-import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * The parts of a message that its redactors hide. They are kept in a sensitive variable, each as `{name: value}`. So their
  * copies are hidden like those of any sensitive value, and a value too short to be searched for is still known by its name.
  */
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import {
   FeelEvaluationError,
   TurnBudgetError,

@@ -1,9 +1,9 @@
-import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * Call activities: another process runs as a scope of this instance. BPMN 2.0.2 §10.3.6, §13.3.5.
  *
  * The called process sees only what it is given, and what it works out comes back only as the call says.
  */
+import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import { firstNodesOf, type CallActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { aliasText } from '../data/aliases.ts';

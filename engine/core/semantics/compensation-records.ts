@@ -1,4 +1,3 @@
-import { mergeContext } from '../../../definitions/data/values/value.ts';
 /**
  * What can be compensated: kept when an activity completes, in order of completion.
  *
@@ -8,6 +7,7 @@ import { mergeContext } from '../../../definitions/data/values/value.ts';
  * K3 The runs of a loop can be compensated only when the activity as a whole is done.
  * BPMN 2.0.2 §10.7.1, §13.5.5.
  */
+import { mergeContext } from '../../../definitions/data/values/value.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
 import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
 import type { EventHandler } from '../state/graph.ts';

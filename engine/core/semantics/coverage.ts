@@ -1,8 +1,8 @@
-import type { Value } from '../../../definitions/data/values/value.ts';
 /**
  * Route coverage. The scope of a process counts how far it has come on each route. The covered routes of a process are one
  * record of a store that belongs to its deployment, so a mark is part of the turn's commit. It is locked only to be changed.
  */
+import type { Value } from '../../../definitions/data/values/value.ts';
 import { COVERAGE_VARIABLES, type CoverageTask } from '../../../definitions/model/coverage.ts';
 import { assign, processScopeOf } from '../data/scope-variables.ts';
 import type { RecordKey } from '../state/effect.ts';

@@ -1,4 +1,3 @@
-import { mergeContext } from '../../../definitions/data/values/value.ts';
 /**
  * Compensation of activities inside sub-processes that have not completed (`q:compensate`, which flows use).
  *
@@ -10,6 +9,7 @@ import { mergeContext } from '../../../definitions/data/values/value.ts';
  * N2 A record is moved, never copied, so an activity is compensated at most once.
  * N3 The records look like those of a completed sub-process or loop, so the snapshot format is the same.
  */
+import { mergeContext } from '../../../definitions/data/values/value.ts';
 import { enclosingIdsOf, type NestedCompensation } from '../../../definitions/model/compensation.ts';
 import { countCopy, ownContext } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';

@@ -1,4 +1,3 @@
-import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 /**
  * Decides whether the frames of a parallel multi-instance activity are stored as parts (S6), or in the snapshot.
  *
@@ -6,6 +5,7 @@ import { memorySize } from '../../../definitions/data/values/memory-size.ts';
  * the model. Frames that turn out not to fit are merged into the snapshot. Their keys, timers and user tasks still name
  * the part. That is harmless, because every turn has the snapshot.
  */
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
 import { graphOf } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';

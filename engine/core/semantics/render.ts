@@ -1,5 +1,5 @@
-import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 /** A task that renders a template. */
+import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { Rendering, ServiceTask } from '../../../definitions/model/model.ts';
 import { ALL_VARIABLES, RENDERED_TEXT } from '../../../definitions/notations/templates/template.ts';
 import { evaluate, evaluateOver, resolve } from '../data/evaluate.ts';

@@ -1,5 +1,5 @@
-import type { Value } from '../../../definitions/data/values/value.ts';
 /** What leaves an instance: messages into the outbox, replies to the request that started it. */
+import type { Value } from '../../../definitions/data/values/value.ts';
 import type { ReplyDefinition, SendDefinition } from '../../../definitions/model/model.ts';
 import { auditSend } from '../data/audit.ts';
 import { evaluateVariables } from '../data/copied-values.ts';

@@ -1,5 +1,5 @@
-import { isContext, mergeContext, type Value } from '../../../definitions/data/values/value.ts';
 /** Signals: to everyone who waits for them, in this instance at once. BPMN 2.0.2 §10.5.5, signal. */
+import { isContext, mergeContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateName } from '../data/evaluate.ts';

@@ -1,4 +1,3 @@
-import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * Reads and writes the records of data stores. BPMN 2.0.2 §10.4.1.
  *
@@ -6,6 +5,7 @@ import { isContext, ownProperty, type Context, type Value } from '../../../defin
  * R2 For `expect="unchanged"` the snapshot keeps the revision of each record as it was last read. A revision has the number
  *    of writes and the time of the last, so a record that was deleted and made again has another.
  */
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { StoreReference } from '../../../definitions/model/data-store.ts';
 import { isActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
 import { aliasText } from '../data/aliases.ts';

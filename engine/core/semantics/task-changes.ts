@@ -1,4 +1,3 @@
-import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * The creation, assignment, update and completion of a user task, each after its listeners.
  *
@@ -9,6 +8,7 @@ import { isContext, ownProperty, type Context, type Value } from '../../../defin
  * L5 Such code sees the model's assignee from the start, and takes an assignment for an update. Its `assigning` listeners
  *    follow those of any change that gives the task another assignee.
  */
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import {
   CORRECTED_SETTINGS,
   LISTENER_RESULT,

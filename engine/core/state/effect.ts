@@ -1,5 +1,5 @@
-import type { Value } from '../../../definitions/data/values/value.ts';
 /** What `advance` returns beside the next snapshot: everything the commit must also do. */
+import type { Value } from '../../../definitions/data/values/value.ts';
 import type { StoreTable } from '../../../definitions/model/data-store.ts';
 import type { RetrySettings } from '../../../definitions/model/retry.ts';
 import type { Failure, InstanceStatus, Snapshot } from './snapshot.ts';

@@ -1,5 +1,5 @@
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
 /** A message as the core receives it. */
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 
 /** A decoded message. */

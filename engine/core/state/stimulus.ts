@@ -1,12 +1,12 @@
 /** What `advance` takes: the one thing that happened to one instance. */
 import type { TraceContext } from '../../../base/trace-context.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CompiledExpression, CostLimits } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import type { UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
-import type { Decision } from '../../../definitions/notations/dmn/decisions.ts';
 import type { RecordKey } from './effect.ts';
 import type { InboundMessage } from './inbound-message.ts';
 import type { Position } from './position.ts';

@@ -10,9 +10,9 @@ import { configCodes } from '../../../config/codes.ts';
 import { lintCodes } from '../../../definitions/checks/lint/codes.ts';
 import { definitionsCodes } from '../../../definitions/codes.ts';
 import { xmlCodes } from '../../../definitions/data/xml/codes.ts';
+import { dmnCodes } from '../../../definitions/dmn/codes.ts';
 import { bpmnCodes } from '../../../definitions/notations/bpmn/codes.ts';
 import { channelsCodes } from '../../../definitions/notations/channels/codes.ts';
-import { dmnCodes } from '../../../definitions/notations/dmn/codes.ts';
 import { flowsCodes } from '../../../definitions/notations/flows/codes.ts';
 import { scenarioCodes } from '../../../definitions/package/scenarios/codes.ts';
 import { dialectCodes } from '../../../definitions/vendors/codes.ts';
@@ -32,7 +32,7 @@ export const codeTables: ReadonlyArray<readonly [folder: string, table: CodeTabl
   ['definitions/data/xml', xmlCodes],
   ['definitions/notations/bpmn', bpmnCodes],
   ['definitions/vendors', dialectCodes],
-  ['definitions/notations/dmn', dmnCodes],
+  ['definitions/dmn', dmnCodes],
   ['definitions/notations/flows', flowsCodes],
   ['definitions/notations/channels', channelsCodes],
   ['definitions/checks/lint', lintCodes],

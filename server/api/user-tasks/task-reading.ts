@@ -1,6 +1,6 @@
+/** What a person needs to do a user task: its description, the variables that it sees, and its form. */
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
-/** What a person needs to do a user task: its description, the variables that it sees, and its form. */
 import { findForm } from '../../../definitions/notations/forms/read-forms.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';

@@ -1,7 +1,7 @@
-import type { PackageModel } from '../../../definitions/model/package-model.ts';
 /** A decision that an instance has made, as its history has it, with the tables of the deployment that decided. */
-import { logicsOf, type NamedLogic } from '../../../definitions/notations/dmn/model-parts.ts';
-import type { DecisionTable, SourceText } from '../../../definitions/notations/dmn/model.ts';
+import { logicsOf, type NamedLogic } from '../../../definitions/dmn/model-parts.ts';
+import type { DecisionTable, SourceText } from '../../../definitions/dmn/model.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { TimelineEntry } from './timeline.ts';
 
 /** Of a longer table only the matched rules are shown. A guess at what a person scrolls through. */

@@ -1,11 +1,11 @@
 /** Evaluates a deployed decision outside any instance, by the rules and ceilings of a business rule task. Nothing is stored. */
 import { randomUUID } from 'node:crypto';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
+import type { Decision } from '../../../definitions/dmn/decisions.ts';
+import type { ResultForm } from '../../../definitions/dmn/result-rows.ts';
 import { TurnBudget, type CostLimits } from '../../../definitions/feel.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import type { DecisionStep } from '../../../definitions/notations/dmn/decision-run.ts';
-import type { Decision } from '../../../definitions/notations/dmn/decisions.ts';
-import type { ResultForm } from '../../../definitions/notations/dmn/result-rows.ts';
 import { decisionResult } from '../../../engine/core/data/decide.ts';
 import { ElementFailure } from '../../../engine/core/state/element-failure.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';

@@ -1,4 +1,3 @@
-import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 /**
  * The operator's view of an instance.
  *
@@ -8,6 +7,7 @@ import { isContext, type Context, type Value } from '../../../definitions/data/v
  *    model and those of all its callers.
  * S3 Its value is not shown in another variable either: a copy is hidden, and a part of a larger value is replaced.
  */
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';

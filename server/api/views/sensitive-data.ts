@@ -1,5 +1,5 @@
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
 /** What is sensitive in one instance, read for a view of something else: a task, an incident, an error message. */
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';

@@ -1,7 +1,3 @@
-import { numberLiteral, readNumberLiteral } from '../../../definitions/data/values/number-literal.ts';
-import { isFeelNumber } from '../../../definitions/data/values/number.ts';
-import { leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
-import type { Context } from '../../../definitions/data/values/value.ts';
 /**
  * Finds the rows of a list whose instance holds a value. See docs/reference/search.md.
  *
@@ -11,6 +7,10 @@ import type { Context } from '../../../definitions/data/values/value.ts';
  *    and leaves out the first stage's. The cursor names the stage, and is null only when both are done.
  * F3 One request works for a bounded time, and holds one chunk of instances in memory.
  */
+import { numberLiteral, readNumberLiteral } from '../../../definitions/data/values/number-literal.ts';
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 import { sensitiveNameIn } from '../../../definitions/package/searchable.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import { READ_CHUNK_BYTES } from '../../../engine/store/instances/values.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import { DecisionDirectory } from '../../../definitions/notations/dmn/decision-directory.ts';
 import { encodePart } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Part, Snapshot } from '../../../engine/core/state/snapshot.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
 import { Temporal } from '../../../definitions/data/values/value.ts';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import { DecisionDirectory } from '../../../definitions/notations/dmn/decision-directory.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import {
   assertProblem,

@@ -1,5 +1,3 @@
-import { attributeOf } from '../../../definitions/data/xml/document.ts';
-import { readXml } from '../../../definitions/data/xml/read-xml.ts';
 /**
  * A file of the corpus as a file of ours: the settings of its source engine become BPMN, q elements and FEEL.
  *
@@ -12,6 +10,8 @@ import { readXml } from '../../../definitions/data/xml/read-xml.ts';
  * A5 Every wait for a message gets its message's name as its channel (a receive task without a message its own
  *    id) and an alias that all messages of a scenario carry, as that engine finds the wait by the instance.
  */
+import { attributeOf } from '../../../definitions/data/xml/document.ts';
+import { readXml } from '../../../definitions/data/xml/read-xml.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
 import { templateToFeel, toFeel } from './expression-text.ts';
 import {

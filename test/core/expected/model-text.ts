@@ -1,5 +1,5 @@
-import type { XmlElement } from '../../../definitions/data/xml/document.ts';
 /** BPMN elements that can be changed, and their text: only what executes, the drawing and the prose left out. */
+import type { XmlElement } from '../../../definitions/data/xml/document.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../../definitions/notations/bpmn/namespaces.ts';
 
 export interface ModelElement {

@@ -1,5 +1,5 @@
-import type { Value } from '../../../definitions/data/values/value.ts';
 /** What the scenarios look at, read off a snapshot with its parts. */
+import type { Value } from '../../../definitions/data/values/value.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type {

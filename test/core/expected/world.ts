@@ -9,9 +9,9 @@
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import { startPointsOf, type ProcessDefinition, type StartPoint } from '../../../definitions/model/model.ts';
+import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { advance } from '../../../engine/core/advance.ts';
 import type { AdvanceResult, Effect } from '../../../engine/core/state/effect.ts';
 import type { Snapshot, Wait } from '../../../engine/core/state/snapshot.ts';

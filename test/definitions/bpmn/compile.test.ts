@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { compileText, definitions, extensions, processWith } from './marked-file.ts';
 import { mappingsOf, nodeIn, nodeOf, onlyProcess } from './model-of.ts';
 

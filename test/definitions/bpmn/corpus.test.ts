@@ -11,7 +11,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import type { Finding } from '../../../base/engine-error.ts';
-import type { PackageFile } from '../../../definitions/package-file.ts';
+import type { PackageFile } from '../../../definitions/data/package-file.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import {
   DEPLOYS,

@@ -1,8 +1,8 @@
 /** Business rule tasks that name a decision. Those that are refused: `activity-refusals.ts`. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
-import { DecisionDirectory } from '../../../definitions/notations/dmn/decision-directory.ts';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
+import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { compileText, extensions, fileOf, processWith } from './marked-file.ts';
 import { nodeIn } from './model-of.ts';
 

@@ -2,8 +2,8 @@
  * Writes small BPMN files for tables of tests. `▮` in a text marks where a finding must point.
  */
 import type { Finding } from '../../../base/engine-error.ts';
-import { compileBpmn, type BpmnResult } from '../../../definitions/compile-bpmn.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
+import { compileBpmn, type BpmnResult } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { testDecisions } from './test-decisions.ts';
 
 export const MARK = '▮';

@@ -1,7 +1,7 @@
 /** The decisions of the package that small BPMN files of tests are in. */
 import assert from 'node:assert/strict';
-import { DecisionDirectory } from '../../../definitions/notations/dmn/decision-directory.ts';
-import { compileDecisions } from '../../../definitions/notations/dmn/decisions.ts';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
+import { compileDecisions } from '../../../definitions/dmn/decisions.ts';
 import { decisionModel, inputData, literal, service, table } from '../../support/decisions.ts';
 
 const files = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { DecisionDirectory } from '../../../definitions/notations/dmn/decision-directory.ts';
-import { compileDecisions } from '../../../definitions/notations/dmn/decisions.ts';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
+import { compileDecisions } from '../../../definitions/dmn/decisions.ts';
 import { Instance } from '../../core/instance.ts';
 import { decisionModel, inputData } from '../../support/decisions.ts';
 import {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
-import { translateJuel } from '../../../definitions/vendors/juel/translate.ts';
+import { translateJuel } from '../../../definitions/feel/camunda/juel/translate.ts';
 import { feelOf, NOW_MS } from './juel-run.ts';
 
 const object = (objectTypeName, value, serializationDataFormat = 'application/json') => ({

@@ -10,7 +10,7 @@ import { describe, test } from 'node:test';
 import type { XmlElement } from '../../../definitions/data/xml/document.ts';
 import { readXml } from '../../../definitions/data/xml/read-xml.ts';
 import { compileExpression } from '../../../definitions/feel.ts';
-import { translateJuel } from '../../../definitions/vendors/juel/translate.ts';
+import { translateJuel } from '../../../definitions/feel/camunda/juel/translate.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 

@@ -4,7 +4,7 @@
  * It throws `Fails` where JUEL does, and `Differs` where the result is one of those that are known to differ
  * (juel-differences.test.ts).
  */
-import type { JuelBinaryOperator, JuelNode, JuelPart } from '../../../definitions/vendors/juel/tree.ts';
+import type { JuelBinaryOperator, JuelNode, JuelPart } from '../../../definitions/feel/camunda/juel/tree.ts';
 
 /** Data of the tests: whole numbers and simple fractions only. */
 export type Data = null | boolean | number | string | readonly Data[] | Record_;

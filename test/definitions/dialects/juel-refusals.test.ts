@@ -1,8 +1,8 @@
 /** JUEL that is refused: where, why, and that it is said what to do. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { JuelRefusalReason } from '../../../definitions/vendors/juel/fault.ts';
-import { translateJuel } from '../../../definitions/vendors/juel/translate.ts';
+import type { JuelRefusalReason } from '../../../definitions/feel/camunda/juel/fault.ts';
+import { translateJuel } from '../../../definitions/feel/camunda/juel/translate.ts';
 
 /** `at` is what stands at the offset, up to the end. */
 type Row = readonly [reason: JuelRefusalReason, juel: string, at: string, message: RegExp];

@@ -1,10 +1,10 @@
 /** Translates JUEL and evaluates what comes of it. */
 import assert from 'node:assert/strict';
+import { toText } from '../../../definitions/data/values/number-text.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { type Context, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
-import { toText } from '../../../definitions/feel/number-text.ts';
-import { type JuelOptions, translateJuel } from '../../../definitions/vendors/juel/translate.ts';
+import { type JuelOptions, translateJuel } from '../../../definitions/feel/camunda/juel/translate.ts';
 
 export const NOW_MS = Date.UTC(2026, 2, 1, 10);
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import { translateJuel } from '../../../definitions/vendors/juel/translate.ts';
+import { translateJuel } from '../../../definitions/feel/camunda/juel/translate.ts';
 import { evaluateFeel, evaluateJuel, feelOf, NOW_MS } from './juel-run.ts';
 
 describe('JUEL texts are written in FEEL', () => {

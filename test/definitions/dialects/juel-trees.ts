@@ -1,6 +1,6 @@
 /** Trees and data for the property tests of JUEL, and the texts of such trees. */
 import fc from 'fast-check';
-import type { JuelBinaryOperator, JuelNode, JuelPart } from '../../../definitions/vendors/juel/tree.ts';
+import type { JuelBinaryOperator, JuelNode, JuelPart } from '../../../definitions/feel/camunda/juel/tree.ts';
 import type { Record_ } from './juel-evaluator.ts';
 
 const offset = 0;

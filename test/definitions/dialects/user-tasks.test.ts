@@ -1,8 +1,8 @@
 /** The settings that a user task gets when it is created, in each dialect. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { compileFlow } from '../../../definitions/notations/flows/compile-flow.ts';
-import { bpmnToFlows, flowToBpmn } from '../../../definitions/notations/flows/convert/convert.ts';
+import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
+import { bpmnToFlows, flowToBpmn } from '../../../definitions/package/compile/convert.ts';
 import { Instance } from '../../core/instance.ts';
 import { compileVendor, instanceOf, node, vendorFile, zeebeFile } from './vendor-file.ts';
 

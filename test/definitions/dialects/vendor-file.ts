@@ -1,7 +1,11 @@
 /** Small files as the modelers of other engines write them. */
 import assert from 'node:assert/strict';
-import { compileBpmn, type BpmnOptions, type BpmnResult } from '../../../definitions/compile-bpmn.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import {
+  compileBpmn,
+  type BpmnOptions,
+  type BpmnResult,
+} from '../../../definitions/package/compile/compile-bpmn.ts';
 import { Instance } from '../../core/instance.ts';
 import { fileOf } from '../bpmn/marked-file.ts';
 import { nodeOf } from '../bpmn/model-of.ts';

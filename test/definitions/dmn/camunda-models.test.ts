@@ -1,9 +1,9 @@
 /** Decision models from the Camunda Modeler give what Camunda's engines give. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { compileDecisions } from '../../../definitions/dmn/decisions.ts';
+import { inForm, rowsOf } from '../../../definitions/dmn/result-rows.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
-import { compileDecisions } from '../../../definitions/notations/dmn/decisions.ts';
-import { inForm, rowsOf } from '../../../definitions/notations/dmn/result-rows.ts';
 import { camundaDmn, labelled } from '../../support/camunda-decisions.ts';
 import { decisionModel, inputData } from '../../support/decisions.ts';
 import { compiled, literal, table } from './decide.ts';

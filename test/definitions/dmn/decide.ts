@@ -1,8 +1,8 @@
 /** Writes decision models for tests of what they give, and makes their decisions. */
 import assert from 'node:assert/strict';
+import { compileDecisions, type Decision } from '../../../definitions/dmn/decisions.ts';
 import { TurnBudget } from '../../../definitions/feel/budget.ts';
 import type { FeelContext, FeelValue } from '../../../definitions/feel/runtime.ts';
-import { compileDecisions, type Decision } from '../../../definitions/notations/dmn/decisions.ts';
 import { decisionModel, inputData } from '../../support/decisions.ts';
 import { lookupIn, NOW_MS, show } from '../feel/compile-run.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
+import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import { TurnBudget, TurnBudgetError, defaultCostLimits } from '../../../definitions/feel/budget.ts';
 import { FeelEvaluationError } from '../../../definitions/feel/errors.ts';
 import type { FeelContext } from '../../../definitions/feel/runtime.ts';
-import type { Decision } from '../../../definitions/notations/dmn/decisions.ts';
 import { lookupIn, NOW_MS } from '../feel/compile-run.ts';
 import { decide, entry, context, find, it, knowledge, literal, table } from './decide.ts';
 

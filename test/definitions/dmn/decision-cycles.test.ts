@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { strongComponents } from '../../../definitions/notations/dmn/strong-components.ts';
+import { strongComponents } from '../../../definitions/dmn/strong-components.ts';
 
 type Graph = readonly (readonly number[])[];
 

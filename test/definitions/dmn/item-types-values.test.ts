@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
+import { compileItemTypes } from '../../../definitions/dmn/compile/item-types.ts';
+import { conform, TypeFault } from '../../../definitions/dmn/types/item-conformance.ts';
+import { anyItem, type ItemType } from '../../../definitions/dmn/types/item-types.ts';
+import { readInput } from '../../../definitions/dmn/types/read-input.ts';
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { coerced } from '../../../definitions/feel/compile/conformance.ts';
 import { Evaluation } from '../../../definitions/feel/compile/evaluation.ts';
 import { FeelEvaluationError } from '../../../definitions/feel/errors.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
-import { compileItemTypes } from '../../../definitions/notations/dmn/compile/item-types.ts';
-import { conform, TypeFault } from '../../../definitions/notations/dmn/types/item-conformance.ts';
-import { anyItem, type ItemType } from '../../../definitions/notations/dmn/types/item-types.ts';
-import { readInput } from '../../../definitions/notations/dmn/types/read-input.ts';
 import { NOW_MS, run, show } from '../feel/compile-run.ts';
 import { modelOf, modelText } from './model-text.ts';
 

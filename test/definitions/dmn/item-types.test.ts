@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Finding } from '../../../base/engine-error.ts';
+import { compileItemTypes } from '../../../definitions/dmn/compile/item-types.ts';
+import type { DmnModel, TypeReference } from '../../../definitions/dmn/model.ts';
+import type { ItemType } from '../../../definitions/dmn/types/item-types.ts';
 import type { FeelType } from '../../../definitions/feel/compile/conformance.ts';
 import type { KnownNames } from '../../../definitions/feel/parse-names.ts';
-import { compileItemTypes } from '../../../definitions/notations/dmn/compile/item-types.ts';
-import type { DmnModel, TypeReference } from '../../../definitions/notations/dmn/model.ts';
-import type { ItemType } from '../../../definitions/notations/dmn/types/item-types.ts';
 import { outline, readMarks } from '../bpmn/marked-file.ts';
 import { show, run } from '../feel/compile-run.ts';
 import { dmnNamespaces, modelOf, modelText } from './model-text.ts';

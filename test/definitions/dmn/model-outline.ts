@@ -4,7 +4,7 @@ import type {
   DecisionTable,
   SourceText,
   TypeReference,
-} from '../../../definitions/notations/dmn/model.ts';
+} from '../../../definitions/dmn/model.ts';
 
 /** `context(a: string = 1, = x)`; a missing expression is `_`. The type of an expression follows it, after `:`. */
 export function outlineOf(expression: BoxedExpression | null): string {

@@ -1,6 +1,6 @@
 /** Writes small DMN files for tables of tests. */
-import type { DmnModel } from '../../../definitions/notations/dmn/model.ts';
-import { readDmn, type DmnResult } from '../../../definitions/notations/dmn/read/read-dmn.ts';
+import type { DmnModel } from '../../../definitions/dmn/model.ts';
+import { readDmn, type DmnResult } from '../../../definitions/dmn/read/read-dmn.ts';
 
 /** Of DMN 1.1 to 1.5. */
 export const dmnNamespaces = {

@@ -1,5 +1,5 @@
 /** What the reader reports, as a table. `▮` in a text marks where a finding points. */
-import type { DmnCode } from '../../../definitions/notations/dmn/codes.ts';
+import type { DmnCode } from '../../../definitions/dmn/codes.ts';
 import { decisionText, literal, modelText } from './model-text.ts';
 
 export interface RefusalRow {

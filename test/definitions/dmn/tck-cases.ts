@@ -5,9 +5,9 @@
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
+import { fromText } from '../../../definitions/data/values/number-text.ts';
 import { attributeOf, type XmlElement } from '../../../definitions/data/xml/document.ts';
 import { readXml } from '../../../definitions/data/xml/read-xml.ts';
-import { fromText } from '../../../definitions/feel/number-text.ts';
 import type { FeelContext, FeelValue } from '../../../definitions/feel/runtime.ts';
 import {
   dateFrom,

@@ -1,9 +1,9 @@
-import { isFeelNumber, toDecimal, type FeelNumber } from '../../../definitions/data/values/number.ts';
 /**
  * Whether a result is the one that a test case of the TCK expects.
  *
  * All but long fractions must be the same exactly: numbers digit by digit, dates and times with their offsets.
  */
+import { isFeelNumber, toDecimal, type FeelNumber } from '../../../definitions/data/values/number.ts';
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { Evaluation } from '../../../definitions/feel/compile/evaluation.ts';
 import { sameValues } from '../../../definitions/feel/equality.ts';

@@ -7,14 +7,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { compileDecisions, type Decision, type DecisionModel } from '../../../definitions/dmn/decisions.ts';
 import { TurnBudget } from '../../../definitions/feel/budget.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import { isFeelContext, propertyOf } from '../../../definitions/feel/value-kind.ts';
-import {
-  compileDecisions,
-  type Decision,
-  type DecisionModel,
-} from '../../../definitions/notations/dmn/decisions.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { show } from '../feel/compile-run.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { compileDecisions } from '../../../definitions/notations/dmn/decisions.ts';
+import { compileDecisions } from '../../../definitions/dmn/decisions.ts';
 import { lintPackage } from '../../../definitions/package/lint/lint.ts';
 
 const pathOf = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));

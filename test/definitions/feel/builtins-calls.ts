@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
+import { fromText, toText } from '../../../definitions/data/values/number-text.ts';
 import { isFeelNumber, type FeelNumber } from '../../../definitions/data/values/number.ts';
 import { Temporal } from '../../../definitions/data/values/value.ts';
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { builtins } from '../../../definitions/feel/builtins/index.ts';
-import { fromText, toText } from '../../../definitions/feel/number-text.ts';
 import {
   FeelFunction,
   FeelRange,

@@ -1,11 +1,11 @@
+/** Runs expressions for the tests of the compiler, and writes values so that tables can be read. */
+import { toText } from '../../../definitions/data/values/number-text.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { Temporal } from '../../../definitions/data/values/value.ts';
-/** Runs expressions for the tests of the compiler, and writes values so that tables can be read. */
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { Evaluation, type Warning } from '../../../definitions/feel/compile/evaluation.ts';
 import { compileProgram, compileTestProgram } from '../../../definitions/feel/compile/program.ts';
 import type { TypeLookup } from '../../../definitions/feel/compile/scope.ts';
-import { toText } from '../../../definitions/feel/number-text.ts';
 import { parseExpression, parseUnaryTests } from '../../../definitions/feel/parse-expression.ts';
 import {
   FeelFunction,

@@ -1,5 +1,6 @@
 /** Trees and data for the property tests of the compiler: trees that often mean something for the data. */
 import fc from 'fast-check';
+import { fromText } from '../../../definitions/data/values/number-text.ts';
 import type {
   Arguments,
   Expression,
@@ -7,7 +8,6 @@ import type {
   Iteration,
   TypeExpression,
 } from '../../../definitions/feel/ast.ts';
-import { fromText } from '../../../definitions/feel/number-text.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../../../definitions/feel/runtime.ts';
 import { temporalFromText } from '../../../definitions/feel/temporal/functions.ts';
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Decimal } from 'decimal.js';
 import fc from 'fast-check';
+import { toText } from '../../../definitions/data/values/number-text.ts';
 import { compare, equals, type FeelNumber } from '../../../definitions/data/values/number.ts';
 import {
   absolute,
@@ -12,7 +13,6 @@ import {
   negate,
   subtract,
 } from '../../../definitions/feel/number-arithmetic.ts';
-import { toText } from '../../../definitions/feel/number-text.ts';
 import {
   assertCanonical,
   exact,

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { toText } from '../../../definitions/data/values/number-text.ts';
 import { compare, equals, type FeelNumber } from '../../../definitions/data/values/number.ts';
 import { absolute, multiply, negate, subtract } from '../../../definitions/feel/number-arithmetic.ts';
 import {
@@ -13,7 +14,6 @@ import {
   power,
   squareRoot,
 } from '../../../definitions/feel/number-functions.ts';
-import { toText } from '../../../definitions/feel/number-text.ts';
 import {
   assertCanonical,
   exact,

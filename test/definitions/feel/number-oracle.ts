@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { Decimal } from 'decimal.js';
 import fc from 'fast-check';
+import { fromText, toText } from '../../../definitions/data/values/number-text.ts';
 import { isFeelNumber, type FeelNumber } from '../../../definitions/data/values/number.ts';
-import { fromText, toText } from '../../../definitions/feel/number-text.ts';
 
 /** `coefficient` times 10^`exponent`. */
 export interface Exact {

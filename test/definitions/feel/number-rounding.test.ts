@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { toText } from '../../../definitions/data/values/number-text.ts';
 import { compare, equals } from '../../../definitions/data/values/number.ts';
 import { round, type RoundingMode } from '../../../definitions/feel/number-rounding.ts';
-import { toText } from '../../../definitions/feel/number-text.ts';
 import {
   assertCanonical,
   exact,

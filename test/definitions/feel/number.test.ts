@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Decimal } from 'decimal.js';
 import fc from 'fast-check';
+import { fromText, toText } from '../../../definitions/data/values/number-text.ts';
 import {
   canonical,
   compare,
@@ -10,7 +11,6 @@ import {
   isFeelNumber,
   isInteger,
 } from '../../../definitions/data/values/number.ts';
-import { fromText, toText } from '../../../definitions/feel/number-text.ts';
 import {
   assertCanonical,
   exact,

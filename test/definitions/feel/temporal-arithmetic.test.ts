@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { fromText, toText } from '../../../definitions/data/values/number-text.ts';
 import type { FeelNumber } from '../../../definitions/data/values/number.ts';
 import type { Temporal } from '../../../definitions/data/values/value.ts';
-import { fromText, toText } from '../../../definitions/feel/number-text.ts';
 import {
   absoluteDuration,
   addTemporals,

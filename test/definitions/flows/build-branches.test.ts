@@ -1,8 +1,8 @@
 /** Steps that part the path and bring it together, run. B1, B2: see build/branches.ts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compileFlowTree } from '../../../definitions/notations/flows/compile-flow.ts';
 import type { Steps } from '../../../definitions/notations/flows/flow.ts';
+import { compileFlowTree } from '../../../definitions/package/compile/compile-flow.ts';
 import { answered, begin, delivered, fired, signalled } from '../../core/scenario.ts';
 import {
   all,

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { attributeOf } from '../../../definitions/data/xml/document.ts';
 import { buildDocument } from '../../../definitions/notations/flows/build/document.ts';
-import { compileFlowTree } from '../../../definitions/notations/flows/compile-flow.ts';
 import type { Steps } from '../../../definitions/notations/flows/flow.ts';
+import { compileFlowTree } from '../../../definitions/package/compile/compile-flow.ts';
 import {
   all,
   any,

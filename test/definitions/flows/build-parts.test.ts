@@ -1,8 +1,8 @@
 /** Steps that are sub-processes: loops and `try`, run. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compileFlowTree } from '../../../definitions/notations/flows/compile-flow.ts';
 import type { Step } from '../../../definitions/notations/flows/flow.ts';
+import { compileFlowTree } from '../../../definitions/package/compile/compile-flow.ts';
 import type { Instance } from '../../core/instance.ts';
 import { answered, begin, fired, type Row } from '../../core/scenario.ts';
 import {

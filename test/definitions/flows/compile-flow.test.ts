@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Finding } from '../../../base/engine-error.ts';
-import { compileFlow } from '../../../definitions/notations/flows/compile-flow.ts';
+import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { readMarks } from '../bpmn/marked-file.ts';
 import { testDecisions } from '../bpmn/test-decisions.ts';

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { flowsCodes } from '../../../definitions/notations/flows/codes.ts';
-import { compileFlow } from '../../../definitions/notations/flows/compile-flow.ts';
 import { derivedId } from '../../../definitions/notations/flows/step-ids.ts';
+import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
 import { testDecisions } from '../bpmn/test-decisions.ts';
 import { read, withSteps } from './flow-texts.ts';
 

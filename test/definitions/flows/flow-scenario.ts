@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { compileFlowTree, type FlowOptions } from '../../../definitions/notations/flows/compile-flow.ts';
 import type { Flow, Steps } from '../../../definitions/notations/flows/flow.ts';
+import { compileFlowTree, type FlowOptions } from '../../../definitions/package/compile/compile-flow.ts';
 import { Instance, type InstanceOptions } from '../../core/instance.ts';
 import { play, type Row } from '../../core/scenario.ts';
 import { flow, type FlowOptions as TreeOptions } from '../../support/flow-builder.ts';

@@ -1,12 +1,12 @@
 /** `parallel` with `any`: every way in which a branch finishes cancels the others, and no other end does. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
 import { buildDocument } from '../../../definitions/notations/flows/build/document.ts';
-import { compileFlow } from '../../../definitions/notations/flows/compile-flow.ts';
-import { bpmnToFlows, flowToBpmn } from '../../../definitions/notations/flows/convert/convert.ts';
 import { writeBpmn } from '../../../definitions/notations/flows/convert/write-bpmn.ts';
 import { readFlow } from '../../../definitions/notations/flows/read/read-flow.ts';
+import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
+import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
+import { bpmnToFlows, flowToBpmn } from '../../../definitions/package/compile/convert.ts';
 import { Instance } from '../../core/instance.ts';
 
 const file = (text, path = 'flows/subscription.yaml') => ({ path, content: new TextEncoder().encode(text) });

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import type { PackageFile } from '../../../definitions/data/package-file.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../../definitions/data/xml/document.ts';
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { buildDocument } from '../../../definitions/notations/flows/build/document.ts';
-import { compileFlow } from '../../../definitions/notations/flows/compile-flow.ts';
 import { readFlow } from '../../../definitions/notations/flows/read/read-flow.ts';
-import type { PackageFile } from '../../../definitions/package-file.ts';
+import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
 import { playAtRandom } from '../../core/random-play.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { flowTexts } from '../../support/random-flow.ts';

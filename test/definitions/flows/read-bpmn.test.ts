@@ -1,7 +1,7 @@
 /** Which processes are flows, as YAML; and which are not, with all reasons. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { bpmnToFlows } from '../../../definitions/notations/flows/convert/convert.ts';
+import { bpmnToFlows } from '../../../definitions/package/compile/convert.ts';
 
 /** `a>b` is a sequence flow; a word behind it a condition, `!` the default flow. */
 function flows(...joins: readonly string[]): string {

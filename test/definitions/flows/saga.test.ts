@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { compileBpmn, type BpmnResult } from '../../../definitions/compile-bpmn.ts';
-import { compileFlow } from '../../../definitions/notations/flows/compile-flow.ts';
-import { bpmnToFlows, flowToBpmn } from '../../../definitions/notations/flows/convert/convert.ts';
+import { compileBpmn, type BpmnResult } from '../../../definitions/package/compile/compile-bpmn.ts';
+import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
+import { bpmnToFlows, flowToBpmn } from '../../../definitions/package/compile/convert.ts';
 import { lintFile } from '../../../definitions/package/lint/file.ts';
 import { Instance } from '../../core/instance.ts';
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import type { Finding } from '../../../base/engine-error.ts';
 import type { LintCheck, LintContext, ProcessCheck } from '../../../definitions/checks/lint/lint-check.ts';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
-import { DecisionDirectory } from '../../../definitions/notations/dmn/decision-directory.ts';
 import { place } from '../../support/model-parts.ts';
 
 /** `CODE id`: the code's last part, and the id that the sentence begins with or names first. */

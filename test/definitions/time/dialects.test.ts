@@ -1,10 +1,10 @@
 /** Timers in files of Camunda 7 and Camunda 8, where the two read the same text differently. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
 import { parseTimerText } from '../../../definitions/model/time/timer-text.ts';
 import { firstTimesOf, nextTimesOf } from '../../../definitions/model/time/timer-times.ts';
+import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { firstTimes } from '../../../engine/deployments/start-timer-times.ts';
 
 const CAMUNDA7 = 'xmlns:camunda="http://camunda.org/schema/1.0/bpmn"';

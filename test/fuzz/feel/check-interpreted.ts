@@ -1,5 +1,5 @@
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
 /** Compiled code against the interpreter of the tests (../../support/feel-interpreter.ts), where that ends soon enough. */
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { Expression, TypeExpression, UnaryTests } from '../../../definitions/feel/ast.ts';
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { builtins } from '../../../definitions/feel/builtins/index.ts';

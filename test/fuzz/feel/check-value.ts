@@ -1,7 +1,7 @@
+/** What every value that an expression gives must be (definitions/data/values/value.ts). */
+import { fromText, toText } from '../../../definitions/data/values/number-text.ts';
 import { canonical, isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { Temporal } from '../../../definitions/data/values/value.ts';
-/** What every value that an expression gives must be (definitions/data/values/value.ts). */
-import { fromText, toText } from '../../../definitions/feel/number-text.ts';
 import { temporalFromText } from '../../../definitions/feel/temporal/functions.ts';
 
 /** A sentence on what is wrong with a value; null: nothing. */

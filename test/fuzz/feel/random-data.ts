@@ -1,10 +1,10 @@
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
 /**
  * Values of variables: of every type, odd, deep, wide and huge, under the names that a text speaks of.
  *
  * D1 Dates, times, durations and numbers are canonical, as those that the engine holds.
  */
-import { fromText } from '../../../definitions/feel/number-text.ts';
+import { fromText } from '../../../definitions/data/values/number-text.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import { temporalFromText } from '../../../definitions/feel/temporal/functions.ts';
 import type { Random } from '../random.ts';
 

@@ -1,5 +1,5 @@
-import type { XmlElement } from '../../../data/xml/document.ts';
 /** What the checks of the flow graph share. */
+import type { XmlElement } from '../../../data/xml/document.ts';
 import type { FlowNode } from '../../../model/model.ts';
 import type { BpmnCode } from '../codes.ts';
 import type { GraphDraft } from '../graph.ts';

@@ -1,5 +1,5 @@
-import { shown } from '../../../data/xml/shown.ts';
 /** Checks events: what sequence flows may join them, and which of them exclude each other. BPMN 2.0.2 §10.5. */
+import { shown } from '../../../data/xml/shown.ts';
 import type { CatchDefinition } from '../../../model/model.ts';
 import type { BpmnCode } from '../codes.ts';
 import type { NodeDraft } from '../graph.ts';

@@ -1,7 +1,7 @@
+/** Tasks to the model. */
 import type { XmlAttribute, XmlElement } from '../../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
-/** Tasks to the model. */
 import type {
   Implementation,
   PassThroughTask,

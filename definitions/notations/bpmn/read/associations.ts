@@ -1,5 +1,3 @@
-import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
-import { shown } from '../../../data/xml/shown.ts';
 /**
  * Data associations: what each one moves, as mappings of the model.
  *
@@ -9,6 +7,8 @@ import { shown } from '../../../data/xml/shown.ts';
  *
  * Source: BPMN 2.0.2 §10.4.2 (data associations and their execution).
  */
+import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
+import { shown } from '../../../data/xml/shown.ts';
 import type { CompiledExpression } from '../../../feel.ts';
 import type { StoreReference } from '../../../model/data-store.ts';
 import type { DataMapping } from '../../../model/model.ts';

@@ -1,5 +1,5 @@
-import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
 /** `q:call`: which version a call activity or a business rule task calls. */
+import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
 import type { CallBinding } from '../../../model/call-binding.ts';
 import type { ReadContext } from './context.ts';
 

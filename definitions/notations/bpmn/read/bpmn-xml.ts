@@ -4,9 +4,9 @@
  * Source: BPMN 2.0.2, BPMN20.xsd: ids are of the type xs:ID, references of xs:IDREF or xs:QName.
  */
 import { runAtOnce, type Steps } from '../../../../base/steps.ts';
+import type { PackageFile } from '../../../data/package-file.ts';
 import type { XmlAttribute } from '../../../data/xml/document.ts';
 import { xmlSteps, type XmlResult } from '../../../data/xml/read-xml.ts';
-import type { PackageFile } from '../../../package-file.ts';
 import { BPMN_NAMESPACE } from '../namespaces.ts';
 
 /** `id`, `default`, and what ends in `Ref`: BPMN has no attribute of such a name that is of another type. */

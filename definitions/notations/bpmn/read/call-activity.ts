@@ -1,3 +1,4 @@
+/** Call activities: which process they run, and what goes in and out. BPMN 2.0.2 §10.3.6, §13.3.5. */
 import {
   attributeOf,
   findAttribute,
@@ -6,7 +7,6 @@ import {
 } from '../../../data/xml/document.ts';
 import { isXmlName, MAX_ID_LENGTH } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
-/** Call activities: which process they run, and what goes in and out. BPMN 2.0.2 §10.3.6, §13.3.5. */
 import type { CallActivity, CallResultDefinition, DispatchDefinition } from '../../../model/model.ts';
 import { REPORTED } from '../expressions.ts';
 import type { NodeDraft } from '../graph.ts';

@@ -1,12 +1,12 @@
-import type { XmlElement } from '../../../data/xml/document.ts';
-import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
-import { shown } from '../../../data/xml/shown.ts';
 /**
  * What an event waits for: its event definitions to the triggers of the model.
  *
  * Which definitions may stand where: elements.ts by the kind of event, and here by its place.
  * Source: BPMN 2.0.2 §10.5.2-10.5.5, tables 10.84-10.93.
  */
+import type { XmlElement } from '../../../data/xml/document.ts';
+import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
+import { shown } from '../../../data/xml/shown.ts';
 import type { CatchDefinition } from '../../../model/model.ts';
 import { isExecutedEvent } from '../elements.ts';
 import { codeOf, requireLinkName, signalNameOf } from '../event-references.ts';

@@ -1,6 +1,6 @@
+/** Routes that a process wants to see taken (`q:coverage`), and the tasks that report on them. */
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
-/** Routes that a process wants to see taken (`q:coverage`), and the tasks that report on them. */
 import type { CoverageTask, Route } from '../../../model/coverage.ts';
 import type { GraphDraft } from '../graph.ts';
 import { qChildren, requireBehaviour, type ReadContext } from './context.ts';

@@ -1,4 +1,3 @@
-import type { XmlElement } from '../../../data/xml/document.ts';
 /**
  * Data: what activities read and write, and the variables that data elements declare.
  *
@@ -6,6 +5,7 @@ import type { XmlElement } from '../../../data/xml/document.ts';
  * Data inputs, data outputs and properties of a task belong to the task; data objects and properties of a
  * process or sub-process to that scope. Source: BPMN 2.0.2 §10.4.1 (item-aware elements).
  */
+import type { XmlElement } from '../../../data/xml/document.ts';
 import type { ActivityData, DataMapping, VariableDeclaration } from '../../../model/model.ts';
 import { type DataIndex, dataIndexOf, type DataItem, isMadeUp } from '../data-index.ts';
 import { semanticsOf } from '../vendor-semantics.ts';

@@ -1,11 +1,11 @@
+/** `implementation="decision:<id or name>"` of a business rule task, and what goes into the decision. */
 import type { XmlAttribute, XmlElement } from '../../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
+import type { Decision } from '../../../dmn/decisions.ts';
+import { allColumnsOf } from '../../../dmn/file-decisions.ts';
+import { RESULT_FORMS } from '../../../dmn/result-rows.ts';
 import type { Implementation } from '../../../model/model.ts';
-/** `implementation="decision:<id or name>"` of a business rule task, and what goes into the decision. */
-import type { Decision } from '../../dmn/decisions.ts';
-import { allColumnsOf } from '../../dmn/file-decisions.ts';
-import { RESULT_FORMS } from '../../dmn/result-rows.ts';
 import type { BpmnCode } from '../codes.ts';
 import { readBinding } from './binding.ts';
 import { label, qChild, qChildren, requireBehaviour, type ReadContext } from './context.ts';

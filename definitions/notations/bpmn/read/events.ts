@@ -1,5 +1,5 @@
-import { attributeOf } from '../../../data/xml/document.ts';
 /** Events: from an element to the model; what they wait for and throw is read in catch.ts, throw.ts. */
+import { attributeOf } from '../../../data/xml/document.ts';
 import type {
   BoundaryEvent,
   EndEvent,

@@ -1,5 +1,5 @@
-import { attributeOf } from '../../../data/xml/document.ts';
 /** Gateways to the model. */
+import { attributeOf } from '../../../data/xml/document.ts';
 import type { ComplexGateway, EventBasedGateway } from '../../../model/model.ts';
 import type { NodeDraft } from '../graph.ts';
 import type { NodeBase } from '../node-base.ts';

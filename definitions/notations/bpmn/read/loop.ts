@@ -1,11 +1,11 @@
-import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
-import { shown } from '../../../data/xml/shown.ts';
 /**
  * Loop characteristics: standard loops and multi-instance activities. BPMN 2.0.2 §10.3.8, §13.3.6, §13.3.7.
  *
  * A collection and the variables around it are written as BPMN writes them, with references to data, or
  * shorter as `q:loop`. `loopDataInputRef` and `loopDataOutputRef` may name a variable where BPMN wants an id.
  */
+import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
+import { shown } from '../../../data/xml/shown.ts';
 import type { CompiledExpression } from '../../../feel.ts';
 import type { LoopDefinition, MultiInstanceLoop, StandardLoop } from '../../../model/model.ts';
 import { type DataIndex, dataIndexOf } from '../data-index.ts';

@@ -2,8 +2,8 @@
 import { RE2JS, RE2JSException } from 're2js';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
+import { allHitsOf } from '../../../dmn/file-decisions.ts';
 import type { MessageRules, SourceDefinition } from '../../../model/messaging.ts';
-import { allHitsOf } from '../../dmn/file-decisions.ts';
 import { Q_NAMESPACE } from '../namespaces.ts';
 import { hasOrKeeps, qChild, requireBehaviour, type ReadContext } from './context.ts';
 import { findDecisionFile, findTemplate } from './package-files.ts';

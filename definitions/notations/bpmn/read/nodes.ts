@@ -1,5 +1,5 @@
-import { attributeOf } from '../../../data/xml/document.ts';
 /** Every kind of flow node to its reader: a table, so that a kind without a reader does not compile. */
+import { attributeOf } from '../../../data/xml/document.ts';
 import type { FlowNode, FlowNodeKind } from '../../../model/model.ts';
 import { type GraphDraft, type NodeDraft, SUB_PROCESS_KINDS } from '../graph.ts';
 import type { ActivityBase, NodeBase } from '../node-base.ts';

@@ -1,7 +1,7 @@
+/** Files of the package that an element names. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
-/** Files of the package that an element names. */
-import type { Decision, DecisionModel } from '../../dmn/decisions.ts';
+import type { Decision, DecisionModel } from '../../../dmn/decisions.ts';
 import type { Template } from '../../templates/template-directory.ts';
 import type { ReportCode } from '../report.ts';
 import type { ReadContext } from './context.ts';

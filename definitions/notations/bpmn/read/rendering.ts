@@ -1,7 +1,7 @@
+/** Tasks that render a template of the package. */
 import { defaultJsonLimits, parseExactJson } from '../../../data/values/exact-json.ts';
 import { isContext, type Value } from '../../../data/values/value.ts';
 import type { XmlElement } from '../../../data/xml/document.ts';
-/** Tasks that render a template of the package. */
 import { FeelEvaluationError, compileExpression, type CompiledExpression } from '../../../feel.ts';
 import type { Rendering, ServiceTask } from '../../../model/model.ts';
 import { formatOfContentType } from '../../templates/escaping.ts';

@@ -1,5 +1,5 @@
-import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 /** `q:store` on a data store reference: one record of a data store. BPMN 2.0.2 §10.4.1, data store. */
+import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import { hasBehaviour, keptMeaning } from '../../../edition.ts';
 import type { StoreReference } from '../../../model/data-store.ts';
 import { REPORTED } from '../expressions.ts';

@@ -1,5 +1,5 @@
-import { findAttribute } from '../../../data/xml/document.ts';
 /** Sub-processes of every kind to the model. BPMN 2.0.2 §10.3.5, §13.3.4, §13.3.5, §13.5.4. */
+import { findAttribute } from '../../../data/xml/document.ts';
 import type { AdHocVariant, SubProcess } from '../../../model/model.ts';
 import type { GraphDraft, NodeDraft } from '../graph.ts';
 import type { ActivityBase } from '../node-base.ts';

@@ -1,11 +1,11 @@
-import type { XmlElement } from '../../../data/xml/document.ts';
-import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
-import { shown } from '../../../data/xml/shown.ts';
 /**
  * What an event throws: its event definitions to the results of the model.
  *
  * Source: BPMN 2.0.2 §10.5.3-10.5.5, tables 10.88-10.93.
  */
+import type { XmlElement } from '../../../data/xml/document.ts';
+import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
+import { shown } from '../../../data/xml/shown.ts';
 import type { CompiledExpression } from '../../../feel.ts';
 import { enclosingIdsOf, type NestedCompensation } from '../../../model/compensation.ts';
 import type { ThrowDefinition } from '../../../model/model.ts';

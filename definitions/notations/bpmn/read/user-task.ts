@@ -1,8 +1,8 @@
+/** `q:userTask`: who does a user task, by when, and with which form. */
 import { parseExactJsonText } from '../../../data/values/exact-json.ts';
 import type { Context } from '../../../data/values/value.ts';
 import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
-/** `q:userTask`: who does a user task, by when, and with which form. */
 import { hasBehaviour } from '../../../edition.ts';
 import { compileExpression, type CompiledExpression } from '../../../feel.ts';
 import {

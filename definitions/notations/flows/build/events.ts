@@ -1,7 +1,7 @@
+/** Steps that are one event of BPMN. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
-/** Steps that are one event of BPMN. */
 import { hasBehaviour } from '../../../edition.ts';
 import type { FlowMessage, FlowReply, Trigger } from '../flow.ts';
 import { made, warnOfEdition } from './context.ts';

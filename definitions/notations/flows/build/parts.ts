@@ -1,5 +1,5 @@
-import type { XmlElement } from '../../../data/xml/document.ts';
 /** Steps that are a sub-process of BPMN: a scope of its own, that is through when nothing in it goes on. */
+import type { XmlElement } from '../../../data/xml/document.ts';
 import { hasBehaviour } from '../../../edition.ts';
 import type { ParallelStep, RepeatStep, Steps } from '../flow.ts';
 import { isFeel, notTrue } from '../not-true.ts';

@@ -1,6 +1,6 @@
+/** Errors, escalations and signals, which BPMN keeps beside the process: one for each code or name. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
-/** Errors, escalations and signals, which BPMN keeps beside the process: one for each code or name. */
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import type { BuiltIds } from './ids.ts';
 

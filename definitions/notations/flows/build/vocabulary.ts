@@ -1,7 +1,7 @@
+/** Pieces of steps as elements of the q: vocabulary. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
-/** Pieces of steps as elements of the q: vocabulary. */
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import type {
   Audit,

@@ -1,4 +1,3 @@
-import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 /**
  * A tree of BPMN elements as the text of a BPMN 2.0 file.
  *
@@ -9,6 +8,7 @@ import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
  *
  * Source: BPMN 2.0.2, XML schema `Semantic.xsd`.
  */
+import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import { FLOW_NODES, isEventDefinition } from '../../bpmn/elements.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../bpmn/namespaces.ts';
 

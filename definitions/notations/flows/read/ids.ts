@@ -2,7 +2,7 @@
 import { MAX_ID_LENGTH } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
-import type { YamlFile } from '../../../data/yaml/reader.ts';
+import type { YamlFile } from '../../yaml/reader.ts';
 import type { Flow, Handler, Step, Steps, TryStep } from '../flow.ts';
 import {
   bareEndIds,

@@ -1,14 +1,14 @@
-import { isXmlName } from '../../../data/xml/schema-values.ts';
-import { shown } from '../../../data/xml/shown.ts';
-import type { Written } from '../../../data/xml/source-text.ts';
-import { indexOf } from '../../../data/yaml/reader.ts';
-import { compileExpression, FeelSyntaxError } from '../../../feel.ts';
 /**
  * Kinds of values in a flow. Each knows how it is read and what an editor may know of it (docs/flow.schema.json), so
  * that the two cannot differ.
  */
+import { isXmlName } from '../../../data/xml/schema-values.ts';
+import { shown } from '../../../data/xml/shown.ts';
+import type { Written } from '../../../data/xml/source-text.ts';
+import { compileExpression, FeelSyntaxError } from '../../../feel.ts';
 import type { QAttributeKind } from '../../bpmn/q-elements.ts';
 import { isVariableName, valueFault } from '../../bpmn/q-values.ts';
+import { indexOf } from '../../yaml/reader.ts';
 import type { Start, Steps } from '../flow.ts';
 import type { FlowValue } from './value.ts';
 

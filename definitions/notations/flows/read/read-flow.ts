@@ -7,10 +7,10 @@
  */
 import type { Finding } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import type { PackageFile } from '../../../data/package-file.ts';
 import { isXmlName } from '../../../data/xml/schema-values.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
-import { YamlFile, type YamlCodes } from '../../../data/yaml/reader.ts';
-import type { PackageFile } from '../../../package-file.ts';
+import { YamlFile, type YamlCodes } from '../../yaml/reader.ts';
 import type { Flow, Start } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';
 import { readForm } from './forms.ts';

@@ -1,5 +1,5 @@
-import { joined, type Written } from '../../../data/xml/source-text.ts';
 /** `retry` of a call. A mapping with `max-attempts` repeats the whole call; every other form retries the worker's task. */
+import { joined, type Written } from '../../../data/xml/source-text.ts';
 import { MAX_MULTIPLIER, PRESET_NAMES } from '../../../model/backoff.ts';
 import { MAX_ATTEMPTS } from '../../../model/retry.ts';
 import type { FlowRetry, FlowTaskRetry } from '../flow.ts';

@@ -1,7 +1,7 @@
 /** Checks that each `compensate` step names a step that can be undone. */
 import { nearestName } from '../../../../base/nearest-name.ts';
 import { shown } from '../../../data/xml/shown.ts';
-import type { YamlFile } from '../../../data/yaml/reader.ts';
+import type { YamlFile } from '../../yaml/reader.ts';
 import { compensationOf } from '../compensation.ts';
 import type { Flow } from '../flow.ts';
 

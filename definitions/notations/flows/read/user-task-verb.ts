@@ -1,5 +1,5 @@
-import type { Written } from '../../../data/xml/source-text.ts';
 /** The step `user-task`. The values of its settings are checked as those of `q:userTask` are. */
+import type { Written } from '../../../data/xml/source-text.ts';
 import { isSettingExpression } from '../../../model/user-task.ts';
 import { USER_TASK_KEYS } from '../flow.ts';
 import { mapped, oneOrMore, optional } from './forms.ts';

@@ -12,7 +12,7 @@ import { nearestName } from '../../../../base/nearest-name.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { trimmed, type Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
-import type { YamlFile } from '../../../data/yaml/reader.ts';
+import type { YamlFile } from '../../yaml/reader.ts';
 import type { flowsCodes } from '../codes.ts';
 
 export type FlowCode = keyof typeof flowsCodes;

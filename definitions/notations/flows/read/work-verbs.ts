@@ -1,6 +1,6 @@
+/** Verbs that do one thing: call, send, decide, set and the like, and those that end a path. */
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
-/** Verbs that do one thing: call, send, decide, set and the like, and those that end a path. */
 import { channelNameFault } from '../../bpmn/q-values.ts';
 import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
 import { form, list, mapped, optional, pairs, required } from './forms.ts';

@@ -1,5 +1,5 @@
-import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 /** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
+import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';

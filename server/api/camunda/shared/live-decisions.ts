@@ -1,7 +1,7 @@
-import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 /** Deployed decisions as Camunda lists them, by the rules of `live-definitions.ts`. */
-import { logicsOf } from '../../../../definitions/notations/dmn/model-parts.ts';
-import type { BoxedExpression } from '../../../../definitions/notations/dmn/model.ts';
+import { logicsOf } from '../../../../definitions/dmn/model-parts.ts';
+import type { BoxedExpression } from '../../../../definitions/dmn/model.ts';
+import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn, type CallableDecision } from '../../../../definitions/package/calls.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { Services } from '../../services.ts';

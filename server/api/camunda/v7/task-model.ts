@@ -1,8 +1,8 @@
+/** What the model of an external task tells a Camunda 7 client, beyond the task's row. */
 import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { isActivity, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
-/** What the model of an external task tells a Camunda 7 client, beyond the task's row. */
 import { SCOPE_SUFFIX } from '../../../../definitions/vendors/zeebe/listener-scope.ts';
 import type { CompatTask } from '../../../../engine/store/queries/compat-tasks.ts';
 import type { Services } from '../../services.ts';

@@ -2,10 +2,10 @@
 import { newId } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
+import type { DecisionStep } from '../../../../definitions/dmn/decision-run.ts';
+import type { BoxedExpression } from '../../../../definitions/dmn/model.ts';
 import type { FeelValue } from '../../../../definitions/feel/runtime.ts';
 import { isFeelContext } from '../../../../definitions/feel/value-kind.ts';
-import type { DecisionStep } from '../../../../definitions/notations/dmn/decision-run.ts';
-import type { BoxedExpression } from '../../../../definitions/notations/dmn/model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { recordedValue } from '../../../../engine/core/data/decision-record.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';

@@ -1,7 +1,7 @@
+/** Camunda 8's `user-tasks` resource. Only open tasks exist, so every task is in the state `CREATED`. */
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../../../definitions/data/values/value.ts';
 import { parseZonedTime } from '../../../../definitions/model/time/calendar-text.ts';
-/** Camunda 8's `user-tasks` resource. Only open tasks exist, so every task is in the state `CREATED`. */
 import {
   CORRECTED_SETTINGS,
   isUserName,

@@ -1,5 +1,5 @@
-import type { Context } from '../../../../../definitions/data/values/value.ts';
 /** Changes of a user task: its settings, its candidates, and the variables that it sees. */
+import type { Context } from '../../../../../definitions/data/values/value.ts';
 import { USER_TASK_SETTINGS, type UserTaskFacts } from '../../../../../definitions/model/user-task.ts';
 import { requirePlace } from '../../../../../engine/deployments/scope-checks.ts';
 import type { UserTaskRow } from '../../../../../engine/store/queries/user-tasks.ts';

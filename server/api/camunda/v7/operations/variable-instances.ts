@@ -1,5 +1,5 @@
-import type { Value } from '../../../../../definitions/data/values/value.ts';
 /** `variable-instance` for live instances, and `history/variable-instance` for ended ones too. Both have the last values. */
+import type { Value } from '../../../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../../../definitions/edition.ts';
 import type { Services } from '../../../services.ts';
 import { exists } from '../../shared/lists/listing.ts';

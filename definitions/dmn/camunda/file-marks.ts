@@ -1,0 +1,54 @@
+/** What a DMN file says about the Camunda engine that it was made for. */
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import type { DmnDialect } from '../model.ts';
+
+/** Of Camunda 7's attributes, and those of its forks. Their modelers also write it as the namespace of every model. */
+const CAMUNDA = /^https?:\/\/(?:camunda|operaton)\.org\/schema\/1\.0\/dmn$/;
+const ZEEBE = 'http://camunda.org/schema/zeebe/1.0';
+const MODELER = 'http://camunda.org/schema/modeler/1.0';
+
+/** Modelers have named the platform since Camunda 8 runs decisions, so a file that names none is for Camunda 7. */
+export function dialectOf(root: XmlElement): DmnDialect {
+  const declared = [...root.prefixes.values()];
+  const platform = root.attributes.find(
+    ({ namespace, localName }) => namespace === MODELER && localName === 'executionPlatform',
+  )?.value;
+  if (platform === 'Camunda Cloud' || (platform === undefined && declared.includes(ZEEBE))) return 'camunda8';
+  const isCamunda =
+    platform !== undefined ||
+    CAMUNDA.test(attributeOf(root, 'namespace') ?? '') ||
+    root.children.some(usesCamunda) ||
+    /^(?:Camunda|dmn-js)/.test(attributeOf(root, 'exporter') ?? '');
+  return isCamunda ? 'camunda7' : 'standard';
+}
+
+/** A prefix that is only declared says nothing: editors leave them behind. */
+function usesCamunda(decision: XmlElement): boolean {
+  if (decision.localName !== 'decision') return false;
+  const columns = decision.children.flatMap(({ children }) => children);
+  return [decision, ...columns].some(({ attributes }) =>
+    attributes.some(({ namespace }) => CAMUNDA.test(namespace)),
+  );
+}
+
+/** An attribute of Camunda 7. Null: it is absent or blank. */
+export function camundaAttribute({ attributes }: XmlElement, name: string): string | null {
+  const found = attributes.find(({ namespace, localName }) => localName === name && CAMUNDA.test(namespace));
+  return filled(found?.value);
+}
+
+/** The version tag of a decision, as either engine has it. */
+export function versionTagOf(decision: XmlElement): string | null {
+  const element = decision.children
+    .filter(({ localName }) => localName === 'extensionElements')
+    .flatMap(({ children }) => children)
+    .find(({ namespace, localName }) => namespace === ZEEBE && localName === 'versionTag');
+  return element === undefined
+    ? camundaAttribute(decision, 'versionTag')
+    : filled(attributeOf(element, 'value'));
+}
+
+function filled(text: string | null | undefined): string | null {
+  const trimmed = text?.trim() ?? '';
+  return trimmed === '' ? null : trimmed;
+}

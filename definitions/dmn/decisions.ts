@@ -1,0 +1,245 @@
+/**
+ * The decision models of a package, compiled: what may be decided, by name, and what it takes.
+ *
+ * D1 Models that refer to each other are compiled together. A model with faults is compiled as far as it goes: what
+ *    cannot be computed is null. Whoever has findings of severity `error` does not use it.
+ * D2 Data never throws. Where the rules say that there is no result the value is null, with a problem that says why.
+ *    Only what costs too much, or calls itself too deep, ends an evaluation.
+ * D3 A decision is made at most once in one evaluation, and only when its value is asked for.
+ * D4 A file that was made for Camunda is read by Camunda's rules. If it is also valid by the standard, it has both readings:
+ *    native processes, which may have been written against it, keep the standard's.
+ *
+ * Source: OMG DMN 1.5, 10.4 (execution semantics).
+ */
+import type { Finding, Place } from '../../base/engine-error.ts';
+import { runAtOnce, type Steps } from '../../base/steps.ts';
+import type { PackageFile } from '../data/package-file.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
+import { Meter, type TurnBudget } from '../feel/budget.ts';
+import { deserialised } from '../feel/camunda/object-values.ts';
+import type { FeelType } from '../feel/compile/conformance.ts';
+import type { FeelValue } from '../feel/runtime.ts';
+import { checkTexts } from './check-texts.ts';
+import type { Callable } from './compile/elements.ts';
+import { compileModels, type CompiledModels } from './compile/models.ts';
+import { faulty } from './compile/typed.ts';
+import type { NeededInput } from './decision-inputs.ts';
+import { DecisionRun, type DecisionProblem, type DecisionStep } from './decision-run.ts';
+import { Environment, type InputLookup } from './environment.ts';
+import type { DmnModel } from './model.ts';
+import { readDmn } from './read/read-dmn.ts';
+import type { Element } from './requirement-graph.ts';
+import { shapeOf, type ResultShape } from './result-rows.ts';
+import { TypeFault } from './types/item-conformance.ts';
+import { readInput } from './types/read-input.ts';
+
+export type { DecisionProblem } from './decision-run.ts';
+
+export interface CompiledDecisions {
+  readonly models: readonly DecisionModel[];
+  readonly findings: readonly Finding[];
+}
+
+export interface DecisionModel {
+  readonly file: string;
+  readonly id: string | null;
+  readonly namespace: string;
+  readonly name: string;
+  /** Decisions, decision services and knowledge models, in the order of the file. */
+  readonly decisions: readonly Decision[];
+  readonly source: DmnModel;
+}
+
+export interface Decision {
+  readonly kind: 'decision' | 'decision-service' | 'knowledge-model';
+  /** Null: it has none. */
+  readonly id: string | null;
+  readonly name: string;
+  readonly place: Place;
+  /**
+   * What it needs from outside, also through other decisions: of a decision input data, of a service its input data and
+   * input decisions, of a knowledge model its parameters. What comes from an imported model is in a context by the
+   * import's name.
+   */
+  readonly inputs: readonly NeededInput[];
+  readonly resultType: FeelType;
+  readonly shape: ResultShape;
+  readonly versionTag: string | null;
+  /** The same decision by Camunda's rules, where this is the standard's reading of a Camunda file (D4). */
+  readonly byCamunda?: Decision;
+  /** All models that were compiled with it. */
+  readonly sources: readonly DmnModel[];
+  /**
+   * What is undefined is null.
+   * @param steps gets the first steps of the evaluation, also if it throws
+   * @throws FeelEvaluationError, TurnBudgetError
+   */
+  readonly evaluate: (lookup: InputLookup, turn: TurnBudget, steps?: DecisionStep[]) => DecisionResult;
+}
+
+export interface DecisionResult {
+  readonly value: FeelValue;
+  /** A bounded number of them. */
+  readonly problems: readonly DecisionProblem[];
+}
+
+/** Compiles the decision models of a package; they may import each other by namespace. Never throws for what is in them. */
+export function compileDecisions(
+  files: readonly PackageFile[],
+  edition: Edition = CURRENT_EDITION,
+): CompiledDecisions {
+  return runAtOnce(decisionSteps(files, edition, Infinity));
+}
+
+/** @param maxExpressionLength of all expressions of one file together */
+export function* decisionSteps(
+  files: readonly PackageFile[],
+  edition: Edition,
+  maxExpressionLength: number,
+  isOpen = false,
+): Steps<CompiledDecisions> {
+  const byDialect = yield* compileFiles(
+    files,
+    hasBehaviour({ edition }, 'camunda-feel'),
+    maxExpressionLength,
+    hasBehaviour({ edition }, 'long-expressions'),
+    isOpen,
+  );
+  const marked = byDialect.sources.filter(({ dialect }) => dialect !== 'standard');
+  if (marked.length === 0) return { models: byDialect.models, findings: byDialect.findings };
+  const byStandard = yield* compileFiles(files, false, maxExpressionLength, true, isOpen);
+  const faulty = new Set(byStandard.findings.filter(isError).map(({ place }) => place.file));
+  // A fault of an imported file is one of the importer too.
+  const valid = marked.filter(({ file, imports }) =>
+    imports.length === 0 ? !faulty.has(file) : faulty.size === 0,
+  );
+  const twice = new Set<string | undefined>(valid.map(({ file }) => file));
+  const findings = [
+    ...byDialect.findings.filter((finding) => !twice.has(finding.place.file) || isError(finding)),
+    ...byStandard.findings.filter(({ place }) => twice.has(place.file)),
+  ];
+  const models = byDialect.models.map((model) => {
+    const standard = twice.has(model.file)
+      ? byStandard.models.find(({ file }) => file === model.file)
+      : undefined;
+    return standard === undefined ? model : withBothReadings(standard, model);
+  });
+  return { models, findings };
+}
+
+function isError({ severity }: Finding): boolean {
+  return severity === 'error';
+}
+
+/** Both have the same decisions, in the order of the file. */
+function withBothReadings(standard: DecisionModel, camunda: DecisionModel): DecisionModel {
+  const decisions = standard.decisions.map((decision, index) => ({
+    byCamunda: camunda.decisions[index] ?? decision,
+    ...decision,
+  }));
+  return { ...standard, decisions };
+}
+
+function* compileFiles(
+  files: readonly PackageFile[],
+  allowsDialects: boolean,
+  maxExpressionLength: number,
+  allowsLong = true,
+  isOpen = false,
+): Steps<CompiledDecisions & { readonly sources: readonly DmnModel[] }> {
+  const findings: Finding[] = [];
+  const sources: DmnModel[] = [];
+  for (const { path, content } of files) {
+    yield;
+    const reading = readDmn(path, content, allowsDialects, maxExpressionLength, allowsLong, isOpen);
+    findings.push(...reading.findings);
+    if (reading.model !== null) sources.push(reading.model);
+  }
+  const compiled = yield* compileModels(sources);
+  findings.push(...compiled.findings, ...(yield* checkTexts(compiled.texts)));
+  return { models: sources.map((model) => decisionModelOf(model, compiled, sources)), findings, sources };
+}
+
+function decisionModelOf(
+  model: DmnModel,
+  compiled: CompiledModels,
+  sources: readonly DmnModel[],
+): DecisionModel {
+  const { file, id, namespace, name } = model;
+  const decisions = compiled.elements
+    .filter((element) => element.model === model)
+    .flatMap((element) => decisionOf(element, compiled, sources) ?? []);
+  return { file, id, namespace, name, decisions: decisions.toSorted(byPlace), source: model };
+}
+
+function byPlace({ place: one }: Decision, { place: other }: Decision): number {
+  return (one.line ?? 0) - (other.line ?? 0) || (one.column ?? 0) - (other.column ?? 0);
+}
+
+const kinds = { decision: 'decision', knowledge: 'knowledge-model', service: 'decision-service' } as const;
+
+/** Null: it is nothing that decides. */
+function decisionOf(
+  element: Element,
+  { known, inputs }: CompiledModels,
+  sources: readonly DmnModel[],
+): Decision | null {
+  const compiled = known(element);
+  if (element.kind === 'input' || compiled === undefined) return null;
+  const { id, name, place } = element.node;
+  const { callable, type } = compiled;
+  const decide = callable === null ? ofElement(element, known) : ofCall(callable, place);
+  return {
+    kind: kinds[element.kind],
+    id,
+    name,
+    place,
+    inputs: callable === null ? inputs.inputsOf(element) : callable.parameters.map(neededBy),
+    resultType: (callable?.result ?? type).feelType,
+    shape: element.kind === 'decision' ? shapeOf(element.node) : { names: [name], rows: 'one' },
+    versionTag: element.kind === 'decision' ? element.node.versionTag : null,
+    sources,
+    evaluate: (lookup, turn, steps) => evaluate(decide, lookup, turn, steps),
+  };
+}
+
+function neededBy({ name, type }: Callable['parameters'][number]): NeededInput {
+  return { name, type: type.feelType };
+}
+
+type Decide = (lookup: InputLookup, run: DecisionRun) => FeelValue;
+
+function evaluate(
+  decide: Decide,
+  lookup: InputLookup,
+  turn: TurnBudget,
+  steps?: DecisionStep[],
+): DecisionResult {
+  const meter = new Meter(turn);
+  const run = new DecisionRun(meter);
+  run.steps = steps;
+  try {
+    const value = decide((name) => deserialised(lookup(name), run.meter), run);
+    return { value, problems: run.problems.all };
+  } finally {
+    meter.end();
+  }
+}
+
+function ofElement(element: Element, known: CompiledModels['known']): Decide {
+  return (lookup, run) => new Environment(run, (one) => known(one)?.compute, lookup).valueOfOwn(element);
+}
+
+/** An argument that is not of its type leaves the function without a result. */
+function ofCall({ fn, parameters }: Callable, place: Place): Decide {
+  return (lookup, run) => {
+    const args = parameters.map(({ name, type }) => readInput(lookup(name) ?? null, type, run));
+    const values: FeelValue[] = [];
+    for (const [index, value] of args.entries()) {
+      if (value instanceof TypeFault)
+        faulty(value, `the input "${parameters[index]?.name ?? ''}"`, place, { run });
+      else values.push(value);
+    }
+    return values.length === args.length ? fn.invoke(values, run) : null;
+  };
+}

@@ -1,0 +1,56 @@
+/** Finds parts of a decision model as it was read: what an evaluation has recorded by its place, and all its texts. */
+import type { Place } from '../../base/engine-error.ts';
+import type { BoxedExpression, DmnModel } from './model.ts';
+
+/** Names a boxed expression within its package. */
+export function placeKey({ file = '', line = 0, column = 0 }: Place): string {
+  return `${file}:${line}:${column}`;
+}
+
+/** Every object below the root. The walk goes by shape, so that no kind of expression can be forgotten. */
+function* objectsIn(root: object): Generator<object> {
+  const open: unknown[] = [root];
+  while (open.length > 0) {
+    const node = open.pop();
+    if (typeof node !== 'object' || node === null) continue;
+    yield node;
+    for (const [key, inner] of Object.entries(node)) if (key !== 'place') open.push(inner);
+  }
+}
+
+export interface NamedLogic {
+  /** Of the decision or knowledge model that it is part of. */
+  readonly name: string;
+  readonly logic: BoxedExpression;
+}
+
+const logics = new WeakMap<DmnModel, ReadonlyMap<string, NamedLogic>>();
+
+/** The logic of each decision, and each table wherever it is, by `placeKey`. */
+export function logicsOf(model: DmnModel): ReadonlyMap<string, NamedLogic> {
+  const known = logics.get(model);
+  if (known !== undefined) return known;
+  const found = new Map<string, NamedLogic>();
+  for (const { name, logic: whole } of [...model.decisions, ...model.knowledgeModels]) {
+    for (const node of whole === null ? [] : objectsIn(whole)) {
+      const logic = node as BoxedExpression;
+      if (logic === whole || logic.kind === 'decision-table')
+        found.set(placeKey(logic.place), { name, logic });
+    }
+  }
+  logics.set(model, found);
+  return found;
+}
+
+const texts = new WeakMap<readonly DmnModel[], string>();
+
+/** All expressions of the models as one text, in lower case and without blanks. */
+export function expressionText(models: readonly DmnModel[]): string {
+  const known = texts.get(models);
+  if (known !== undefined) return known;
+  const all = new Set<unknown>();
+  for (const node of objectsIn(models)) if ('placeAt' in node && 'text' in node) all.add(node.text);
+  const text = [...all].join(';').toLowerCase().replace(/\s+/g, '');
+  texts.set(models, text);
+  return text;
+}

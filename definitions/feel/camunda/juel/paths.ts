@@ -1,0 +1,96 @@
+/**
+ * Variables, properties and elements.
+ *
+ * P1 JUEL counts elements from 0, FEEL from 1.
+ * P2 What stands in a filter's brackets sees the properties of the elements first. So only literals stand there.
+ * P3 Whether a computed index is a position or a name depends on the data, as in JUEL.
+ */
+import { shown } from '../../../data/xml/shown.ts';
+import { JuelFault } from './fault.ts';
+import {
+  atLeast,
+  called,
+  type FeelKind,
+  type FeelText,
+  isFeelName,
+  levels,
+  ofLiteral,
+  quoted,
+  written,
+} from './feel-text.ts';
+
+/** What the engines of this dialect count for a loop. */
+const counters: ReadonlySet<string> = new Set([
+  'loopCounter',
+  'nrOfInstances',
+  'nrOfActiveInstances',
+  'nrOfCompletedInstances',
+]);
+
+/** FEEL for variables and paths of the source, by their text there: `execution.processBusinessKey`. */
+export type Replacements = ReadonlyMap<string, string>;
+
+/** A variable. @throws JuelFault for a name that FEEL reads otherwise */
+export function variable(name: string, offset: number, replacements: Replacements): FeelText {
+  const kind: FeelKind = counters.has(name) ? 'number' : 'unknown';
+  const replaced = replacement(name, offset, replacements);
+  if (replaced !== null) return { ...replaced, kind };
+  if (!isFeelName(name)) {
+    const message = `FEEL reads the name ${shown(name)} otherwise; give the variable a name of letters, digits and _`;
+    throw new JuelFault('name', message, offset);
+  }
+  return written(offset, [name], { kind, isPlain: true, path: name });
+}
+
+/** `base.name`, also for names that FEEL would read otherwise. */
+export function property(base: FeelText, name: string, offset: number, replacements: Replacements): FeelText {
+  const path = base.path === null ? null : `${base.path}.${name}`;
+  const replaced = path === null ? null : replacement(path, offset, replacements);
+  if (replaced !== null) return replaced;
+  if (!isFeelName(name)) return called(offset, 'get value', [base, quoted(name)]);
+  const named = written(offset, [`.${name}`]);
+  const pieces = [...atLeast(levels.primary, base).pieces, ...named.pieces];
+  return { ...named, pieces, isPlain: base.isPlain, path };
+}
+
+function replacement(path: string, offset: number, replacements: Replacements): FeelText | null {
+  const feel = replacements.get(path);
+  if (feel === undefined) return null;
+  if (isFeelName(feel)) return written(offset, [feel], { isPlain: true, path });
+  return { ...written(offset, [`(${feel})`]), path };
+}
+
+/** `base[index]`. @throws JuelFault for an index that no list and no context has */
+export function element(
+  base: FeelText,
+  index: FeelText,
+  offset: number,
+  replacements: Replacements,
+): FeelText {
+  const { kind, literal } = index;
+  if (kind === 'boolean' || kind === 'null') {
+    const message = 'an index is a number, or the name of a property; write one of them';
+    throw new JuelFault('coercion', message, index.offset);
+  }
+  if (literal === null) return computedElement(base, index, offset);
+  if (kind === 'string') {
+    if (/^\d+$/.test(literal)) return ofLiteral(computedElement(base, index, offset));
+    // Whether `'0.5'` is a key or a wrong position depends on the data.
+    if (/^[+-]?[\d.]+$/.test(literal)) return computedElement(base, index, offset);
+    return property(base, literal, index.offset, replacements);
+  }
+  if (!/^\d{1,9}$/.test(literal)) {
+    const message = 'an index is a whole number from 0; write one';
+    throw new JuelFault('coercion', message, index.offset);
+  }
+  const position = written(index.offset, [String(Number(literal) + 1)]);
+  return written(offset, [atLeast(levels.primary, base), '[', position, ']']);
+}
+
+function computedElement(base: FeelText, index: FeelText, offset: number): FeelText {
+  if (index.level === levels.negation) {
+    const message = 'JUEL counts elements from 0 and finds none below it; write a whole number from 0';
+    throw new JuelFault('coercion', message, index.offset);
+  }
+  return called(offset, 'juelElement', [base, index]);
+}

@@ -1,0 +1,289 @@
+/**
+ * BPMN 2.0 XML to checked, immutable process models; and documents of other notations that say the same.
+ *
+ * P1 It never throws for bad input: every fault is a finding with a code, one sentence, and a place.
+ * P2 It reports all faults of a file. Only a file that is not XML ends at its first few.
+ * P3 A file with one error yields no process: a package is deployed whole or not at all.
+ * P4 Whatever yields a process holds nothing that would be ignored (check/structure.ts, check/q.ts).
+ */
+import { deepFreeze } from '../../../base/deep-freeze.ts';
+import type { Finding } from '../../../base/engine-error.ts';
+import { runAtOnce, type Steps } from '../../../base/steps.ts';
+import { attributeOf, type XmlDocument, type XmlElement } from '../../data/xml/document.ts';
+import { comparePlaces } from '../../data/xml/file-report.ts';
+import { shown } from '../../data/xml/shown.ts';
+import { DecisionDirectory } from '../../dmn/decision-directory.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../edition.ts';
+import type { FeelDialect } from '../../feel.ts';
+import type { ModelExpression } from '../../model/expression-use.ts';
+import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
+import type { PackageFile } from '../../model/package-model.ts';
+import { checkGraph } from '../../notations/bpmn/check/graph.ts';
+import { isDocumentation, StructureCheck } from '../../notations/bpmn/check/structure.ts';
+import { Expressions } from '../../notations/bpmn/expressions.ts';
+import { buildGraph, type GraphDraft } from '../../notations/bpmn/graph.ts';
+import { withImplied } from '../../notations/bpmn/implied.ts';
+import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
+import { bpmnXmlSteps } from '../../notations/bpmn/read/bpmn-xml.ts';
+import {
+  bpmnChildren,
+  booleanOf,
+  label,
+  nameOf,
+  placeOf,
+  type ReadContext,
+} from '../../notations/bpmn/read/context.ts';
+import { readRoutes } from '../../notations/bpmn/read/coverage.ts';
+import { readScopeVariables } from '../../notations/bpmn/read/data.ts';
+import { readNode } from '../../notations/bpmn/read/nodes.ts';
+import { Report } from '../../notations/bpmn/report.ts';
+import type { RequiredVariables } from '../../notations/bpmn/required-variables.ts';
+import { eventSubProcessesOf, scopeStartOf } from '../../notations/bpmn/scope-start.ts';
+import { withSharedParts } from '../../notations/bpmn/shared-parts.ts';
+import { semanticsOf } from '../../notations/bpmn/vendor-semantics.ts';
+import { TemplateDirectory } from '../../notations/templates/template-directory.ts';
+import { processSetting, versionTagOf } from '../../vendors/called-versions.ts';
+import { withCamunda7Facts } from '../../vendors/camunda7/facts.ts';
+import type { ChannelRequest } from '../../vendors/dialect-context.ts';
+import { feelDialectOf } from '../../vendors/feel-dialect.ts';
+import { timerDialectOf } from '../../vendors/made-for.ts';
+import { translateDialects, type TranslateOptions } from '../../vendors/translate.ts';
+
+export interface BpmnResult {
+  /** Empty when any finding is an error. */
+  readonly processes: readonly ProcessDefinition[];
+  /** In the order of the file. */
+  readonly findings: readonly Finding[];
+  /** Of the processes, with their places. */
+  readonly expressions: readonly ModelExpression[];
+  /** Channels that the file uses by the names of messages, topics and job types, without declaring them. */
+  readonly channelRequests: readonly ChannelRequest[];
+}
+
+export interface BpmnOptions extends TranslateOptions {
+  /** Those of the package. Default: it has none. */
+  readonly decisions?: DecisionDirectory;
+  /** Default: it may have any. */
+  readonly templates?: TemplateDirectory;
+  readonly isOriginalFormat?: boolean;
+  /** Of all expressions of the file together. Default: no limit. */
+  readonly maxExpressionLength?: number;
+}
+
+/** Compiles one BPMN file of a package. */
+export function compileBpmn(file: PackageFile, options: BpmnOptions = {}): BpmnResult {
+  return runAtOnce(bpmnSteps(file, options));
+}
+
+export function* bpmnSteps(
+  file: PackageFile,
+  {
+    decisions = DecisionDirectory.empty,
+    maxExpressionLength = Infinity,
+    templates,
+    isOriginalFormat,
+    ...allowed
+  }: BpmnOptions,
+): Steps<BpmnResult> {
+  const xml = yield* bpmnXmlSteps(file);
+  if (xml.document === null) {
+    return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
+  }
+  yield;
+  const { document, channelRequests, findings, isCamunda7, required } = translateDialects(
+    xml.document,
+    allowed,
+  );
+  const { edition = CURRENT_EDITION } = allowed;
+  const dialect = hasBehaviour(allowed, 'camunda-feel')
+    ? feelDialectOf(xml.document.root, edition)
+    : 'standard';
+  yield;
+  const result = yield* documentSteps(document, findings, {
+    decisions,
+    edition,
+    dialect,
+    required,
+    isCamunda7: isCamunda7 && hasBehaviour(allowed, 'camunda7-readings'),
+    maxExpressionLength,
+    templates,
+    isOriginalFormat,
+  });
+  const processes = withCamunda7Facts(result.processes, xml.document.root, isCamunda7);
+  return { ...result, processes, channelRequests };
+}
+
+/** Compiles a document, whatever notation it was made from; `found` is what was found in the file so far. */
+export function compileDocument(
+  document: XmlDocument,
+  found: readonly Finding[],
+  decisions: DecisionDirectory,
+  edition: Edition = CURRENT_EDITION,
+  templates?: TemplateDirectory,
+): BpmnResult {
+  const options = {
+    decisions,
+    edition,
+    templates,
+    dialect: 'standard',
+    maxExpressionLength: Infinity,
+  } as const;
+  return runAtOnce(documentSteps(document, found, options));
+}
+
+interface DocumentOptions {
+  readonly decisions: DecisionDirectory;
+  readonly edition: Edition;
+  readonly dialect: FeelDialect;
+  readonly required?: RequiredVariables;
+  readonly isCamunda7?: boolean;
+  readonly templates?: TemplateDirectory | undefined;
+  readonly isOriginalFormat?: boolean | undefined;
+  readonly maxExpressionLength: number;
+}
+
+function* documentSteps(
+  document: XmlDocument,
+  found: readonly Finding[],
+  {
+    dialect,
+    required,
+    maxExpressionLength,
+    templates = TemplateDirectory.unknown,
+    isOriginalFormat = false,
+    ...options
+  }: DocumentOptions,
+): Steps<BpmnResult> {
+  const report = new Report(document);
+  const expressions = new Expressions(
+    document,
+    report,
+    dialect,
+    required,
+    maxExpressionLength,
+    hasBehaviour(options, 'long-expressions'),
+  );
+  const compiled = yield* compileRoot({
+    document,
+    report,
+    expressions,
+    templates,
+    isOriginalFormat,
+    ...options,
+  });
+  const findings = inOrder(found, report.findings);
+  return findings.some(({ severity }) => severity === 'error')
+    ? { processes: [], findings, expressions: [], channelRequests: [] }
+    : { processes: compiled, findings, expressions: expressions.placed, channelRequests: [] };
+}
+
+/** Of both lists, in the order of the file; what is not listed comes last. */
+function inOrder(found: readonly Finding[], reading: readonly Finding[]): readonly Finding[] {
+  if (found.length === 0) return reading;
+  const all = [...found, ...reading];
+  const isRest = ({ code }: Finding): boolean => code === 'SUTRA.BPMN.TOO_MANY_FINDINGS';
+  const listed = all.filter((finding) => !isRest(finding));
+  return [...listed.toSorted((left, right) => comparePlaces(left.place, right.place)), ...all.filter(isRest)];
+}
+
+function* compileRoot(file: Omit<ReadContext, 'structure' | 'roots'>): Steps<readonly ProcessDefinition[]> {
+  const { document, report } = file;
+  const { root } = document;
+  if (root.namespace !== BPMN_NAMESPACE || root.localName !== 'definitions') {
+    const message = `the root element is ${shown(root.name)} of the namespace ${shown(root.namespace)}; it must be definitions of ${BPMN_NAMESPACE}`;
+    report.error('SUTRA.BPMN.ROOT_INVALID', root, message);
+    return [];
+  }
+  const structure = new StructureCheck(document, report, file.expressions.hasCamundaNames, file.isCamunda7);
+  structure.check(isDocumentation);
+  const timerDialect = timerDialectOf(document);
+  const context: ReadContext = { structure, timerDialect, roots: rootsById(root), ...file };
+  const processes = bpmnChildren(root, 'process');
+  if (processes.length === 0) {
+    report.error('SUTRA.BPMN.PROCESS_MISSING', root, 'the file has no process; add one or remove the file');
+  }
+  const compiled: ProcessDefinition[] = [];
+  for (const process of processes) {
+    yield;
+    const definition = yield* compileProcess({ process, ...context }, process);
+    if (definition !== null) compiled.push(definition);
+  }
+  return compiled;
+}
+
+function rootsById(root: XmlElement): ReadonlyMap<string, XmlElement> {
+  const roots = new Map<string, XmlElement>();
+  for (const element of root.children) {
+    const id = element.namespace === BPMN_NAMESPACE ? attributeOf(element, 'id') : null;
+    if (id !== null && !roots.has(id)) {
+      roots.set(id, element);
+    }
+  }
+  return roots;
+}
+
+function* compileProcess(context: ReadContext, process: XmlElement): Steps<ProcessDefinition | null> {
+  const { report } = context;
+  if (isDocumentation(process)) {
+    const message = `${label(process)} has isExecutable="false" and is not compiled; set it to true to run it`;
+    report.warning('SUTRA.BPMN.PROCESS_NOT_EXECUTABLE', process, message);
+    return null;
+  }
+  booleanOf(context, process, 'isExecutable', true);
+  const id = attributeOf(process, 'id');
+  if (id === null) {
+    report.error('SUTRA.BPMN.ID_MISSING', process, 'the process has no id; give it one');
+  }
+  const graph = buildGraph(context, process, id ?? '');
+  const flows = yield* readFlows(context, graph);
+  const nodes = new Map<string, FlowNode>();
+  for (const draft of graph.nodes.values()) {
+    yield;
+    const node = readNode(context, draft, graph);
+    if (node !== null) {
+      nodes.set(node.id, deepFreeze(withSharedParts(node)));
+    }
+  }
+  yield* checkGraph(context, process, graph, nodes);
+  const variables = readScopeVariables(context, process);
+  const versionTag = versionTagOf(process);
+  const historyTimeToLive = processSetting(process, 'historyTimeToLive');
+  const definition: ProcessDefinition = {
+    id: graph.processId,
+    name: nameOf(process),
+    edition: context.edition,
+    ...(versionTag === null ? {} : { versionTag }),
+    ...(historyTimeToLive === null ? {} : { historyTimeToLive }),
+    place: Object.freeze(placeOf(context, process)),
+    nodes,
+    flows,
+    children: Object.freeze(graph.children),
+    start: Object.freeze(scopeStartOf(context, graph, graph.children)),
+    eventSubProcessIds: Object.freeze(eventSubProcessesOf(graph, graph.children)),
+    variables,
+    ...readRoutes(context, process, graph),
+    ...(graph.isAudited === true ? { isAudited: true } : {}),
+    ...(semanticsOf(process, 'camunda8Variables') === null ? {} : { hasCamunda8Variables: true }),
+    ...(semanticsOf(process, 'strictConditions') === null ? {} : { hasStrictConditions: true }),
+  };
+  return Object.freeze(withImplied(context, process, graph, definition));
+}
+
+function* readFlows(context: ReadContext, graph: GraphDraft): Steps<ReadonlyMap<string, SequenceFlow>> {
+  const flows = new Map<string, SequenceFlow>();
+  for (const { id, element, sourceId, targetId, condition } of graph.flows.values()) {
+    yield;
+    flows.set(
+      id,
+      deepFreeze({
+        id,
+        name: nameOf(element),
+        sourceId,
+        targetId,
+        condition: condition === null ? null : context.expressions.formal(condition),
+        place: placeOf(context, element),
+      }),
+    );
+  }
+  return flows;
+}

@@ -1,0 +1,156 @@
+/**
+ * From one notation to the other: what `sutra convert` does, without files.
+ *
+ * C1 Only what is without fault is converted, and what comes out is without fault: it was read back.
+ * C2 Decisions are not in the file; that their names are right is a matter of the package.
+ */
+import type { Finding } from '../../../base/engine-error.ts';
+import type { PackageFile } from '../../data/package-file.ts';
+import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
+import { shown } from '../../data/xml/shown.ts';
+import { DecisionDirectory } from '../../dmn/decision-directory.ts';
+import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
+import { SEMANTICS_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
+import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
+import { buildDocument } from '../../notations/flows/build/document.ts';
+import { readBpmn } from '../../notations/flows/convert/read-bpmn/read-bpmn.ts';
+import { writeBpmn } from '../../notations/flows/convert/write-bpmn.ts';
+import { writeYaml } from '../../notations/flows/convert/write-yaml.ts';
+import type { Flow } from '../../notations/flows/flow.ts';
+import { readFlow } from '../../notations/flows/read/read-flow.ts';
+import type { FlowCode } from '../../notations/flows/read/value.ts';
+import { translateDialects, type TranslateOptions } from '../../vendors/translate.ts';
+import { compileDocument } from './compile-bpmn.ts';
+import { compileFlowTree } from './compile-flow.ts';
+
+const ANY_DECISIONS = new DecisionDirectory([], false);
+/** What XML 1.0 has no way to write, not even as a reference. */
+const NOT_XML = /[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/u;
+
+export interface BpmnConversion {
+  /** Null exactly when a finding is an error. */
+  readonly text: string | null;
+  readonly findings: readonly Finding[];
+}
+
+/** A flow as the text of a BPMN file, without a diagram. */
+export function flowToBpmn(file: PackageFile): BpmnConversion {
+  const { flow, findings: read } = readFlow(file);
+  if (flow === null) return { text: null, findings: read };
+  const { findings } = compileFlowTree(flow, read, { decisions: ANY_DECISIONS });
+  if (hasError(findings)) return { text: null, findings };
+  const { root } = buildDocument(flow, []);
+  const unwritable = unwritableIn(root);
+  if (unwritable === null) return { text: writeBpmn(root), findings };
+  const message = `${shown(unwritable)} has a character that XML cannot carry; take it out`;
+  return { text: null, findings: [...findings, notConvertible(flow, message)] };
+}
+
+export interface FlowText {
+  /** Of the process. */
+  readonly id: string;
+  readonly text: string;
+}
+
+export interface FlowConversion {
+  /** One for each executable process; empty when a finding is an error. */
+  readonly flows: readonly FlowText[];
+  readonly findings: readonly Finding[];
+}
+
+/** The processes of a BPMN file, of a modeler's dialect too, as the texts of flows. */
+export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): FlowConversion {
+  const xml = readBpmnXml(file);
+  if (xml.document === null) return { flows: [], findings: xml.findings };
+  const { document, channelRequests, findings: found } = translateDialects(xml.document, allowed);
+  const compiled = compileDocument(document, found, ANY_DECISIONS);
+  if (hasError(compiled.findings)) return { flows: [], findings: compiled.findings };
+  const { flows, findings: noted } = readBpmn(document);
+  const requested = new Map(channelRequests.map((request) => [request.name, request]));
+  const needed = [...requested.values()].map(({ name, place }): Finding => {
+    const hasPriority = channelRequests.some(
+      (request) => request.name === name && request.hasPriority === true,
+    );
+    const how = hasPriority ? `, with task: { priority: "${PRIORITY_OF_HEADER}" }` : '';
+    const message = `the flow uses the channel ${shown(name)} by its name; declare it in channels.yaml${how}`;
+    return { code: NOTE, severity: 'warning', message, place };
+  });
+  const texts = flows.map((flow) => ({ flow, id: flow.id.text, text: writeYaml(flow) }));
+  const faults = texts.flatMap(({ flow, text }) => faultsOf(flow, text));
+  const findings = [
+    ...compiled.findings,
+    ...noted,
+    ...needed,
+    ...faults,
+    ...lostSemantics(document, document.root),
+  ];
+  return { flows: hasError(findings) ? [] : texts.map(({ id, text }) => ({ id, text })), findings };
+}
+
+const NOTE: FlowCode = 'SUTRA.FLOWS.CONVERSION_NOTE';
+const NOT_CONVERTIBLE: FlowCode = 'SUTRA.FLOWS.NOT_CONVERTIBLE';
+
+/** A flow cannot say what only other engines' files can. The number of retries it leaves to the channel. */
+function lostSemantics(document: XmlDocument, element: XmlElement): readonly Finding[] {
+  if (element.namespace !== SEMANTICS_NAMESPACE) {
+    return element.children.flatMap((child) => lostSemantics(document, child));
+  }
+  const place = document.placeOf(element);
+  switch (element.localName) {
+    case 'camunda8Variables':
+      return [];
+    case 'inlineForm': {
+      const message = 'a flow cannot hold a form; save it in forms/, and name it in the task instead';
+      return [{ code: NOT_CONVERTIBLE, severity: 'error', message, place }];
+    }
+    case 'strictConditions': {
+      const message =
+        'in the flow a condition that gives null is false; in this process it raises an incident';
+      return [{ code: NOTE, severity: 'warning', message, place }];
+    }
+    case 'jobRetries':
+    case 'errorMessage': {
+      const message = `the flow does not keep ${element.localName === 'jobRetries' ? 'these retries; set task: retries in channels.yaml' : 'this message'}`;
+      return [{ code: NOTE, severity: 'warning', message, place }];
+    }
+    default:
+      return [
+        { code: NOT_CONVERTIBLE, severity: 'error', message: 'a flow cannot express this extension', place },
+      ];
+  }
+}
+
+/** What a flow must not have although a process may, as an id that another step brings along. */
+function faultsOf(flow: Flow, text: string): readonly Finding[] {
+  const { flow: read, findings } = readFlow({
+    path: `${flow.id.text}.yaml`,
+    content: new TextEncoder().encode(text),
+  });
+  const all =
+    read === null ? findings : compileFlowTree(read, findings, { decisions: ANY_DECISIONS }).findings;
+  return all
+    .filter(({ severity }) => severity === 'error')
+    .map(({ message, place }) => {
+      const line = text.split('\n')[(place.line ?? 1) - 1]?.trim() ?? '';
+      return notConvertible(flow, `as a flow, ${shown(line)} would be refused: ${message}`);
+    });
+}
+
+function notConvertible(flow: Flow, message: string): Finding {
+  const place = { ...flow.place(), elementId: flow.id.text };
+  return { code: NOT_CONVERTIBLE, severity: 'error', message, place };
+}
+
+function hasError(findings: readonly Finding[]): boolean {
+  return findings.some(({ severity }) => severity === 'error');
+}
+
+function unwritableIn({ text, attributes, children }: XmlElement): string | null {
+  const own = [text, ...attributes.map(({ value }) => value)].find((each) => NOT_XML.test(each));
+  if (own !== undefined) return own;
+  for (const child of children) {
+    const found = unwritableIn(child);
+    if (found !== null) return found;
+  }
+  return null;
+}
