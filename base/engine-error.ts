@@ -33,6 +33,8 @@ export interface Finding {
   /** One sentence that names the value and the bound, and what to do. */
   readonly message: string;
   readonly place: Place;
+  /** Lint shows such a warning, but does not count it for its exit code. */
+  readonly isAdvice?: true;
 }
 
 export interface EngineErrorOptions {

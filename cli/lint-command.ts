@@ -27,9 +27,6 @@ const formats = {
 
 type Format = keyof typeof formats;
 
-/** Packages that passed under release 0.2.0 can get this warning, and their builds must not begin to fail. */
-const ADVICE = 'SUTRA.LINT.FAILURE_NOT_RETRIED';
-
 export function lintCommand(): Command {
   return new Command('lint')
     .description(
@@ -45,7 +42,7 @@ export function lintCommand(): Command {
 async function lint(targets: readonly string[], options: LintOptions): Promise<void> {
   const findings = await lintTargets(targets, operatorOf(options));
   process.stdout.write(`${formats[options.format](findings)}\n`);
-  const { errorCount, warningCount } = countFindings(findings.filter(({ code }) => code !== ADVICE));
+  const { errorCount, warningCount } = countFindings(findings.filter(({ isAdvice }) => isAdvice !== true));
   if (errorCount > 0 || warningCount > options.maxWarnings) process.exitCode = 1;
 }
 

@@ -82,7 +82,11 @@ export interface Settings {
   /** Absent: runs are kept for ever. */
   readonly run?: { readonly retentionMs: number; readonly idleRetentionMs: number };
   /** `retentionMs` is never less than that of instances. */
-  readonly history: { readonly retentionMs: number; readonly maxPayloadBytes: number };
+  readonly history: {
+    readonly retentionMs: number;
+    readonly maxPayloadBytes: number;
+    readonly keepsOldDecisionValues?: boolean;
+  };
   readonly deadLetter: { readonly maxCount: number; readonly retentionMs: number };
   /** Ceilings on messages that come before an instance waits for them. */
   readonly buffer: { readonly maxDurationMs: number; readonly maxCount: number; readonly maxPerKey: number };
@@ -135,6 +139,8 @@ export interface Settings {
     readonly translatesConnectors?: boolean;
     /** Absent or null: each piece of code has a topic of its own. */
     readonly codeTopic?: string | null;
+    /** If this is absent or null, uploads name no edition. */
+    readonly edition?: number | null;
   };
 }
 

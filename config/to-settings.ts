@@ -43,6 +43,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
     },
     history: {
       retentionMs: values['sutra.history.retention'] ?? values['sutra.instance.retention'],
+      keepsOldDecisionValues: values['sutra.history.old-decision-values'],
       maxPayloadBytes: values['sutra.history.max-payload-bytes'],
     },
     run: { retentionMs: values['sutra.run.retention'], idleRetentionMs: values['sutra.run.idle-retention'] },
@@ -102,6 +103,7 @@ function compatSettings(values: SettingValues): Settings['compat'] {
     usesTimeToLive: values['sutra.compat.history-time-to-live'],
     translatesScripts: values['sutra.compat.translate-scripts'],
     translatesConnectors: values['sutra.compat.translate-connectors'],
+    edition: values['sutra.compat.edition'],
     codeTopic: values['sutra.compat.code-topic'],
   };
 }

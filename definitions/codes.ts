@@ -169,6 +169,13 @@ export const definitionsCodes = {
     meaning: "A warning: the folder's name says otherwise than package.yaml.",
     remedy: 'Rename the folder; package.yaml is what holds.',
   },
+  'SUTRA.PACKAGE.MEANING_CHANGED': {
+    ...refused,
+    meaning:
+      'A warning: the package names no edition, and release 0.3.0 gave this element another, wrong meaning.',
+    remedy:
+      'Check the element and its workers. Then set `edition` in package.yaml, or `sutra.compat.edition` for uploads through a Camunda API.',
+  },
   'SUTRA.PACKAGE.PATH_UNSAFE': {
     ...refused,
     meaning: 'A file of the package would lie, or leads, outside of it.',

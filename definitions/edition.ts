@@ -9,19 +9,32 @@
  * under the edition before: as an error, or as the warning of `keptMeaning` at each place that would differ.
  */
 
-/** `format` is the database format that replicas must know before a deployment of the edition is stored. */
+/**
+ * A package can name the whole numbers. `stored` is the number in the deployment's row, which is also the database format
+ * that all replicas must know before the row is written.
+ */
 export const editions = {
-  1: { release: '0.1.0', format: 1 },
-  // Stored as 1. Where programs of the two releases contradict each other, a deployment keeps what it did last.
-  1.5: { release: '0.1.0, in a database that release 0.2.0 has run on', format: 1 },
-  2: { release: '0.2.0', format: 2 },
-  3: { release: '0.3.0', format: 3 },
+  1: { release: '0.1.0', stored: 1 },
+  // Where programs of the two releases contradict each other, a deployment keeps what it did last.
+  1.5: { release: '0.1.0, in a database that release 0.2.0 has run on', stored: 1 },
+  2: { release: '0.2.0', stored: 2 },
+  2.5: { release: '0.3.0 or later, in a database that replicas of 0.2.0 could still use', stored: 2 },
+  3: { release: '0.3.0', stored: 3 },
+  // This edition only corrects wrong results and adds keys. It refuses nothing that edition 3 accepts.
+  3.5: { release: '0.4.0, for a package that names no edition', stored: 4 },
+  4: { release: '0.4.0', stored: 4 },
 } as const;
 
 export type Edition = keyof typeof editions;
 
-/** The edition of new deployments. */
-export const CURRENT_EDITION: Edition = 3;
+/** The edition of a new deployment whose package names none. */
+export const CURRENT_EDITION: Edition = 3.5;
+
+/** The highest edition that a package can name. */
+export const NEWEST_EDITION: Edition = 4;
+
+/** A package that names no edition is told where its meaning differs from this edition's. */
+export const BASELINE_EDITION: Edition = 3;
 
 /** The edition of the packages that the engine generates for runs. They need nothing later, so release 0.2.0 serves them too. */
 export const GENERATED_EDITION: Edition = 2;
@@ -157,6 +170,11 @@ export const behaviours = {
     now: 'A Camunda 8 message goes to waiting instances first, and starts no process while an instance runs that the same correlation key started.',
     before: 'A message start event takes every message, and the waits in its module then get none.',
   },
+  'decision-values': {
+    since: 2.5,
+    now: 'The history keeps the inputs, matched rules and result of each decision.',
+    before: 'It keeps them only with `sutra.history.old-decision-values`.',
+  },
   'every-end-wins-a-race': {
     since: 3,
     now: 'In `parallel` with `any`, a branch that finishes at an `end` step cancels the other branches.',
@@ -285,6 +303,16 @@ export const behaviours = {
     now: '`listeners: ignore` keeps the listeners that the engine evaluates itself, and `ignore-unsupported` also those that a worker can run.',
     before: 'It drops all, and the second value is refused.',
   },
+  'named-edition': {
+    since: 3.5,
+    now: '`edition` in `package.yaml` names the edition of the package.',
+    before: 'It is refused.',
+  },
+  'new-findings-count': {
+    since: 4,
+    now: 'Findings that release 0.3.0 did not report count for the exit code of `sutra lint`, and some are errors.',
+    before: 'They are warnings that lint shows and does not count.',
+  },
 } as const satisfies Record<string, BehaviourRow>;
 
 export type Behaviour = keyof typeof behaviours;
@@ -297,10 +325,25 @@ export function hasBehaviour(
   return (holder?.edition ?? CURRENT_EDITION) >= behaviours[behaviour].since;
 }
 
+const KEPT_OPENING = 'an earlier release stored this package, so ';
+const KEPT_ENDING = '; deploy it under a new version to correct that';
+
 /** The warning for a place that a later edition reads differently. @param effect what happens there, without a full stop */
 export function keptMeaning(effect: string) {
-  const message = `an earlier release stored this package, so ${effect}; deploy it under a new version to correct that`;
+  const message = KEPT_OPENING + effect + KEPT_ENDING;
   return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message } as const;
+}
+
+/** Returns the effect that a warning of `keptMeaning` describes, or null for any other finding. */
+export function keptEffect({
+  code,
+  message,
+}: {
+  readonly code: string;
+  readonly message: string;
+}): string | null {
+  if (code !== 'SUTRA.DIALECT.EARLIER_EDITION') return null;
+  return message.replace(KEPT_OPENING, '').replace(KEPT_ENDING, '');
 }
 
 /** False: a newer release stored that number. */
@@ -308,12 +351,14 @@ export function isEdition(stored: number): stored is Edition {
   return Object.hasOwn(editions, stored);
 }
 
-export function formatOf(edition: Edition): (typeof editions)[Edition]['format'] {
-  return editions[edition].format;
+export function formatOf(edition: Edition): (typeof editions)[Edition]['stored'] {
+  return editions[edition].stored;
 }
 
-/** The newest edition that a database of that format may hold. */
-export function editionOfFormat(format: number): Edition {
-  const known = Object.keys(editions).map(Number).filter(isEdition).filter(Number.isInteger);
-  return known.findLast((edition) => formatOf(edition) <= format) ?? 1;
+/**
+ * Lists the earlier editions under which a new package may be stored in a database of this format, oldest first.
+ * Edition 1 is not among them, because it does not report where it differs.
+ */
+export function earlierEditions(format: number): readonly Edition[] {
+  return ([2.5, 3] as const).filter((edition) => formatOf(edition) >= format);
 }

@@ -69,6 +69,14 @@ export const apiRows = {
     meaning:
       'With `code-as-tasks`, the engine still sends the requests of HTTP connectors itself, as with `connectors: translate` in a package.',
   },
+  'sutra.compat.edition': {
+    kind: 'integer',
+    default: null,
+    min: 3,
+    max: 4,
+    meaning:
+      'The edition of new uploads through a Camunda API, as with `edition` in a package. Models that are deployed already keep theirs.',
+  },
   'sutra.compat.code-topic': {
     kind: 'text',
     default: null,

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { hasBehaviour, type Edition } from '../edition.ts';
+import { hasBehaviour, isEdition, NEWEST_EDITION, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
 import { channelNameFault } from '../notations/bpmn/q-values.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/reader.ts';
@@ -21,8 +21,7 @@ export const PACKAGE_FILE = 'package.yaml';
 export const SCENARIOS_FOLDER = 'scenarios';
 
 const labelNames = ['tenant', 'module', 'version'] as const;
-/** Safe in a URL, a file name and an address without escaping. */
-/** A tenant, a module or a version. */
+/** A tenant, a module or a version. It is safe in a URL, a file name and an address without escaping. */
 export const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
 export const LABEL_RULE =
   '1 to 63 letters, digits, ".", "_" or "-", with a letter or digit first and last, without "--"';
@@ -47,6 +46,8 @@ const yamlCodes: YamlCodes = {
 
 export interface IdentityReading {
   readonly identity: PackageIdentity | null;
+  /** The key `edition` of `package.yaml`. */
+  readonly namedEdition?: Edition | undefined;
   /** How the models of other engines are read. */
   readonly allowed: TranslateOptions;
   /** `deployed-with`: for files that were carried over, the ids of the deployments that they came with, by path. */
@@ -99,11 +100,17 @@ export function readIdentity(
 function readLabels(
   file: PackageFile,
   folderName: string | undefined,
-  edition: Edition | undefined,
+  storedEdition: Edition | undefined,
 ): IdentityReading {
   const yaml = new YamlFile(file, yamlCodes);
   const root = yaml.root('package.yaml');
-  const newer = newerKeys.flatMap(([key, behaviour]) => (hasBehaviour({ edition }, behaviour) ? key : []));
+  const mayNameEdition = hasBehaviour({ edition: storedEdition }, 'named-edition');
+  const namedEdition = mayNameEdition ? readEdition(root) : undefined;
+  const edition = namedEdition ?? storedEdition;
+  const newer: string[] = newerKeys.flatMap(([key, behaviour]) =>
+    hasBehaviour({ edition }, behaviour) ? key : [],
+  );
+  if (mayNameEdition) newer.push('edition');
   root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners', 'deployed-with', ...newer]);
   const declared = { searchable: readSearchable(root), retention: readRetention(root) };
   const channels = { environment: readEnvironmentNames(root), isOriginalFormat: readFormat(root) };
@@ -126,7 +133,7 @@ function readLabels(
     return undefined;
   });
   if (tenant === undefined || module === undefined || version === undefined || yaml.findings.length > 0) {
-    return { identity: null, allowed, deployedWith, findings: yaml.findings, ...channels };
+    return { identity: null, namedEdition, allowed, deployedWith, findings: yaml.findings, ...channels };
   }
   const named = folderName === undefined ? null : identityOfFolderName(folderName);
   const identity = { tenant, module, version };
@@ -134,7 +141,12 @@ function readLabels(
     const message = `the folder's name ${quoteText(folderName ?? '')} says otherwise than the labels, which hold`;
     yaml.note('warning', 'SUTRA.PACKAGE.LABEL_MISMATCH', message, labels?.offset ?? 0);
   }
-  return { identity, allowed, deployedWith, ...declared, findings: yaml.findings, ...channels };
+  return { identity, namedEdition, allowed, deployedWith, ...declared, findings: yaml.findings, ...channels };
+}
+
+function readEdition(root: YamlEntry | null): Edition | undefined {
+  const number = root?.integer('edition', 1, NEWEST_EDITION);
+  return number !== undefined && isEdition(number) ? number : undefined;
 }
 
 function readAllowed(root: YamlEntry | null, edition: Edition | undefined): TranslateOptions {

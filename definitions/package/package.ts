@@ -12,7 +12,7 @@ import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { checkUses } from '../checks/expressions/check-uses.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { decisionSteps } from '../dmn/decisions.ts';
-import { CURRENT_EDITION, hasBehaviour, type Edition } from '../edition.ts';
+import { CURRENT_EDITION, hasBehaviour, keptEffect, NEWEST_EDITION, type Edition } from '../edition.ts';
 import type { ModelExpression } from '../model/expression-use.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
@@ -48,7 +48,7 @@ export interface CompileOptions {
   readonly folderName?: string;
   /** Without them, task policies are not held against the operator's ceilings. */
   readonly ceilings?: TaskCeilings;
-  /** The edition of a stored deployment. Default: the current one. */
+  /** The edition of a stored deployment, unless its package names one. Default: the current one. */
   readonly edition?: Edition;
   /** Of all expressions of one BPMN or DMN file together. Default: no limit, as a stored package must always open. */
   readonly maxExpressionLength?: number;
@@ -86,10 +86,31 @@ export function* packageSteps(
   files: readonly PackageFile[],
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
-  const { edition = CURRENT_EDITION, maxExpressionLength = Infinity, isGenerated = false } = options;
+  const labels = readIdentity(files, options.folderName, options.edition);
+  const { namedEdition } = labels;
+  const edition = namedEdition ?? options.edition ?? CURRENT_EDITION;
+  const { model, findings } = yield* compileUnder(edition, files, labels, options);
+  if (namedEdition === undefined) return { model, findings };
+  return { model, findings: findings.map((finding) => asChosen(finding, namedEdition)) };
+}
+
+/** An author who names an earlier edition has chosen its meaning, so a warning about that meaning is only advice. */
+function asChosen(finding: Finding, edition: Edition): Finding {
+  const effect = keptEffect(finding);
+  if (effect === null) return finding;
+  const message = `the package names edition ${edition}, so ${effect}; edition ${NEWEST_EDITION} corrects that`;
+  return { ...finding, message, isAdvice: true };
+}
+
+function* compileUnder(
+  edition: Edition,
+  files: readonly PackageFile[],
+  labels: IdentityReading,
+  options: CompileOptions,
+): Steps<CompiledPackage> {
+  const { maxExpressionLength = Infinity, isGenerated = false } = options;
   const stores = readStores(files, edition);
   const layout = layOut(stores.others);
-  const labels = readIdentity(files, options.folderName, edition);
   const findings: Finding[] = [...layout.findings, ...labels.findings, ...stores.findings];
 
   const { channels: declared, ...reading } = channelsOf(layout.channels, labels, options.ceilings, edition);

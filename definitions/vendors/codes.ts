@@ -59,8 +59,8 @@ export const dialectCodes = {
     'Give it an implementation, or make it a plain event.',
   ),
   'SUTRA.DIALECT.EARLIER_EDITION': warning(
-    'An earlier release stored this package and read a part of it differently. The deployment keeps that meaning, because its instances and workers depend on it (a warning).',
-    'Change the version in package.yaml, or any byte of an uploaded file, and deploy again. New instances then run with the correction.',
+    'The package has an earlier edition, which reads a part of it differently. The deployment keeps that meaning, because its instances and workers depend on it (a warning).',
+    'Write `edition: 4` in package.yaml, or change any byte of an uploaded file, and deploy again. New instances then run with the correction.',
   ),
   'SUTRA.DIALECT.EXPRESSION_REFUSED': row(
     'An expression in the language of another engine has no translation into FEEL.',

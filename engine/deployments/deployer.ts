@@ -16,6 +16,7 @@ import type { PackageFile, PackageModel } from '../../definitions/model/package-
 import { listensAt } from '../../definitions/notations/channels/bind.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
+import { changedMeanings } from '../../definitions/package/changed-meanings.ts';
 import {
   packageIdOf,
   packageSteps,
@@ -108,7 +109,7 @@ export class Deployer {
       ...model.identity,
       id: model.deploymentId,
       files: model.files,
-      edition: Math.trunc(edition),
+      edition: formatOf(edition),
       searchable: model.searchable,
       storeTables,
       retention: model.retention,
@@ -160,14 +161,19 @@ export class Deployer {
     const isStoredAsSaved = await this.#isStoredAsSaved(files, folderName);
     const steps = isStoredAsSaved ? packageSteps : savedPackageSteps;
     const named = isStoredAsSaved ? files : withStandardPaths(files);
-    const { earlier, last } = await editionsToTry(database, packageIdOf(named, folderName ?? undefined));
+    const { earlier, last, isStored } = await editionsToTry(
+      database,
+      packageIdOf(named, folderName ?? undefined),
+    );
     const options = { ceilings, ...(folderName === null ? {} : { folderName }) };
     for (const edition of earlier) {
       const { model, findings } = await runInSlices(steps(files, { edition, ...options }));
       if (model !== null && !findings.some(({ code }) => code === 'SUTRA.DIALECT.EARLIER_EDITION'))
         return { model, findings, edition };
     }
-    return { edition: last, ...(await runInSlices(steps(files, { edition: last, ...options }))) };
+    const changed = isStored ? [] : await runInSlices(changedMeanings(files, options));
+    const { model, findings } = await runInSlices(steps(files, { edition: last, ...options }));
+    return { edition: last, model, findings: model === null ? findings : [...findings, ...changed] };
   }
 
   /** Files that were once stored without being renamed stay that deployment (Y2). */

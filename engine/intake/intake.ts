@@ -156,6 +156,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       remembered: new RowCache(),
       maxDeadLetters: options.settings.deadLetter.maxCount,
       bufferLimits: options.settings.buffer,
+      keepsOldDecisionValues: options.settings.history.keepsOldDecisionValues,
       costLimits: options.settings.feel,
       get maxRetries() {
         return options.settings.externalTask.maxRetries;

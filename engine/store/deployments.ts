@@ -319,12 +319,19 @@ export async function readStoreTables(
   return new Map(row?.tables);
 }
 
-/** Migrations that ran in one transaction have the same time. If 24 and 25 did not, release 0.2.0 has run on this database. */
+/**
+ * Reads the edition that a stored number stands for when the package names none (`definitions/edition.ts`).
+ * Migrations that ran in one transaction have the same time. If 24 and 25 did not, release 0.2.0 has run on this database.
+ */
 export const READ_DEPLOYMENT_EDITION: Statement = {
   name: 'read_deployment_edition',
   text: `
-SELECT CASE WHEN edition = 1 AND (SELECT count(DISTINCT applied_at) FROM schema_migration WHERE version IN (24, 25)) = 2
-  THEN 1.5 ELSE edition END::double precision AS edition
+SELECT CASE
+  WHEN edition = 1 AND (SELECT count(DISTINCT applied_at) FROM schema_migration WHERE version IN (24, 25)) = 2 THEN 1.5
+  WHEN edition = 2 AND writer_format IS NOT NULL THEN 2.5
+  WHEN edition = 4 THEN 3.5
+  ELSE edition
+END::double precision AS edition
 FROM deployment
 WHERE id = $1::text`,
 };

@@ -63,6 +63,7 @@ import * as erasure from './migrations/0037-erasure.ts';
 import * as instanceOutcomes from './migrations/0038-instance-outcomes.ts';
 import * as dataStores from './migrations/0039-data-stores.ts';
 import * as brokerWaiting from './migrations/0040-broker-waiting.ts';
+import * as format4 from './migrations/0041-format-4.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -113,6 +114,7 @@ export const migrations: readonly Migration[] = [
   instanceOutcomes,
   dataStores,
   brokerWaiting,
+  format4,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

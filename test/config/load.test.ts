@@ -90,7 +90,7 @@ describe('settings from their sources', () => {
         retentionSweepIntervalMs: 3_600_000,
         maxRetentionMs: 31_536_000_000,
       },
-      history: { retentionMs: 604_800_000, maxPayloadBytes: 16_384 },
+      history: { retentionMs: 604_800_000, maxPayloadBytes: 16_384, keepsOldDecisionValues: false },
       deadLetter: { maxCount: 10_000, retentionMs: 2_592_000_000 },
       buffer: { maxDurationMs: 2_592_000_000, maxCount: 100_000, maxPerKey: 1000 },
       intake: { maxInFlight: 10_000, maxWaitMs: 2_000 },
@@ -123,6 +123,7 @@ describe('settings from their sources', () => {
         translatesScripts: false,
         translatesConnectors: false,
         codeTopic: null,
+        edition: null,
       },
     });
     assert.deepEqual(

@@ -20,7 +20,7 @@ for (const target of testDatabases()) {
 
     it('is what the migrations are said to make', async () => {
       const found = await describeSchema(database);
-      if (isUpdate && target.name === 'embedded') await writeFile(DUMP, found);
+      if (isUpdate && target.name === testDatabases()[0].name) await writeFile(DUMP, found);
       assert.equal(found, await readFile(DUMP, 'utf8'));
     });
   });

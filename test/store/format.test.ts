@@ -16,7 +16,7 @@ for (const target of testDatabases())
     it('is the newest in a new database, which gets no trigger', async (t) => {
       const database = await target.open();
       t.after(() => database.close());
-      assert.equal(await readFormat(database), 3);
+      assert.equal(await readFormat(database), 4);
       assert.deepEqual(await database.knex('pg_trigger').where({ tgname: 'check_format' }), []);
     });
 
@@ -59,10 +59,10 @@ for (const target of testDatabases())
 
     it('keeps an engine from starting if it is newer than the engine knows', async () => {
       const database = await target.open();
-      await setFormat(database, 4);
+      await setFormat(database, 5);
       await assert.rejects(TestEngine.start({ database }), {
         code: 'SUTRA.STORE.FORMAT_UNKNOWN',
-        message: /has format 4; this engine knows none after 3/,
+        message: /has format 5; this engine knows none after 4/,
       });
     });
   });
@@ -83,7 +83,7 @@ for (const target of postgresqlOnly())
         engines.push(await TestEngine.start({ database: await store.open() }));
         assert.deepEqual(
           (await listReplicas(database)).map(({ format }) => format),
-          [3, 3],
+          [4, 4],
         );
         await setFormat(database, 2);
         await raise();
@@ -116,10 +116,10 @@ for (const target of postgresqlOnly())
       const engine = await TestEngine.start({ database: await store.open(), log });
       t.after(() => engine.engine.stop());
       await engine.deploy(simpleOrder());
-      await database.knex.raw("SELECT guard_writes(4, '{instance}')");
+      await database.knex.raw("SELECT guard_writes(5, '{instance}')");
       assert.equal((await engine.post('/channels/orders', {})).status, 202);
-      await setFormat(database, 4);
-      await assert.rejects(database.knex('instance').delete(), /may no longer write: it knows format 3/);
+      await setFormat(database, 5);
+      await assert.rejects(database.knex('instance').delete(), /may no longer write: it knows format 4/);
       await eventually(() => log.lines.some((line) => line.includes('lifecycle.stopped')));
       assert.ok(log.lines.some((line) => line.includes('database.format-unknown')));
     });

@@ -2,12 +2,23 @@
 import { behaviours, editions, type BehaviourRow } from '../../definitions/edition.ts';
 import { GENERATED, line } from './markdown.ts';
 
-const INTRODUCTION = `A deployment keeps the _edition_ of the release that first stored it: the rules by which its files are read, and by which
-its workers and senders are answered. An upgrade therefore does not change what a deployed package means. A correction of a plainly
-wrong result applies to all editions, and is not listed here.
+const INTRODUCTION = `An _edition_ is the set of rules by which a package's files are read, and by which its workers and senders are answered.
+Name one in \`package.yaml\`, and no upgrade of the engine changes what the package means:
 
-Deploying the same bytes again keeps the edition. To get the current one, change the package's version or any other byte, and deploy
-it. Check its workers against the tables below first. Running instances stay on their deployment until you migrate them.
+\`\`\`yaml
+edition: 4
+\`\`\`
+
+| the package has | it gets |
+| --- | --- |
+| \`edition: 4\`, as \`sutra create\` writes it | All corrections, and the stricter checks of release 0.4.0. |
+| \`edition: 3\`, or a lower whole number | The meaning of that edition, including the wrong results that later editions correct. |
+| no \`edition\` | Edition 3 with the corrections of wrong results. \`SUTRA.PACKAGE.MEANING_CHANGED\` names each element that they change. |
+
+For uploads through a Camunda API, \`sutra.compat.edition\` takes the place of the key.
+
+A deployment keeps the edition under which it was first stored, also when the same bytes are deployed again. To move on, set \`edition\`
+and deploy. Check the package's workers against the tables below first. Running instances stay on their deployment until you migrate them.
 
 The warning \`SUTRA.DIALECT.EARLIER_EDITION\` marks places in a model that the current edition reads differently.
 \`GET /sutra/deployments/{id}/findings\` lists them.

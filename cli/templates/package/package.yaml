@@ -1,3 +1,4 @@
+edition: 4
 labels:
   tenant: 'my-tenant'
   module: 'my-package'

@@ -33,8 +33,8 @@ export function formatFindings(
 
 /** Shape: docs/reference/lint.md. A finding has its remedy, or null. */
 export function formatFindingsJson(findings: readonly Finding[], codes: CodeTable): string {
-  const listed = findings.map(({ code, severity, message, place }) => {
-    return { code, severity, message, remedy: remedyOf(code, codes, place), place };
+  const listed = findings.map(({ code, severity, message, place, isAdvice }) => {
+    return { code, severity, message, remedy: remedyOf(code, codes, place), place, isAdvice };
   });
   return JSON.stringify({ ...countFindings(findings), findings: listed }, null, 2);
 }

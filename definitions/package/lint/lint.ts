@@ -1,7 +1,10 @@
 /** All checks of a deployment, and those of lint alone, for an author at a terminal: findings in the order of the files. */
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
+import { runAtOnce } from '../../../base/steps.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import type { PackageFile } from '../../model/package-model.ts';
+import { markNewCodes } from '../../new-findings.ts';
+import { changedMeanings } from '../changed-meanings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
 import type { CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
@@ -28,10 +31,12 @@ export function lintFiles(
   { operator, ...options }: LintOptions & CompileOptions = {},
 ): readonly Finding[] {
   const ceilings = operator === undefined ? {} : { ceilings: operator };
+  const changed = options.edition === undefined ? runAtOnce(changedMeanings(files, options)) : [];
   const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings });
   if (model === null) return sortFindings(findings);
   const ofModel = lintModel(model, { operator: operator ?? null });
-  return sortFindings([...findings, ...ofModel, ...readScenarios(files, model).findings]);
+  const all = [...findings, ...changed, ...ofModel, ...readScenarios(files, model).findings];
+  return sortFindings(markNewCodes(model, all));
 }
 
 /** By file, line, column and code; what has no file comes first. */

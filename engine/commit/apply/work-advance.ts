@@ -24,6 +24,7 @@ import type { TurnTime } from './turn-time.ts';
 export interface AdvanceState extends MigrationState {
   readonly time: TurnTime;
   readonly costLimits: CostLimits;
+  readonly keepsOldDecisionValues?: boolean | undefined;
   readonly calls: CallTargets;
 }
 
@@ -42,6 +43,7 @@ class TurnContext implements AdvanceContext {
   readonly instanceId: string;
   readonly deploymentId: string;
   readonly costLimits: CostLimits;
+  readonly keepsOldDecisionValues: boolean | undefined;
   readonly maxInstanceBytes = heapLimits.instanceBytes;
   readonly channels: AdvanceContext['channels'];
   readonly calls: CallTargets;
@@ -53,6 +55,7 @@ class TurnContext implements AdvanceContext {
     this.instanceId = origin.id;
     this.deploymentId = origin.deploymentId;
     this.costLimits = state.costLimits;
+    this.keepsOldDecisionValues = state.keepsOldDecisionValues;
     this.channels = state.calls.channelsOf(origin.deploymentId);
     this.calls = state.calls;
     this.records = records.reader(origin.tenant);

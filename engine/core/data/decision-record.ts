@@ -9,6 +9,7 @@ import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import { expressionText } from '../../../definitions/dmn/model-parts.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import { FeelFunction, FeelRange, type FeelValue } from '../../../definitions/feel/runtime.ts';
 import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
@@ -40,6 +41,11 @@ export interface MadeDecision {
 export function recordDecision(step: Step, token: LiveToken, node: ServiceTask, made: MadeDecision): void {
   if (node.isUnaudited === true || (step.decisionCount += 1) > MAX_RECORDS_PER_TURN) return;
   const { decision, deploymentId, result } = made;
+  const facts = { decision: decision.name, deploymentId, hasResult: result !== undefined, withheld: null };
+  if (!keepsValues(step, token)) {
+    step.history('decided', token.elementId, facts, {});
+    return;
+  }
   const inputs = decision.inputs.map(({ name }) => ({ name, value: made.lookup(name) ?? null }));
   const steps = made.steps.map(stepRecord);
   const audit = DecisionAudit.at(token.scope, node.params);
@@ -47,7 +53,7 @@ export function recordDecision(step: Step, token: LiveToken, node: ServiceTask, 
   step.history(
     'decided',
     token.elementId,
-    { decision: decision.name, deploymentId, hasResult: result !== undefined, withheld },
+    { ...facts, withheld },
     {
       inputs: inputs.map(({ name, value }) => ({
         name,
@@ -57,6 +63,11 @@ export function recordDecision(step: Step, token: LiveToken, node: ServiceTask, 
       value: withheld === null ? recordedValue(result ?? null) : { withheld },
     },
   );
+}
+
+/** Releases before 0.3.0 promised a history without values, so their deployments keep none unless somebody asks for them. */
+function keepsValues({ context }: Step, { scope }: LiveToken): boolean {
+  return hasBehaviour(scope.graph.process, 'decision-values') || context.keepsOldDecisionValues === true;
 }
 
 /** The sensitive variable that the decision may have read or given. Null: none. */

@@ -176,6 +176,8 @@ export interface AdvanceContext {
   readonly nowMs: number;
   /** What the turn may cost; absent: what an operator has not changed. */
   readonly costLimits?: CostLimits;
+  /** The operator has set `sutra.history.old-decision-values`. */
+  readonly keepsOldDecisionValues?: boolean | undefined;
   /** The most data that the instance may hold (size-limit.ts); absent: any amount. */
   readonly maxInstanceBytes?: number;
   /** The channels that the package can send to; absent: not checked. */

@@ -2,7 +2,7 @@
 import type { Statement } from './database.ts';
 
 /** The newest format of the database that this build reads and writes (`../format/format.ts`). */
-export const NEWEST_FORMAT = 3;
+export const NEWEST_FORMAT = 4;
 
 /** The key of a shared advisory lock. It tells the connection that listens from that of an old release (`../format/old-releases.ts`). */
 export const LISTENER_LOCK = '1937077345, 2';

@@ -16,8 +16,9 @@ import { describeReplica, listReplicas, type Replica } from './replicas.ts';
  * 1. Release 0.1.0.
  * 2. Release 0.2.0: packages of edition 2, authentication, encryption, services, releases, runs and policy blocks.
  * 3. Release 0.3.0: packages of edition 3.
+ * 4. Release 0.4.0: packages that name their edition, or whose meaning it corrects.
  */
-export type Format = 1 | 2 | typeof NEWEST_FORMAT;
+export type Format = 1 | 2 | 3 | typeof NEWEST_FORMAT;
 
 export const READ_FORMAT: Statement = {
   name: 'read_format',

@@ -111,9 +111,9 @@ async function deployJoined(
   }
 }
 
-/** Where the models run differently than in Camunda. Few clients show a response's warnings, so they are logged too. */
+/** Where the models run differently than in Camunda, or than before. Few clients show a response's warnings, so they are logged too. */
 export function differencesOf({ warnings }: Deployed): readonly string[] {
   return warnings
-    .filter(({ code }) => Object.hasOwn(dialectCodes, code))
+    .filter(({ code }) => Object.hasOwn(dialectCodes, code) || code === 'SUTRA.PACKAGE.MEANING_CHANGED')
     .map(({ place: { file = '', line = 0 }, message }) => `${file}:${line}: ${message}`);
 }

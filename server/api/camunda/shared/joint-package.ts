@@ -126,7 +126,11 @@ function joined(upload: PackageModel, replaced: readonly Overlap[]): Omit<JointP
   );
   // Nothing is carried over, or the upload changes nothing.
   if (version === home.identity.version) return { files: home.files, supersededIds };
-  const keys = { labels: { tenant, module, version }, 'deployed-with': Object.fromEntries(deployedWith) };
+  const keys = {
+    labels: { tenant, module, version },
+    edition: readIdentity(upload.files, undefined).namedEdition,
+    'deployed-with': Object.fromEntries(deployedWith),
+  };
   const sources = [upload, ...replaced.flatMap(({ model, carried }) => (carried.length > 0 ? [model] : []))];
   const options = sources.map((source) => readIdentity(source.files, undefined).allowed);
   return { files: [...files, manifestOf(keys, options)], supersededIds };

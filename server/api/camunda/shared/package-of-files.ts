@@ -124,13 +124,16 @@ export async function packageOfFiles(
     };
   }
   const version = versionOf(taken);
+  const edition = editionToName(compat, active, version);
   const compile = async (
     module: string,
     options: TranslateOptions,
   ): Promise<Omit<PackageOfFiles, 'leftOut'>> => {
     const folderName = folderNameOf(tenant, module, version);
-    const isPlain = Object.keys(options).length === 0;
-    const all = isPlain ? taken : [...taken, manifestOf({ labels: { tenant, module, version } }, [options])];
+    const isPlain = Object.keys(options).length === 0 && edition === undefined;
+    const all = isPlain
+      ? taken
+      : [...taken, manifestOf({ labels: { tenant, module, version }, edition }, [options])];
     const { model } = await runInSlices(savedPackageSteps(all, { folderName }));
     return { files: all, folderName, model };
   };
@@ -153,6 +156,18 @@ function timeToLiveOption(
   const same = active.find(({ identity }) => identity.version === version);
   const { usesTimeToLive } = same === undefined ? compat : readIdentity(same.files, undefined).allowed;
   return usesTimeToLive === true ? { usesTimeToLive } : {};
+}
+
+/** Applications upload their models at every start, so a change of the setting alone makes no new deployment. */
+function editionToName(
+  compat: Settings['compat'],
+  active: readonly PackageModel[],
+  version: string,
+): number | undefined {
+  const same = active.find(({ identity }) => identity.version === version);
+  return same === undefined
+    ? (compat.edition ?? undefined)
+    : readIdentity(same.files, undefined).namedEdition;
 }
 
 function isEarlierUpload(

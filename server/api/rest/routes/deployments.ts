@@ -2,9 +2,13 @@
 import { stringify } from 'yaml';
 import { EngineError, type Finding } from '../../../../base/engine-error.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
+import { runAtOnce } from '../../../../base/steps.ts';
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { startPointsOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../../definitions/model/package-model.ts';
+import { changedMeanings } from '../../../../definitions/package/changed-meanings.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
+import { editionOf } from '../../../../engine/deployments/stored-edition.ts';
 import {
   DEPLOYMENT_STATES,
   listDeployments,
@@ -77,8 +81,11 @@ export const deploymentRoutes: readonly RestRoute[] = [
     codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
     handle: async ({ params: { id } }, services) => {
       const model = await requireModel(services, id);
-      const { files, edition } = model;
-      const findings = getOrAdd(knownFindings, model, () => compilePackage(files, { edition }).findings);
+      const edition = await editionOf(services.database, id);
+      const findings = getOrAdd(knownFindings, model, () => [
+        ...compilePackage(model.files, { edition }).findings,
+        ...(hasBehaviour({ edition }, 'named-edition') ? runAtOnce(changedMeanings(model.files, {})) : []),
+      ]);
       return jsonAnswer(200, { findings });
     },
   }),
@@ -125,9 +132,14 @@ export async function requireDeployment(
 }
 
 /** Nulls when this replica cannot read the package any more. */
-function modelView(model: PackageModel | null): { channels: unknown; processes: unknown } {
-  if (model === null) return { channels: null, processes: null };
+function modelView(model: PackageModel | null): {
+  edition: number | null;
+  channels: unknown;
+  processes: unknown;
+} {
+  if (model === null) return { edition: null, channels: null, processes: null };
   return {
+    edition: model.edition,
     channels: [...model.channels.values()].map(channelView),
     processes: [...model.processes.values()].map(processView),
   };

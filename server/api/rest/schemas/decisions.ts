@@ -49,7 +49,10 @@ export const decisionSchemas: Readonly<Record<string, Schema>> = {
       ...orNull(text),
       description: 'The sensitive variable because of which it has no steps and no value.',
     },
-    isOmitted: { ...flag, description: 'It was too large to be kept.' },
+    isOmitted: {
+      ...flag,
+      description: 'The values were too large to be kept, or the deployment’s edition keeps none.',
+    },
     inputs: listOf(object({ name: text, value: anyJson })),
     steps: {
       ...listOf(step),

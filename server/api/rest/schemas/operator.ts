@@ -36,7 +36,15 @@ import { workerSchemas } from './worker.ts';
 
 const place = object({ 'file?': text, 'line?': count, 'column?': count, 'elementId?': text });
 
-const findings = listOf(object({ code: text, severity: oneOf(['error', 'warning']), message: text, place }));
+const findings = listOf(
+  object({
+    code: text,
+    severity: oneOf(['error', 'warning']),
+    message: text,
+    place,
+    'isAdvice?': { type: 'boolean', description: 'Lint does not count this warning for its exit code.' },
+  }),
+);
 
 const service: Readonly<Record<string, Schema>> = {
   Problem: object(
@@ -100,6 +108,7 @@ const deployments: Readonly<Record<string, Schema>> = {
   DeploymentPage: page('deployments', 'Deployment'),
   DeploymentDetail: object({
     ...deploymentFields,
+    edition: orNull({ type: 'number', description: 'The edition by whose rules the package runs.' }),
     load: object({ liveInstances: count, callingInstances: count, openTasks: count, outboxRows: count }),
     startTimers: {
       ...listOf(

@@ -1,0 +1,111 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { lintFiles } from '../../definitions/package/lint/lint.ts';
+import { readFormat } from '../../engine/store/format/format.ts';
+import { CamundaRest, camundaModel, externalTask, inARow } from '../api/camunda/v7/engine-rest.ts';
+import { testDatabases } from '../support/database.ts';
+import { decisionModel, inputData, literal } from '../support/decisions.ts';
+import { TestEngine } from '../support/engine.ts';
+
+const packageOf = (module, edition, steps = [{ call: 'work' }]) => ({
+  'package.yaml': JSON.stringify({ edition, labels: { tenant: 'default', module, version: '1' } }),
+  'channels.yaml': 'channels: [{ name: work, transport: pull }]',
+  [`flows/${module}.yaml`]: JSON.stringify({ steps }),
+});
+const lint = (files) =>
+  lintFiles(Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) })));
+const rating = (module) => ({
+  ...packageOf(module, undefined, [{ decide: 'rating', output: 'isRich' }, { call: 'work' }]),
+  'rules/rating.dmn': decisionModel(
+    inputData('income') + literal('rating', 'income > 9', { inputs: ['income'] }),
+  ),
+});
+
+test('an edition that does not exist is refused at its key', () => {
+  for (const edition of [0, 3.5, 5, '4', 'latest'])
+    assert.deepEqual(
+      lint(packageOf('a', edition)).map(({ code, place }) => [code, place.file]),
+      [['SUTRA.PACKAGE.VALUE_INVALID', 'package.yaml']],
+    );
+});
+
+test('a finding that 0.3.0 did not count is advice, unless the package names edition 4', () => {
+  const steps = [{ call: 'work', timeout: 'PT1H', retry: { 'max-attempts': 3 } }];
+  const advice = (edition) =>
+    lint(packageOf('a', edition, steps)).find(({ code }) => code === 'SUTRA.LINT.FAILURE_NOT_RETRIED')
+      .isAdvice;
+  assert.deepEqual([undefined, 3, 4].map(advice), [true, true, undefined]);
+});
+
+for (const target of testDatabases())
+  describe(`the edition of a deployment on ${target.name}`, () => {
+    let stored, engine;
+    const restart = async (env = {}) => {
+      await engine?.stop();
+      engine = await TestEngine.start({
+        database: await stored.open(),
+        env: { SUTRA_COMPAT_CAMUNDA7: 'true', ...env },
+      });
+    };
+    const table = (name) => engine.engine.database.knex(name);
+    const editionOf = async (id) => (await engine.get(`/sutra/deployments/${id}`)).body.edition;
+    before(async () => {
+      stored = await target.createInProcess();
+      await restart();
+    });
+    after(async () => {
+      await engine.stop();
+      await stored.drop();
+    });
+
+    test('is the one that the package names, also after a restart', async () => {
+      const ids = [];
+      for (const edition of [undefined, 2, 3, 4])
+        ids.push(await engine.deploy(packageOf(`e${edition}`, edition)));
+      assert.deepEqual(await Promise.all(ids.map(editionOf)), [3.5, 2, 3, 4]);
+      await restart();
+      assert.deepEqual(await Promise.all(ids.map(editionOf)), [3.5, 2, 3, 4]);
+      for (const id of ids)
+        assert.deepEqual((await engine.get(`/sutra/deployments/${id}/findings`)).body.findings, []);
+    });
+
+    test('raises the format only if replicas of 0.3.0 could not read the package', async () => {
+      await table('database_format').update({ number: 3 });
+      await engine.deploy(packageOf('plain'));
+      assert.equal(await readFormat(engine.engine.database), 3);
+      await engine.deploy(packageOf('named', 3));
+      assert.equal(await readFormat(engine.engine.database), 4);
+    });
+
+    test('follows the setting for a changed upload, and stays for a repeated one', async () => {
+      const upload = async (topic) =>
+        (
+          await new CamundaRest(engine).deploy({
+            'up.bpmn': camundaModel({ up: inARow({ a: externalTask('a', topic) }) }),
+          })
+        ).id;
+      const first = await upload('one');
+      await restart({ SUTRA_COMPAT_EDITION: '3' });
+      assert.equal(await upload('one'), first);
+      assert.deepEqual([await editionOf(first), await editionOf(await upload('two'))], [3.5, 3]);
+    });
+
+    test('keeps the inputs of decisions out of the history if 0.2.0 stored it, until the operator asks', async () => {
+      const inputsOf = async (module) => {
+        const { instanceId } = (
+          await engine.post(`/sutra/processes/${module}/start`, { variables: { income: 48 } })
+        ).body;
+        return (await engine.get(`/sutra/instances/${instanceId}/decisions`)).body.decisions[0].inputs;
+      };
+      const kept = [{ name: 'income', value: 48 }];
+      await table('database_format').update({ number: 2 });
+      await engine.deploy(rating('recent'));
+      await table('deployment')
+        .where({ id: await engine.deploy(rating('old')) })
+        .update({ writer_format: null });
+      await restart();
+      assert.deepEqual([await inputsOf('old'), await inputsOf('recent')], [[], kept]);
+      await restart({ SUTRA_HISTORY_OLD_DECISION_VALUES: 'true' });
+      assert.deepEqual(await inputsOf('old'), kept);
+    });
+  });
