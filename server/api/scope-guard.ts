@@ -1,6 +1,5 @@
 /**
- * Applies the caller's scope to the id in a route's path, before the handler runs. It goes by the path, so a new route
- * below a known id is guarded without a line of its own.
+ * Applies the caller's scope to the id in a route's path, before the handler runs. The route's row says what kind of id it is.
  *
  * G1 An id that is out of scope gets the same answer as an id that does not exist.
  * G2 A caller without a scope costs no statement.
@@ -15,6 +14,7 @@ import { isDeploymentId } from '../../engine/store/queries/deployments.ts';
 import { isRowInScope, type ScopedTable } from '../../engine/store/queries/scope.ts';
 import { requireTask } from './caller-tasks.ts';
 import { idOf } from './camunda/v8/keys.ts';
+import type { GuardedId } from './http/concerns.ts';
 import type { Route } from './http/route.ts';
 
 /** @param given the path's parameter. One that is no id passes, and the handler refuses it. */
@@ -54,68 +54,38 @@ function task(read: ReadId): Check {
   };
 }
 
-const camundaInstance = row(instanceTable, uuid, 'SUTRA.COMPAT.NOT_FOUND', 'process instance', 'instanceId');
-
-/** By what stands before the first parameter of a path. `/admin` counts as `/sutra`. */
-const CHECKS: Readonly<Record<string, Check>> = {
-  '/sutra/instances': row('instance', uuid, 'SUTRA.INSTANCE.NOT_FOUND', 'instance', 'instanceId'),
-  '/sutra/external-tasks': task(uuid),
-  '/sutra/deployments': row(
-    'deployment',
-    deploymentId,
-    'SUTRA.DEPLOYMENT.NOT_FOUND',
-    'deployment',
-    'deploymentId',
-  ),
-  '/sutra/deliveries': row('outbox', uuid, 'SUTRA.DELIVERY.NOT_FOUND', 'delivery', 'deliveryId'),
-  '/sutra/dead-letters': row(
-    'dead_letter',
-    uuid,
-    'SUTRA.DEAD_LETTER.NOT_FOUND',
-    'dead letter',
-    'deadLetterId',
-  ),
-  '/sutra/buffered-messages': row(
-    'buffered_message',
-    uuid,
-    'SUTRA.BUFFER.NOT_FOUND',
-    'buffered message',
-    'messageId',
-  ),
-  '/engine-rest/process-instance': camundaInstance,
-  '/engine-rest/execution': camundaInstance,
-  '/engine-rest/external-task': task(uuid),
-  '/engine-rest/deployment': row(
-    'deployment',
-    deploymentId,
-    'SUTRA.COMPAT.NOT_FOUND',
-    'deployment',
-    'deploymentId',
-  ),
-  '/v2/process-instances': row(
+const CHECKS: Readonly<Record<GuardedId, Check>> = {
+  instance: row('instance', uuid, 'SUTRA.INSTANCE.NOT_FOUND', 'instance', 'instanceId'),
+  task: task(uuid),
+  deployment: row('deployment', deploymentId, 'SUTRA.DEPLOYMENT.NOT_FOUND', 'deployment', 'deploymentId'),
+  delivery: row('outbox', uuid, 'SUTRA.DELIVERY.NOT_FOUND', 'delivery', 'deliveryId'),
+  deadLetter: row('dead_letter', uuid, 'SUTRA.DEAD_LETTER.NOT_FOUND', 'dead letter', 'deadLetterId'),
+  bufferedMessage: row('buffered_message', uuid, 'SUTRA.BUFFER.NOT_FOUND', 'buffered message', 'messageId'),
+  camunda7Instance: row(instanceTable, uuid, 'SUTRA.COMPAT.NOT_FOUND', 'process instance', 'instanceId'),
+  camunda7Deployment: row('deployment', deploymentId, 'SUTRA.COMPAT.NOT_FOUND', 'deployment', 'deploymentId'),
+  camunda8Instance: row(
     instanceTable,
     idOf,
     'SUTRA.COMPAT.NOT_FOUND',
     'process instance',
     'processInstanceKey',
   ),
-  '/v2/jobs': task(idOf),
+  camunda8Job: task(idOf),
 };
 
-const FIRST_PARAMETER = /^([^{]*)\/\{([A-Za-z]+)\}/;
-
-/** The same route if its path has no id that is known here, or if its handler checks the scope. */
+/** Returns the same route if its path has no guarded id, or if its handler checks the scope. */
 export function guardScope(route: Route, database: Database): Route {
-  const [, before = '', parameter = ''] =
-    FIRST_PARAMETER.exec(route.path.replace(/^\/admin\//, '/sutra/')) ?? [];
-  const check = CHECKS[before];
-  if (check === undefined || route.checksScope === true) return route;
+  const guarded = Object.entries(route.concerns.guarded ?? {}).find(([name]) =>
+    route.path.includes(`{${name}}`),
+  );
+  if (guarded === undefined || route.checksScope === true) return route;
+  const [parameter, kind] = guarded;
   return {
     ...route,
     handle: (call) => {
       if (call.scope === null) return route.handle(call);
       const given = String(Reflect.get(Object(call.params), parameter));
-      return check(database, call.scope, given).then(() => route.handle(call));
+      return CHECKS[kind](database, call.scope, given).then(() => route.handle(call));
     },
   };
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { needsAdminKey } from '../../server/api/http/grants.ts';
+import { answerSchemas } from '../../server/api/rest/schemas/operator.ts';
 import { routeTable } from '../../server/api/route-table.ts';
 import { startTestServer, testDeps, testSettings, type TestServer } from '../server/fixture.ts';
 
@@ -74,6 +75,46 @@ describe('the route table', () => {
       routes.filter(({ grant, isHot }) => grant === 'tasks:work' && isHot !== true).map(nameOf),
       ['GET /sutra/streams', 'POST /sutra/workers', 'DELETE /sutra/workers/{id}'],
     );
+  });
+});
+
+describe("the concerns of a route's row", () => {
+  const TEXT =
+    /\.(message|errorMessage|lastError|lastErrorDetails|reason|progress|businessKey|aliases\.value)$/;
+
+  function pathsOf(schema, path) {
+    if (schema.$ref) return pathsOf(answerSchemas[schema.$ref.split('/').at(-1)], path);
+    return [
+      path,
+      ...[schema.items ?? [], schema.anyOf ?? []].flat().flatMap((inner) => pathsOf(inner, path)),
+      ...Object.entries(schema.properties ?? {}).flatMap(([name, inner]) =>
+        pathsOf(inner, `${path}.${name}`),
+      ),
+    ];
+  }
+
+  it('name each field of an answer to operators that looks like free text of an instance', () => {
+    const checked = [];
+    for (const route of routes.filter(({ grant }) =>
+      ['read', 'instances:write', 'operate'].includes(grant),
+    )) {
+      const paths = Object.values(route.answers ?? {}).flatMap(({ schema }) => pathsOf(schema, 'answer'));
+      if (!paths.some((path) => /\.(instanceId|businessKey)$/.test(path))) continue;
+      const { rows = [], fields = [] } = route.concerns.freeText ?? {};
+      const declared = rows.flatMap((row) => fields.map((field) => `${row}.${field.path ?? field}`));
+      for (const path of paths.filter((each) => TEXT.test(each))) {
+        assert.ok(declared.includes(path), `${nameOf(route)} does not declare ${path}`);
+        checked.push(path);
+      }
+    }
+    assert.ok(checked.includes('answer.waits.aliases.value'));
+  });
+
+  it('say where the owner is named, if the route changes something', () => {
+    const silent = routes.filter(
+      ({ method, concerns: { ids, places } }) => method !== 'GET' && !ids && !places,
+    );
+    assert.deepEqual(silent.map(nameOf), []);
   });
 });
 

@@ -7,7 +7,7 @@
  * U3 A refusal is answered whether or not its entry can be written.
  */
 import { EngineError } from '../../../base/engine-error.ts';
-import { isUuid, newId } from '../../../base/new-id.ts';
+import { newId } from '../../../base/new-id.ts';
 import { within } from '../../../base/within.ts';
 import { theOnly, type Scope } from '../../../engine/ports/scope.ts';
 import type { Service } from '../../../engine/ports/service.ts';
@@ -21,10 +21,11 @@ import { silentLog, type Log } from '../../../engine/telemetry/observe.ts';
 import { problemOf } from '../errors/problem.ts';
 import type { Principal } from '../http/access.ts';
 import type { Answer } from '../http/answer.ts';
+import type { Parts } from '../http/concerns.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { Call, Route } from '../http/route.ts';
 import type { Denial } from '../http/run-route.ts';
-import { ownersOf, placeOf } from './concerned.ts';
+import { answeredIds, isPlainParameter, ownersOf, placeOf } from './concerned.ts';
 import { hasAdminKey, isRecorded } from './is-recorded.ts';
 import { RefusalBudget } from './refusal-budget.ts';
 
@@ -35,19 +36,6 @@ const MAX_REFUSED_TARGET_CHARACTERS = 200;
 const REFUSAL_WAIT_MS = 1_000;
 /** After a write: until its link is sealed, and until the refusals that were left out are summed up. */
 const SETTLE_MS = 2_000;
-/** The fields of an answer that say what was changed or created. */
-const ID_FIELDS = [
-  'id',
-  'runId',
-  'instanceId',
-  'deploymentId',
-  'messageId',
-  'deploymentKey',
-  'processInstanceKey',
-];
-/** The parameters whose values are kept: names from models and packages. Any other value may name a person. */
-const PLAIN_PARAMETER =
-  /^(?:tenant|module|channel|processId|deploymentId|elementId|status|state|kind|dryRun|force)$/;
 
 type Target = Pick<Exchange, 'path' | 'query'>;
 
@@ -101,7 +89,10 @@ export class AuditLog implements Service {
   }
 
   /** Records the error if it is a 401 or a 403. Never rejects. */
-  async denied({ action, path, params, address, principal, call }: Denial, error: unknown): Promise<void> {
+  async denied(
+    { action, path, params, concerns, address, principal, call }: Denial,
+    error: unknown,
+  ): Promise<void> {
     if (!(error instanceof EngineError) || (call !== undefined && this.#recorded.has(call))) return;
     const { status, code } = problemOf(error, silentLog).problem;
     if (status !== 401 && status !== 403) return;
@@ -109,7 +100,7 @@ export class AuditLog implements Service {
     if (!this.#budget.take(principal)) return;
     const { database } = this.#options;
     const write = async (): Promise<void> => {
-      const place = placeOf(scopeOf(principal), await ownersOf(database, [params]));
+      const place = placeOf(scopeOf(principal), await ownersOf(database, concerns, { params }));
       const target = path.slice(0, MAX_REFUSED_TARGET_CHARACTERS);
       const request = { id: newId(), actor: principal, action, target };
       await openAuditEntry(database, request, { place, status, code, detail: { address } });
@@ -144,10 +135,14 @@ export class AuditLog implements Service {
     const actor = call.caller.principal ?? (hasAdminKey(call.caller) ? keyHolder : null);
     // A query that no schema checks, such as that of a channel's path, may hold a sender's secret.
     const parameters = new URLSearchParams(route.query === null ? '' : query);
-    const target = targetOf(path, parameters).slice(0, MAX_TARGET_CHARACTERS);
+    const target = targetOf(route, path, parameters).slice(0, MAX_TARGET_CHARACTERS);
     const detail = route.auditDetail?.(call) ?? {};
     // Before the handler, which may delete what the ids name.
-    const owners = await this.#ownersOf(call, [call.params, Object.fromEntries(parameters), call.sentBody]);
+    const owners = await this.#ownersOf(route, call, {
+      params: call.params,
+      query: Object.fromEntries(parameters),
+      body: call.sentBody,
+    });
     const place = placeOf(call.scope, owners);
     const request = { id, actor, action: `${route.method} ${route.path}`, target };
     await openAuditEntry(database, request, { place, status: null, code: null, detail });
@@ -164,20 +159,25 @@ export class AuditLog implements Service {
     }
     const { status } = answer;
     const later = owners.length > 0 ? owners : await this.#ownersIn(answer, route, call);
-    await this.#close(id, { place: placeOf(call.scope, later), status, code: null, detail: idsOf(answer) });
+    await this.#close(id, {
+      place: placeOf(call.scope, later),
+      status,
+      code: null,
+      detail: answeredIds(route.concerns, jsonOf(answer)),
+    });
     return answer;
   }
 
-  #ownersOf({ scope }: Call, parts: readonly unknown[]): Promise<readonly Owner[]> {
+  #ownersOf({ concerns }: Route, { scope }: Call, parts: Parts): Promise<readonly Owner[]> {
     const isKnown = theOnly(scope, 'tenant') !== null && theOnly(scope, 'module') !== null;
-    return ownersOf(this.#options.database, isKnown ? [] : parts);
+    return ownersOf(this.#options.database, concerns, isKnown ? {} : parts);
   }
 
   /** For a request that names no owner. Never rejects. */
-  async #ownersIn({ body, headers }: Answer, { grant }: Route, call: Call): Promise<readonly Owner[]> {
-    const parts = [body.kind === 'json' ? body.value : null, { id: headers?.['sutra-instance-id'] }];
-    const owners = await this.#ownersOf(call, parts).catch(() => []);
-    if (owners.length > 0 || grant === 'admin') return owners;
+  async #ownersIn(answer: Answer, route: Route, call: Call): Promise<readonly Owner[]> {
+    const parts = { answer: jsonOf(answer), answerHeaders: answer.headers };
+    const owners = await this.#ownersOf(route, call, parts).catch(() => []);
+    if (owners.length > 0 || route.grant === 'admin') return owners;
     // Routes take the only tenant for granted.
     const [tenant, ...others] = new Set(this.#options.liveTenants());
     return tenant === undefined || others.length > 0 ? [] : [{ tenant, module: null }];
@@ -198,18 +198,15 @@ function scopeOf(principal: Principal | null): Scope {
   return principal?.grants ?? null;
 }
 
-function targetOf(path: string, parameters: URLSearchParams): string {
+function targetOf({ concerns }: Route, path: string, parameters: URLSearchParams): string {
   const shown = [...parameters].map(([name, value]) =>
-    PLAIN_PARAMETER.test(name) || (name.endsWith('Id') && isUuid(value))
+    isPlainParameter(concerns, name, value)
       ? `${encodeURIComponent(name)}=${encodeURIComponent(value)}`
       : encodeURIComponent(name),
   );
   return shown.length === 0 ? path : `${path}?${shown.join('&')}`;
 }
 
-function idsOf({ body }: Answer): Record<string, unknown> {
-  const fields = body.kind === 'json' ? Object.entries(Object(body.value) as object) : [];
-  return Object.fromEntries(
-    fields.filter(([name, value]) => ID_FIELDS.includes(name) && typeof value === 'string'),
-  );
+function jsonOf({ body }: Answer): unknown {
+  return body.kind === 'json' ? body.value : null;
 }

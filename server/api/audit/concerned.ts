@@ -1,62 +1,68 @@
 /**
- * Works out whose data a request concerns, so that a tenant's auditor also sees what an operator of all tenants did. It goes by
- * the tenants and ids that the request or its answer names, so a new route needs no code for it.
+ * Works out whose data a request concerns, so that a tenant's auditor also sees what an operator of all tenants did.
+ * It reads the tenants and ids that the route's row declares.
  */
 import { isUuid } from '../../../base/new-id.ts';
 import { theOnly, type Scope } from '../../../engine/ports/scope.ts';
 import type { AuditPlace } from '../../../engine/store/audit/entries.ts';
 import { readOwners, type Owner } from '../../../engine/store/audit/owners.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
+import { isDeploymentId } from '../../../engine/store/queries/deployments.ts';
 import { definitionPlaceOf, idOf } from '../camunda/v8/keys.ts';
+import { valuesAt, type Concerns, type FieldPath, type Parts } from '../http/concerns.ts';
+import { isJsonObject } from '../http/parse-request.ts';
 
-const ID_FIELD = /^id$|(?:Ids?|Key)$/;
-/** The fields that hold rows or conditions. Any other may hold users' data, in which `tenant` means something else. */
-const NESTING_FIELDS: ReadonlySet<string> = new Set([
-  ...[
-    'filter',
-    'grants',
-    'items',
-    'instances',
-    'tasks',
-    'userTasks',
-    'incidents',
-    'deliveries',
-    'deadLetters',
-  ],
-  ...['messages', 'runs', 'schedules', 'operations', 'started', 'completions', 'failures', 'processInstance'],
-]);
 const LABEL = /^[^\0\p{Surrogate}]{1,200}$/u;
-/** More than a page has rows. */
-const MAX_IDS = 2_000;
+/** No page has as many rows, and no request for several tasks as many ids. */
+const MAX_VALUES = 2_000;
 
-/** @param parts JSON of a request or an answer */
-export async function ownersOf(database: Database, parts: readonly unknown[]): Promise<readonly Owner[]> {
-  const owners: Owner[] = [];
-  const texts: string[] = [];
-  const isLabel = (value: unknown): value is string => typeof value === 'string' && LABEL.test(value);
-  const visit = (value: unknown, depth: number): void => {
-    for (const row of [value].flat().slice(0, MAX_IDS)) {
-      if (typeof row !== 'object' || row === null) continue;
-      const { tenantId, tenant = tenantId, module } = row as Readonly<Record<string, unknown>>;
-      if (isLabel(tenant))
-        owners.push({
-          tenant: tenant.replace(/^<(default)>$/, '$1'),
-          module: isLabel(module) ? module : null,
-        });
-      for (const [key, inner] of Object.entries(row)) {
-        if (ID_FIELD.test(key)) texts.push(...[inner].flat().slice(0, MAX_IDS).filter(isLabel));
-        else if (depth === 0 && NESTING_FIELDS.has(key)) visit(inner, 1);
-      }
-    }
-  };
-  for (const part of parts) visit(part, 0);
-  const given = texts.slice(0, MAX_IDS);
-  const ids = given.flatMap((text) => (isUuid(text) ? text : (idOf(text) ?? [])));
+export async function ownersOf(
+  database: Database,
+  concerns: Concerns,
+  parts: Parts,
+): Promise<readonly Owner[]> {
+  const owners: Owner[] = firstValues(parts, concerns.tenants)
+    .filter(isLabel)
+    .map((tenant) => ({ tenant: tenant === '<default>' ? 'default' : tenant, module: null }));
+  for (const { tenant, module } of firstValues(parts, concerns.places).filter(isJsonObject))
+    if (isLabel(tenant)) owners.push({ tenant, module: isLabel(module) ? module : null });
+  const given = firstValues(parts, concerns.ids).filter(isLabel);
+  // The id of a Camunda 7 job or variable begins with that of its instance.
+  const ids = given.flatMap((text) => text.split(':').find(isUuid) ?? idOf(text) ?? []);
   const deploymentIds = given.flatMap(
     (text) => /dep-[0-9a-f]{24}$/.exec(text)?.[0] ?? definitionPlaceOf(text)?.deploymentId ?? [],
   );
   if (ids.length + deploymentIds.length === 0) return owners;
   return [...owners, ...(await readOwners(database, ids, deploymentIds))];
+}
+
+function isLabel(value: unknown): value is string {
+  return typeof value === 'string' && LABEL.test(value);
+}
+
+function firstValues(parts: Parts, paths: readonly FieldPath[] = []): readonly unknown[] {
+  return paths.flatMap((path) => {
+    const values = [];
+    for (const value of valuesAt(parts, path)) if (values.push(value) === MAX_VALUES) break;
+    return values;
+  });
+}
+
+/** Whether the entry may keep the value of this query parameter. Any other value may name a person. */
+export function isPlainParameter(concerns: Concerns, name: string, value: string): boolean {
+  const { ids = [], places = [], plainParameters = [] } = concerns;
+  if (name === 'tenant' || name === 'module') return places.includes('query');
+  if (ids.includes(`query.${name}`)) return isUuid(value) || isDeploymentId(value);
+  return plainParameters.includes(name);
+}
+
+/** The declared ids at the top of an answer, which say what was changed or created. */
+export function answeredIds({ ids = [] }: Concerns, answer: unknown): Record<string, unknown> {
+  if (!isJsonObject(answer)) return {};
+  const names = ids.flatMap((path) => /^answer\.(\w+)$/.exec(path)?.[1] ?? []);
+  return Object.fromEntries(
+    names.filter((name) => isLabel(answer[name])).map((name) => [name, answer[name]]),
+  );
 }
 
 /** An owner outside the actor's scope does not count: the request cannot have reached its data. */

@@ -1,11 +1,7 @@
-/** Decides which requests the audit log records. It goes by the route's grant, so a new route needs no code for it. */
+/** Decides which requests the audit log records. It goes by the route's row and the caller's roles. */
 import type { Caller } from '../http/access.ts';
 import { grantRows, needsAdminKey } from '../http/grants.ts';
 import type { Call, Route } from '../http/route.ts';
-
-/** The reads that show only counts, names from models and the state of the engine. Every other one counts as showing payloads. */
-const WITHOUT_PAYLOADS =
-  /^\/sutra\/(?:services|workers|backlog|ceilings|processes|queues|throughput|timings|connections)\b|\/(?:count|topics|topic-names|statistics|summary|policy)$/;
 
 /** No further grant takes a caller's request out of the log. @param hasReads `sutra.audit.reads` */
 export function isRecorded(route: Route, call: Call, hasReads = false): boolean {
@@ -15,7 +11,7 @@ export function isRecorded(route: Route, call: Call, hasReads = false): boolean 
   if (route.isRepair?.(call) === true) return principal !== null || hasAdminKey(call.caller);
   if (isAudited === true) return true;
   if (audit === undefined || method === 'GET' || isAudited === false) {
-    if (!hasReads || showsPayloads !== true || WITHOUT_PAYLOADS.test(route.path)) return false;
+    if (!hasReads || showsPayloads !== true || route.showsNoPayloads === true) return false;
     // A worker's fetch is its work. That of an administrator is a read.
     if (audit === undefined || audit === 'always') return true;
   }

@@ -10,6 +10,7 @@ import { gzip } from 'node:zlib';
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
 import { bytesAnswer, type Answer } from '../http/answer.ts';
+import { nothing } from '../http/concerns.ts';
 import { nativeProtocol } from '../http/protocol.ts';
 import type { Call, Route } from '../http/route.ts';
 import type { Services } from '../services.ts';
@@ -65,7 +66,14 @@ export function consoleRoutes({
     file.gzipped ??= promisify(gzip)(file.bytes);
     return bytesAnswer(200, type, await file.gzipped, { ...varying, 'content-encoding': 'gzip' });
   };
-  const row = { method: 'GET', grant: 'public', protocol: nativeProtocol, query: null, body: null } as const;
+  const row = {
+    method: 'GET',
+    grant: 'public',
+    concerns: nothing,
+    protocol: nativeProtocol,
+    query: null,
+    body: null,
+  } as const;
   const page = async (name: string, call: Call): Promise<Answer> => {
     // The page must load while the provider is down. It then shows why single sign-on is unavailable.
     const oidc = (await identity.login().catch(() => null))?.oidc ?? null;

@@ -23,6 +23,7 @@ export function channelRoute(
     method: 'POST',
     // Not the real path: authors choose that, and a metric's labels must stay few.
     path: 'http-channel',
+    concerns: { ids: ['answer.instanceId', 'answer.messageId', 'answerHeaders.sutra-instance-id'] },
     grant,
     protocol: nativeProtocol,
     params: z.object({ path: z.string() }),

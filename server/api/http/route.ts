@@ -5,6 +5,7 @@ import type { Unpack } from '../../../channels/http/content-encoding.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Caller, Guard } from './access.ts';
 import type { Answer } from './answer.ts';
+import type { Concerns } from './concerns.ts';
 import type { Exchange } from './exchange.ts';
 import type { Protocol } from './protocol.ts';
 
@@ -44,6 +45,10 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
   readonly method: Method;
   /** With parameters in braces: `/sutra/instances/{id}`. Also the route's label in metrics. */
   readonly path: string;
+  /** There is no default, so that no route escapes the audit log or the hiding of sensitive values by accident. */
+  readonly concerns: Concerns;
+  /** The answer has only counts, names from models or the engine's state, so `sutra.audit.reads` leaves the read out. */
+  readonly showsNoPayloads?: true;
   /** Found by a map in front of Express: for what workers and probes call. At most one parameter in the path. */
   readonly isHot?: true;
   /** False keeps a frequent call that changes nothing of note out of the audit log. True records it whoever calls. */

@@ -4,6 +4,7 @@ import type { Unpack } from '../../../channels/http/content-encoding.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Authenticate, Principal, Session } from './access.ts';
 import type { Answer } from './answer.ts';
+import { nothing, type Concerns } from './concerns.ts';
 import type { Exchange } from './exchange.ts';
 import { isOverload, isOverTenantLimit, type HeldRefusals } from './held-refusals.ts';
 import { isJsonObject, parseWith, type FieldError } from './parse-request.ts';
@@ -16,6 +17,7 @@ export interface Denial {
   readonly action: string;
   readonly path: string;
   readonly params: unknown;
+  readonly concerns: Concerns;
   /** Of the connection's other end. */
   readonly address: string | null;
   readonly principal: Principal | null;
@@ -66,7 +68,10 @@ export async function runRoute(
   } catch (error) {
     if (call !== undefined) refused(call, call.workerId, error);
     const principal = session?.principal ?? null;
-    await denied({ ...denialOf(exchange, route.path), params, principal, call }, error);
+    await denied(
+      { ...denialOf(exchange, route.path), params, concerns: route.concerns, principal, call },
+      error,
+    );
     const isTenants = isOverTenantLimit(error);
     if (isTenants || (isOverload(error) && isForSenders(route))) {
       call?.releaseBody();
@@ -82,7 +87,14 @@ export async function runRoute(
 
 export function denialOf({ request, path }: Exchange, route: string): Denial {
   const address = request.socket.remoteAddress ?? null;
-  return { action: `${request.method ?? ''} ${route}`, path, params: null, address, principal: null };
+  return {
+    action: `${request.method ?? ''} ${route}`,
+    path,
+    params: null,
+    concerns: nothing,
+    address,
+    principal: null,
+  };
 }
 
 /** A channel that checks its senders itself is public. */
@@ -153,9 +165,8 @@ class ExchangeCall implements Call {
   }
 
   takeBody(reader: BodyReader<unknown>, decoded: unknown): void {
-    // The second is Camunda 8's name for it.
-    if (this.#route.grant === 'tasks:work' && isJsonObject(decoded))
-      this.workerId = decoded['workerId'] ?? decoded['worker'];
+    const { workerField } = this.#route.concerns;
+    if (workerField !== undefined && isJsonObject(decoded)) this.workerId = decoded[workerField];
     this.sentBody = decoded;
     this.body = reader.parse(decoded);
   }

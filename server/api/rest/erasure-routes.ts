@@ -4,6 +4,7 @@ import { MAX_PATH_LENGTH } from '../../../definitions/data/values/value-path.ts'
 import { LABEL, LABEL_RULE } from '../../../definitions/package/identity.ts';
 import { covers } from '../../../engine/ports/scope.ts';
 import { jsonAnswer } from '../http/answer.ts';
+import * as about from './concerns.ts';
 import { instanceParams } from './path-parameters.ts';
 import { dryRun as anyDryRun, object, orNull, text } from './request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from './rest-route.ts';
@@ -22,6 +23,7 @@ export const erasureRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/erase',
+    concerns: about.instance,
     grant: 'admin',
     operationId: 'eraseInstance',
     tag: 'admin',
@@ -40,6 +42,7 @@ export const erasureRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/admin/subjects/erase',
+    concerns: about.subject,
     grant: 'admin',
     operationId: 'eraseSubject',
     tag: 'admin',

@@ -29,7 +29,6 @@ export function withoutDecisionValues(entry: TimelineEntry): TimelineEntry {
   return { ...entry, detail };
 }
 
-/** Every user's value stands under the name `value`, which `hide-sensitive.ts` does not take for free text. */
 export function decisionView(
   { at, turn, elementId, detail }: TimelineEntry,
   model: PackageModel | null,

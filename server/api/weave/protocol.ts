@@ -80,6 +80,7 @@ export function weaveRoute<Body>({ path, body, handle, ...guard }: WeaveRoute<Bo
   return (services: Services): Route<WeaveCall<Body>['params'], unknown, Body> => ({
     method: 'POST',
     path: `${protocol.prefix}/{tenant}/projects/{module}/environments/{environment}/${path}`,
+    concerns: { places: ['params'], ids: ['answer.id'] },
     ...guard,
     isAuthRequired: true,
     checksScope: true,

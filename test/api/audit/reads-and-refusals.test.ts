@@ -53,13 +53,15 @@ for (const target of anyDatabase()) {
 
     it("shows a tenant's auditor what an operator of all tenants did to its data, and nothing else", async () => {
       const ann = await principalWith(admin, [{ role: 'operator' }]);
+      // A signal's body is users' data, whose fields name no owner.
+      const foreign = await order('acme');
       for (const tenant of ['acme', 'zeta']) {
         const [first, second] = [await order(tenant), await order(tenant)];
         const [task] = (await admin.get(`/sutra/external-tasks?instanceId=${first}`)).body.tasks;
         const requests = [
           () => ann.post(`/${tenant}`, {}),
           () => ann.post(`/sutra/processes/of-${tenant}/start`, { variables: { tenant: 'acme' } }),
-          () => ann.post(`/sutra/signals/go?tenant=${tenant}`, {}),
+          () => ann.post(`/sutra/signals/go?tenant=${tenant}`, { tenant: 'acme', orderId: foreign }),
           () => ann.post('/sutra/runs', { name: 'r', tenant, module: 'shop' }),
           () => ann.post('/v2/process-instances', { processDefinitionId: `of-${tenant}`, tenantId: tenant }),
           () =>

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { readMultipart, type FormPart } from '../../../../base/http/multipart.ts';
 import { noContent, type Answer } from '../../http/answer.ts';
+import type { Concerns } from '../../http/concerns.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Protocol } from '../../http/protocol.ts';
 import type { BodyReader, Call, Method, Route } from '../../http/route.ts';
@@ -15,7 +16,7 @@ export type CamundaCall<Body = unknown, Query = unknown> = Call<PathParams, Quer
 
 export interface RowOptions<Body, Query> extends Pick<
   Route,
-  'grant' | 'checksScope' | 'isHot' | 'isAudited'
+  'grant' | 'checksScope' | 'isHot' | 'isAudited' | 'showsNoPayloads'
 > {
   /** Default: query parameters are passed over. */
   readonly query?: z.ZodType<Query>;
@@ -23,7 +24,15 @@ export interface RowOptions<Body, Query> extends Pick<
   readonly isRepair?: (call: CamundaCall<Body, Query>) => boolean;
 }
 
-export type CamundaRoute = (services: Services) => Route;
+export type CamundaRoute = (services: Services) => Omit<Route, 'concerns'>;
+
+/** Completes the rows of each resource with what that resource concerns. */
+export function serveResources(
+  services: Services,
+  resources: readonly (readonly [Concerns, readonly CamundaRoute[]])[],
+): readonly Route[] {
+  return resources.flatMap(([concerns, routes]) => routes.map((bind) => ({ concerns, ...bind(services) })));
+}
 
 /** @param path below the protocol's prefix, without a `/` first */
 export type DefineRoute<Result> = <Body, Query>(

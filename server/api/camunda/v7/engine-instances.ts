@@ -240,8 +240,13 @@ const [grant, path] = ['read', 'process-instance'] as const;
 export const instanceRoutes = [
   route('GET', path, { grant, query: queryFields([...LIST, ...PAGE_PARAMETERS]) }, list),
   route('POST', path, { grant, query: queryFields(PAGE_PARAMETERS), body: bodyFields(LIST) }, list),
-  route('GET', `${path}/count`, { grant, query: queryFields(FILTERS) }, count),
-  route('POST', `${path}/count`, { grant, query: queryFields([]), body: bodyFields(LIST) }, count),
+  route('GET', `${path}/count`, { grant, showsNoPayloads: true, query: queryFields(FILTERS) }, count),
+  route(
+    'POST',
+    `${path}/count`,
+    { grant, showsNoPayloads: true, query: queryFields([]), body: bodyFields(LIST) },
+    count,
+  ),
   route('GET', `${path}/{id}`, { grant }, get),
   command(
     'DELETE',

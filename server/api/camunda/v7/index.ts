@@ -1,9 +1,11 @@
 /** The REST API of Camunda 7 at `/engine-rest`. */
 import { jsonAnswer } from '../../http/answer.ts';
+import { nothing } from '../../http/concerns.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import type { CamundaRoute } from '../shared/camunda-route.ts';
+import { type CamundaRoute, serveResources } from '../shared/camunda-route.ts';
 import { queryFields } from './camunda-request.ts';
+import * as about from './concerns.ts';
 import { definitionRoutes } from './engine-definitions.ts';
 import { deploymentRoutes } from './engine-deployments.ts';
 import { instanceRoutes } from './engine-instances.ts';
@@ -33,26 +35,18 @@ function constant(path: string, value: unknown): CamundaRoute {
 }
 
 export function camunda7Routes(services: Services): readonly Route[] {
-  return [
-    fetchRoute,
-    ...workerRoutes,
-    ...operatorRoutes,
-    ...taskQueryRoutes,
-    constant('version', { version: CAMUNDA_VERSION }),
-    constant('engine', [{ name: 'default' }]),
-    ...deploymentRoutes,
-    ...definitionRoutes,
-    ...decisionRoutes,
-    messageRoute,
-    signalRoute,
-    ...instanceRoutes,
-    ...variableRoutes,
-    ...userTaskRoutes,
-    ...taskUpdateRoutes,
-    activityTreeRoute,
-    modificationRoute,
-    ...historyRoutes,
-    ...incidentRoutes,
-    ...variableInstanceRoutes,
-  ].map((bind) => bind(services));
+  return serveResources(services, [
+    [about.work, [fetchRoute, ...workerRoutes]],
+    [about.tasks, [...operatorRoutes, ...taskQueryRoutes]],
+    [nothing, [constant('version', { version: CAMUNDA_VERSION }), constant('engine', [{ name: 'default' }])]],
+    [about.deployments, deploymentRoutes],
+    [about.definitions, definitionRoutes],
+    [about.decisions, decisionRoutes],
+    [about.messages, [messageRoute, signalRoute]],
+    [about.instances, instanceRoutes],
+    [about.instance, variableRoutes],
+    [about.rowsOfInstances, [...userTaskRoutes, ...taskUpdateRoutes]],
+    [about.instance, [activityTreeRoute, modificationRoute]],
+    [about.rowsOfInstances, [...historyRoutes, ...incidentRoutes, ...variableInstanceRoutes]],
+  ]);
 }

@@ -72,9 +72,14 @@ export const taskQueryRoutes = [
   route('GET', `${path}/{id}`, { grant }, getTask),
   route('GET', path, { grant, query: queryFields([...FILTERS, ...QUERY_ORDER, ...PAGE_PARAMETERS]) }, list),
   route('POST', path, { grant, query: queryFields(PAGE_PARAMETERS), body: filterBody }, list),
-  route('GET', `${path}/count`, { grant, query: queryFields([...FILTERS, ...QUERY_ORDER]) }, count),
-  route('POST', `${path}/count`, { grant, body: filterBody }, count),
-  route('GET', `${path}/topic-names`, { grant, query: topicQuery }, listTopicNames),
+  route(
+    'GET',
+    `${path}/count`,
+    { grant, showsNoPayloads: true, query: queryFields([...FILTERS, ...QUERY_ORDER]) },
+    count,
+  ),
+  route('POST', `${path}/count`, { grant, showsNoPayloads: true, body: filterBody }, count),
+  route('GET', `${path}/topic-names`, { grant, showsNoPayloads: true, query: topicQuery }, listTopicNames),
 ];
 
 async function getTask(services: Services, { params, scope }: CamundaCall): Promise<Answer> {

@@ -63,8 +63,13 @@ export const userTaskRoutes = [
     { grant, query: queryFields(PAGE_PARAMETERS), body: bodyFields([...FILTERS, 'sorting']) },
     list,
   ),
-  route('GET', 'task/count', { grant, query: queryFields(FILTERS) }, count),
-  route('POST', 'task/count', { grant, body: bodyFields([...FILTERS, 'sorting']) }, count),
+  route('GET', 'task/count', { grant, showsNoPayloads: true, query: queryFields(FILTERS) }, count),
+  route(
+    'POST',
+    'task/count',
+    { grant, showsNoPayloads: true, body: bodyFields([...FILTERS, 'sorting']) },
+    count,
+  ),
   get('', [], async (task, tasks, _query, services) =>
     taskView(services, task, (await tasks.read(task)).description),
   ),

@@ -1,7 +1,10 @@
+import { nothing } from '../../http/concerns.ts';
 /** The REST API of Camunda 8 at `/v2`. */
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
+import { serveResources } from '../shared/camunda-route.ts';
 import { activateJobsRoute } from './activate-jobs.ts';
+import * as about from './concerns.ts';
 import { decisionRoute } from './decisions.ts';
 import { deploymentsRoute } from './deployments.ts';
 import { incidentRoutes } from './incidents.ts';
@@ -15,18 +18,15 @@ import { userTaskRoutes } from './user-tasks.ts';
 import { variableRoutes } from './variables.ts';
 
 export function camunda8Routes(services: Services): readonly Route[] {
-  return [
-    activateJobsRoute,
-    ...reportJobsRoutes,
-    startProcessRoute,
-    ...processInstanceRoutes,
-    ...incidentRoutes,
-    ...variableRoutes,
-    ...userTaskRoutes,
-    ...messageRoutes,
-    signalRoute,
-    decisionRoute,
-    deploymentsRoute,
-    topologyRoute,
-  ].map((bind) => bind(services));
+  return serveResources(services, [
+    [about.jobs, [activateJobsRoute, ...reportJobsRoutes]],
+    [about.starts, [startProcessRoute]],
+    [
+      about.rowsOfInstances,
+      [...processInstanceRoutes, ...incidentRoutes, ...variableRoutes, ...userTaskRoutes],
+    ],
+    [about.starts, [...messageRoutes, signalRoute, decisionRoute]],
+    [about.deployments, [deploymentsRoute]],
+    [nothing, [topologyRoute]],
+  ]);
 }

@@ -25,6 +25,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { hasSensitivePackage } from '../../views/sensitive-data.ts';
+import * as about from '../concerns.ts';
 import { ADMIN_CODES } from '../openapi.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -52,6 +53,7 @@ export const operationRoutes: readonly RestRoute[] = [
   defineRoute({
     ...changing,
     path: '/sutra/operations',
+    concerns: about.operations,
     operationId: 'startOperation',
     tag: 'operations',
     summary:
@@ -78,6 +80,7 @@ export const operationRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/operations',
+    concerns: about.operations,
     grant: 'read',
     operationId: 'listOperations',
     tag: 'operations',
@@ -94,6 +97,7 @@ export const operationRoutes: readonly RestRoute[] = [
     ...ofOne,
     method: 'GET',
     path: '/sutra/operations/{id}',
+    concerns: about.operations,
     grant: 'read',
     operationId: 'getOperation',
     summary: 'How far an operation has got, and why instances have failed.',
@@ -104,6 +108,7 @@ export const operationRoutes: readonly RestRoute[] = [
     ...ofOne,
     method: 'GET',
     path: '/sutra/operations/{id}/items',
+    concerns: about.operations,
     grant: 'read',
     operationId: 'listOperationItems',
     summary: 'What became of each instance of an operation.',
@@ -119,6 +124,7 @@ export const operationRoutes: readonly RestRoute[] = [
   defineRoute({
     ...steering,
     path: '/sutra/operations/{id}/pause',
+    concerns: about.operations,
     operationId: 'pauseOperation',
     summary: 'Pauses an operation. It changes no instance after the answer.',
     handle: (call, services) =>
@@ -127,6 +133,7 @@ export const operationRoutes: readonly RestRoute[] = [
   defineRoute({
     ...steering,
     path: '/sutra/operations/{id}/resume',
+    concerns: about.operations,
     operationId: 'resumeOperation',
     summary: "Lets a paused operation go on, from then on with the caller's grants.",
     body: jsonBody(
@@ -144,6 +151,7 @@ export const operationRoutes: readonly RestRoute[] = [
   defineRoute({
     ...steering,
     path: '/sutra/operations/{id}/cancel',
+    concerns: about.operations,
     operationId: 'cancelOperation',
     summary: 'Ends an operation. What it has done stays done.',
     handle: (call, services) =>

@@ -4,6 +4,7 @@ import { discardDelivery, requeueDelivery } from '../../../../engine/store/outbo
 import { readDeliveryState } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import * as about from '../concerns.ts';
 import { packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams, instanceParams, uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -19,6 +20,7 @@ import { moveRoute } from './move.ts';
 const deployRoute = defineRoute({
   method: 'POST',
   path: '/admin/deployments',
+  concerns: about.deployments,
   grant: 'deploy',
   operationId: 'deploy',
   tag: 'admin',
@@ -58,6 +60,7 @@ const deployRoute = defineRoute({
 const drainRoute = defineRoute({
   method: 'DELETE',
   path: '/admin/deployments/{id}',
+  concerns: about.deployments,
   grant: 'deploy',
   operationId: 'drainDeployment',
   tag: 'admin',
@@ -89,6 +92,7 @@ const deliveryRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/admin/deliveries/{id}/requeue',
+    concerns: about.deliveries,
     grant: 'operate',
     operationId: 'requeueDelivery',
     tag: 'admin',
@@ -107,6 +111,7 @@ const deliveryRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'DELETE',
     path: '/admin/deliveries/{id}',
+    concerns: about.deliveries,
     grant: 'operate',
     operationId: 'discardDelivery',
     tag: 'admin',
@@ -126,6 +131,7 @@ const deliveryRoutes: readonly RestRoute[] = [
 const retryRoute = defineRoute({
   method: 'POST',
   path: '/admin/instances/{id}/retry',
+  concerns: about.instance,
   grant: 'operate',
   operationId: 'retryInstance',
   tag: 'admin',
@@ -168,6 +174,7 @@ function taskRoutes(tasks: Services['tasks']): readonly RestRoute[] {
     defineRoute({
       method: 'POST',
       path: '/admin/external-tasks/{id}/retries',
+      concerns: about.tasks,
       grant: 'operate',
       operationId: 'rearmTask',
       tag: 'admin',
@@ -182,6 +189,7 @@ function taskRoutes(tasks: Services['tasks']): readonly RestRoute[] {
     defineRoute({
       method: 'DELETE',
       path: '/admin/external-tasks/{id}',
+      concerns: about.tasks,
       grant: 'operate',
       operationId: 'discardTask',
       tag: 'admin',

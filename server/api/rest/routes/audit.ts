@@ -3,12 +3,14 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { listAuditEntries } from '../../../../engine/store/audit/entries.ts';
 import { ANCHOR_FORM, verifyAudit } from '../../../../engine/store/audit/verify.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc } from '../rest-route.ts';
 
 const listRoute = defineRoute({
   method: 'GET',
   path: '/admin/audit',
+  concerns: about.nothing,
   grant: 'admin',
   operationId: 'listAuditEntries',
   tag: 'principals',
@@ -34,6 +36,7 @@ const listRoute = defineRoute({
 const verifyRoute = defineRoute({
   method: 'GET',
   path: '/admin/audit/verify',
+  concerns: about.nothing,
   grant: 'admin',
   operationId: 'verifyAudit',
   tag: 'principals',

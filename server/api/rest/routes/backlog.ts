@@ -2,12 +2,15 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isInScope, type Place } from '../../../../engine/ports/scope.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc } from '../rest-route.ts';
 
 export const backlogRoute = defineRoute({
   method: 'GET',
   path: '/sutra/backlog',
+  concerns: about.place,
+  showsNoPayloads: true,
   grant: 'read',
   operationId: 'getBacklog',
   tag: 'releases and workers',

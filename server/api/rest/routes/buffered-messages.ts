@@ -2,6 +2,7 @@
 import { listBufferedMessages } from '../../../../engine/store/queries/buffered-messages.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { messageKeyView } from '../../views/message-keys.ts';
+import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
@@ -12,6 +13,7 @@ export const bufferedMessageRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/admin/buffered-messages',
+    concerns: about.bufferedMessages,
     operationId: 'listBufferedMessages',
     summary: 'Lists the buffered messages, oldest first, without headers and bodies.',
     ...common,
@@ -42,6 +44,7 @@ export const bufferedMessageRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'DELETE',
     path: '/admin/buffered-messages/{id}',
+    concerns: about.bufferedMessages,
     operationId: 'discardBufferedMessage',
     summary: 'Removes a buffered message, so that no instance receives it.',
     ...common,

@@ -10,6 +10,7 @@ import { blockInstance, readBlock } from '../../../../engine/store/instances/blo
 import { workerIdOf } from '../../../../engine/store/tasks/lock-owner.ts';
 import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tasks/receipts.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { object, orNull, reason, rule, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
@@ -31,6 +32,7 @@ export const contractRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/admin/external-tasks/{id}/resolve',
+    concerns: about.tasks,
     grant: 'operate',
     operationId: 'resolveTask',
     tag: 'admin',
@@ -56,6 +58,7 @@ export const contractRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/block',
+    concerns: about.instance,
     grant: 'admin',
     operationId: 'blockInstance',
     tag: 'admin',
@@ -83,6 +86,7 @@ export const contractRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/instances/{id}/attempts',
+    concerns: about.attempts,
     grant: 'read',
     operationId: 'listAttempts',
     tag: 'instances',

@@ -17,6 +17,7 @@ import {
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
+import * as about from '../concerns.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object } from '../request-fields.ts';
@@ -42,6 +43,7 @@ export const dataStoreRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/admin/data-stores/{store}/records',
+    concerns: about.place,
     grant: 'operate',
     operationId: 'listRecords',
     tag: 'data stores',
@@ -65,6 +67,7 @@ export const dataStoreRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: RECORD_PATH,
+    concerns: about.place,
     grant: 'operate',
     operationId: 'getRecord',
     tag: 'data stores',
@@ -92,6 +95,7 @@ export const dataStoreRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'PUT',
     path: RECORD_PATH,
+    concerns: about.place,
     grant: 'operate',
     operationId: 'putRecord',
     tag: 'data stores',
@@ -112,6 +116,7 @@ export const dataStoreRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'DELETE',
     path: RECORD_PATH,
+    concerns: about.place,
     grant: 'operate',
     operationId: 'removeRecord',
     tag: 'data stores',

@@ -16,6 +16,7 @@ import { jsonAnswer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { messageKeyView } from '../../views/message-keys.ts';
 import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
+import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { base64, object, refuse, text } from '../request-fields.ts';
@@ -71,6 +72,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/admin/dead-letters',
+    concerns: about.deadLetters,
     grant: 'operate',
     operationId: 'listDeadLetters',
     tag: 'dead letters',
@@ -97,6 +99,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/admin/dead-letters/{id}',
+    concerns: about.deadLetters,
     grant: 'operate',
     operationId: 'getDeadLetter',
     tag: 'dead letters',
@@ -128,6 +131,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/admin/dead-letters/{id}/replay',
+    concerns: about.deadLetters,
     grant: 'operate',
     operationId: 'replayDeadLetter',
     tag: 'dead letters',
@@ -150,6 +154,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'DELETE',
     path: '/admin/dead-letters/{id}',
+    concerns: about.deadLetters,
     grant: 'operate',
     operationId: 'discardDeadLetter',
     tag: 'dead letters',

@@ -9,6 +9,7 @@ import { jsonAnswer } from '../../http/answer.ts';
 import { decisionView } from '../../views/decision-view.ts';
 import { evaluateDecision, modelsWithDecisions } from '../../views/evaluate-decision.ts';
 import { entriesOf } from '../../views/timeline.ts';
+import * as about from '../concerns.ts';
 import { instanceParams, nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, variables } from '../request-fields.ts';
@@ -24,6 +25,7 @@ const PAGE_DECISIONS = 20;
 export const decisionsRoute = defineRoute({
   method: 'GET',
   path: '/sutra/instances/{id}/decisions',
+  concerns: about.instance,
   grant: 'read',
   operationId: 'listInstanceDecisions',
   tag: 'instances',
@@ -68,6 +70,7 @@ export const decisionsRoute = defineRoute({
 export const evaluateRoute = defineRoute({
   method: 'POST',
   path: '/sutra/decisions/{decision}/evaluate',
+  concerns: about.starts,
   grant: 'messages:send',
   checksScope: true,
   operationId: 'evaluateDecision',

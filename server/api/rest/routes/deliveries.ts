@@ -1,6 +1,7 @@
 /** Lists pending and poisoned deliveries. */
 import { DELIVERY_STATES, listDeliveries } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
@@ -8,6 +9,7 @@ export const deliveryRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/deliveries',
+    concerns: about.deliveries,
     grant: 'read',
     operationId: 'listDeliveries',
     tag: 'deliveries',

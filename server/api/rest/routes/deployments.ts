@@ -20,6 +20,7 @@ import { readStartTimers } from '../../../../engine/store/triggers/start-timers.
 import { bytesAnswer, jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { channelOpenApi } from '../channel-openapi.ts';
+import * as about from '../concerns.ts';
 import { deploymentParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
@@ -32,6 +33,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/deployments',
+    concerns: about.deployments,
     grant: 'deployments:read',
     operationId: 'listDeployments',
     tag: 'deployments',
@@ -52,6 +54,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/deployments/{id}',
+    concerns: about.deployments,
     grant: 'deployments:read',
     operationId: 'getDeployment',
     tag: 'deployments',
@@ -72,6 +75,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/deployments/{id}/findings',
+    concerns: about.deployments,
     grant: 'deployments:read',
     operationId: 'listDeploymentFindings',
     tag: 'deployments',
@@ -92,6 +96,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/deployments/{id}/openapi',
+    concerns: about.deployments,
     grant: 'deployments:read',
     operationId: 'getDeploymentOpenApi',
     tag: 'deployments',

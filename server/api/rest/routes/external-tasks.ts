@@ -4,6 +4,7 @@ import { listExternalTasks, readExternalTask, TASK_STATES } from '../../../../en
 import { jsonAnswer } from '../../http/answer.ts';
 import { readSensitiveData } from '../../views/sensitive-data.ts';
 import { taskSummaryView, taskView } from '../../views/task-view.ts';
+import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
@@ -12,6 +13,8 @@ export const externalTaskRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/external-tasks/topics',
+    concerns: about.tasks,
+    showsNoPayloads: true,
     grant: 'read',
     operationId: 'listTopics',
     tag: 'external tasks',
@@ -22,6 +25,7 @@ export const externalTaskRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/external-tasks',
+    concerns: about.tasks,
     grant: 'read',
     operationId: 'listExternalTasks',
     tag: 'external tasks',
@@ -46,6 +50,7 @@ export const externalTaskRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/external-tasks/{id}',
+    concerns: about.tasks,
     grant: 'read',
     operationId: 'getExternalTask',
     tag: 'external tasks',

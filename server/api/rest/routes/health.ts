@@ -7,6 +7,7 @@ import type { Database } from '../../../../engine/store/driver/database.ts';
 import { probeDatabase } from '../../../../engine/store/queries/deployments.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import * as about from '../concerns.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 /** An orchestrator asks every few seconds and gives up soon; a database that takes longer is not ready. */
@@ -15,6 +16,8 @@ const PROBE_LIMIT_MS = 2_000;
 const connectionsRoute = defineRoute({
   method: 'GET',
   path: '/sutra/connections',
+  concerns: about.nothing,
+  showsNoPayloads: true,
   grant: 'read',
   operationId: 'listConnections',
   tag: 'health',
@@ -39,6 +42,7 @@ export function healthRoutes(deps: Deps): readonly RestRoute[] {
     defineRoute({
       method: 'GET',
       path: '/sutra/health/live',
+      concerns: about.nothing,
       isHot: true,
       grant: 'public',
       operationId: 'getLive',
@@ -50,6 +54,7 @@ export function healthRoutes(deps: Deps): readonly RestRoute[] {
     defineRoute({
       method: 'GET',
       path: '/sutra/health/ready',
+      concerns: about.nothing,
       isHot: true,
       grant: 'public',
       operationId: 'getReady',

@@ -16,6 +16,7 @@ import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { withoutDecisionValues } from '../../views/decision-view.ts';
 import { timelineOf } from '../../views/timeline.ts';
+import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc } from '../rest-route.ts';
@@ -36,6 +37,7 @@ const AFTER_ALL_TURNS = 2_147_483_647;
 export const historyRoute = defineRoute({
   method: 'GET',
   path: '/sutra/instances/{id}/history',
+  concerns: about.history,
   grant: 'read',
   operationId: 'getInstanceHistory',
   tag: 'instances',

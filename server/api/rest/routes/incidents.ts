@@ -5,6 +5,7 @@ import {
   summarizeOpenIncidents,
 } from '../../../../engine/store/queries/incidents.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
@@ -24,6 +25,7 @@ export const incidentRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/incidents',
+    concerns: about.incidents,
     grant: 'read',
     operationId: 'listIncidents',
     tag: 'incidents',
@@ -40,6 +42,8 @@ export const incidentRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/incidents/summary',
+    concerns: about.incidents,
+    showsNoPayloads: true,
     grant: 'read',
     operationId: 'summarizeIncidents',
     tag: 'incidents',

@@ -1,5 +1,6 @@
 /** Commands on a running instance: start ad hoc activities, complete their sub-process, and set variables. */
 import { z } from 'zod';
+import * as about from '../concerns.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';
 import { dryRun, object, reason, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
@@ -9,6 +10,7 @@ export const instanceCommandRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/ad-hoc/{tokenId}/activities/{elementId}',
+    concerns: about.instance,
     grant: 'instances:write',
     operationId: 'launchActivity',
     tag: 'instances',
@@ -26,6 +28,7 @@ export const instanceCommandRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/ad-hoc/{tokenId}/complete',
+    concerns: about.instance,
     grant: 'instances:write',
     operationId: 'completeAdHoc',
     tag: 'instances',
@@ -40,6 +43,7 @@ export const instanceCommandRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/variables',
+    concerns: about.instance,
     grant: 'instances:write',
     operationId: 'setVariables',
     tag: 'instances',

@@ -20,6 +20,7 @@ import type { Services } from '../../services.ts';
 import { snapshotView, summaryView } from '../../views/instance-view.ts';
 import { processesOf } from '../../views/sensitive-data.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
+import * as about from '../concerns.ts';
 import { findInstances, instanceFilter } from '../instance-list.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -77,6 +78,7 @@ export const instanceRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/instances',
+    concerns: about.instances,
     grant: 'read',
     operationId: 'listInstances',
     tag: 'instances',
@@ -92,6 +94,7 @@ export const instanceRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/instances/{id}',
+    concerns: about.instanceDetail,
     grant: 'read',
     operationId: 'getInstance',
     tag: 'instances',
@@ -132,6 +135,7 @@ export const instanceRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/cancel',
+    concerns: about.instance,
     grant: 'instances:write',
     operationId: 'cancelInstance',
     tag: 'instances',
@@ -149,6 +153,7 @@ export const instanceRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/user-tasks/{tokenId}/complete',
+    concerns: about.instance,
     grant: 'instances:write',
     operationId: 'completeUserTask',
     tag: 'instances',

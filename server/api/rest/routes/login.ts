@@ -3,6 +3,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import type { Caller } from '../../http/access.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { GRANTS, type Grant } from '../../http/grants.ts';
+import * as about from '../concerns.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { grantView } from './principals.ts';
 
@@ -10,6 +11,7 @@ export const loginRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/login',
+    concerns: about.nothing,
     grant: 'public',
     operationId: 'getLogin',
     tag: 'principals',
@@ -21,6 +23,7 @@ export const loginRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/me',
+    concerns: about.nothing,
     grant: 'authenticated',
     operationId: 'getMe',
     tag: 'principals',

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import { isDeploymentId } from '../../../../engine/store/queries/deployments.ts';
+import * as about from '../concerns.ts';
 import { jsonSchemaOf } from '../openapi.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { dryRun, object, reason, refuse, text, variables } from '../request-fields.ts';
@@ -47,6 +48,7 @@ const request = object({ ...migrateFields, elements: migrateFields.elements.defa
 export const migrateRoute = defineRoute({
   method: 'POST',
   path: '/admin/instances/{id}/migrate',
+  concerns: about.instance,
   grant: 'operate',
   operationId: 'migrateInstance',
   tag: 'admin',

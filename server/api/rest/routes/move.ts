@@ -1,5 +1,6 @@
 /** The route that moves tokens of an instance, or previews the move. */
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
+import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { dryRun, list, object, reason, text, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc } from '../rest-route.ts';
@@ -24,6 +25,7 @@ const request = object({ ...moveFields, variables: moveFields.variables.default(
 export const moveRoute = defineRoute({
   method: 'POST',
   path: '/admin/instances/{id}/move',
+  concerns: about.instance,
   grant: 'operate',
   operationId: 'moveTokens',
   tag: 'admin',

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { grantProblem, ROLES, type RoleGrant } from '../../../../config/roles.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { PrincipalFields } from '../../identity/principals.ts';
+import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { list, object, orNull, rule, text } from '../request-fields.ts';
@@ -48,7 +49,7 @@ const creation = object({
   isDisabled: fields.isDisabled.default(false),
 });
 
-const common = { grant: 'admin', tag: 'principals' } as const;
+const common = { concerns: about.principals, grant: 'admin', tag: 'principals' } as const;
 const params = { id: uuidOf('a principal id') };
 const ID_CODES = ['SUTRA.PRINCIPAL.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
 

@@ -10,6 +10,7 @@ import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { countByElement, countLiveInstances } from '../../../../engine/store/queries/statistics.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import * as about from '../concerns.ts';
 import { deploymentParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
@@ -28,6 +29,8 @@ export const processRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/processes',
+    concerns: about.place,
+    showsNoPayloads: true,
     grant: 'read',
     operationId: 'listProcesses',
     tag: 'deployments',
@@ -68,6 +71,7 @@ export const processRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/deployments/{id}/processes/{processId}/diagram',
+    concerns: about.deployments,
     grant: 'deployments:read',
     operationId: 'getProcessDiagram',
     tag: 'deployments',
@@ -91,6 +95,8 @@ export const processRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/deployments/{id}/processes/{processId}/statistics',
+    concerns: about.deployments,
+    showsNoPayloads: true,
     grant: 'read',
     operationId: 'getElementStatistics',
     tag: 'statistics',

@@ -6,6 +6,7 @@ import { DIGEST_FORM, isReleaseDigest } from '../../../../definitions/model/rele
 import { listReleases } from '../../../../engine/store/queries/workers.ts';
 import { EFFECTS } from '../../../../engine/store/workers/releases.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { list, object, orNull } from '../request-fields.ts';
@@ -56,6 +57,7 @@ export const releaseRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/admin/releases',
+    concerns: about.workers,
     grant: 'deploy',
     operationId: 'admitRelease',
     tag,
@@ -72,6 +74,7 @@ export const releaseRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'DELETE',
     path: '/admin/releases/{id}',
+    concerns: about.workers,
     grant: 'deploy',
     operationId: 'withdrawRelease',
     tag,
@@ -86,6 +89,7 @@ export const releaseRoutes: readonly RestRoute[] = [
   defineRoute({
     ...common,
     path: '/sutra/releases',
+    concerns: about.workers,
     operationId: 'listReleases',
     summary: 'Lists the releases, newest first.',
     query: {
@@ -104,6 +108,7 @@ export const releaseRoutes: readonly RestRoute[] = [
   defineRoute({
     ...common,
     path: '/sutra/releases/{id}',
+    concerns: about.workers,
     operationId: 'getRelease',
     summary: 'Shows one release.',
     params,

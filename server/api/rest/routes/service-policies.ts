@@ -17,6 +17,7 @@ import type { Backoff } from '../../../../definitions/model/task-contract.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { policyView, serviceView, type ServiceReading } from '../../views/service-view.ts';
+import * as about from '../concerns.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, reason, refuse } from '../request-fields.ts';
@@ -129,6 +130,8 @@ const ofOne = {
 const listRoute = defineRoute({
   method: 'GET',
   path: '/sutra/services',
+  concerns: about.place,
+  showsNoPayloads: true,
   grant: 'read',
   operationId: 'listServices',
   tag: 'services',
@@ -145,6 +148,7 @@ const pauseRoutes: readonly RestRoute[] = [
   defineRoute({
     ...common,
     path: '/admin/services/{name}/pause',
+    concerns: about.place,
     operationId: 'pauseService',
     summary: 'Hands out no more tasks of the service. New tasks are parked, and locked ones may finish.',
     body: jsonBody(
@@ -160,6 +164,7 @@ const pauseRoutes: readonly RestRoute[] = [
   defineRoute({
     ...common,
     path: '/admin/services/{name}/resume',
+    concerns: about.place,
     operationId: 'resumeService',
     summary: 'Ends the pause of a service, and closes its circuit.',
     answers: { 200: jsonDoc('Resumed.', 'Service') },
@@ -182,6 +187,8 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
       ...ofOne,
       method: 'GET',
       path,
+      concerns: about.place,
+      showsNoPayloads: true,
       operationId: 'getServicePolicy',
       summary: "A service's policy and its version.",
       answers: { 200: jsonDoc('The policy.', 'ServicePolicyAnswer') },
@@ -193,6 +200,7 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
       ...ofOne,
       method: 'PUT',
       path,
+      concerns: about.place,
       operationId: 'setServicePolicy',
       summary:
         "Replaces a service's policy; a rule that is left out is removed. Parked tasks keep their backoff and timeout.",

@@ -4,6 +4,7 @@ import { mergeMetrics } from '../../../../engine/telemetry/merge-metrics.ts';
 import { METRICS_CONTENT_TYPE } from '../../../../engine/telemetry/metrics.ts';
 import { bytesAnswer, jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import * as about from '../concerns.ts';
 import { openApiDocument } from '../openapi.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
@@ -18,6 +19,7 @@ export function serviceRoutes(
     defineRoute({
       method: 'GET',
       path: '/admin/settings',
+      concerns: about.nothing,
       grant: 'admin',
       operationId: 'listSettings',
       tag: 'service',
@@ -33,6 +35,7 @@ export function serviceRoutes(
     defineRoute({
       method: 'GET',
       path: '/openapi.json',
+      concerns: about.nothing,
       grant: 'authenticated',
       operationId: 'getOpenApi',
       tag: 'service',
@@ -65,6 +68,7 @@ function metricsRoute({
   return defineRoute({
     method: 'GET',
     path: '/metrics',
+    concerns: about.nothing,
     grant: 'metrics:read',
     operationId: 'getMetrics',
     tag: 'service',

@@ -6,6 +6,7 @@ import { idempotencyKeyOf } from '../../../../engine/codec/dedup.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
 import type { Call } from '../../http/route.ts';
+import * as about from '../concerns.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { dryRun, object, orNull, text, variables } from '../request-fields.ts';
@@ -46,6 +47,7 @@ export const startRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/processes/{processId}/start',
+    concerns: about.starts,
     grant: 'messages:send',
     checksScope: true,
     operationId: 'startProcess',
@@ -81,6 +83,7 @@ export const startRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/admin/processes/{processId}/start',
+    concerns: about.starts,
     grant: 'operate',
     checksScope: true,
     operationId: 'startProcessAt',
@@ -118,6 +121,7 @@ export const startRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/signals/{name}',
+    concerns: about.starts,
     grant: 'messages:send',
     checksScope: true,
     operationId: 'throwSignal',
@@ -153,6 +157,7 @@ export const startRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/conditions',
+    concerns: about.starts,
     grant: 'messages:send',
     operationId: 'evaluateConditions',
     tag: 'starts',

@@ -9,6 +9,7 @@ import {
 import { jsonAnswer } from '../../http/answer.ts';
 import { timingsOf } from '../../views/timings.ts';
 import { deploymentsWithin } from '../../views/value-search.ts';
+import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
@@ -16,6 +17,8 @@ export const statisticsRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/queues',
+    concerns: about.nothing,
+    showsNoPayloads: true,
     grant: 'read',
     operationId: 'listQueues',
     tag: 'statistics',
@@ -29,6 +32,8 @@ export const statisticsRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/throughput',
+    concerns: about.nothing,
+    showsNoPayloads: true,
     grant: 'read',
     operationId: 'getThroughput',
     tag: 'statistics',
@@ -43,6 +48,8 @@ export const statisticsRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/timings',
+    concerns: about.place,
+    showsNoPayloads: true,
     grant: 'read',
     operationId: 'getTimings',
     tag: 'statistics',

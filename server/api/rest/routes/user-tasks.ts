@@ -5,6 +5,7 @@ import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/
 import { USER_TASK_ORDERS, type UserTaskRow } from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { UserTasks } from '../../user-tasks/user-tasks.ts';
+import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, orNull, text, variables } from '../request-fields.ts';
@@ -64,6 +65,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/user-tasks',
+    concerns: about.userTasks,
     grant: 'user-tasks:read',
     operationId: 'listUserTasks',
     tag,
@@ -111,6 +113,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/user-tasks/{id}',
+    concerns: about.userTasks,
     grant: 'user-tasks:read',
     checksScope: true,
     operationId: 'getUserTask',
@@ -136,6 +139,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
   defineRoute({
     ...change,
     path: '/sutra/user-tasks/{id}/claim',
+    concerns: about.userTasks,
     operationId: 'claimUserTask',
     summary: 'Assigns the task to the user, unless somebody else has it.',
     body: byUser,
@@ -152,6 +156,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
   defineRoute({
     ...change,
     path: '/sutra/user-tasks/{id}/unclaim',
+    concerns: about.userTasks,
     operationId: 'unclaimUserTask',
     summary: 'Removes the assignee, so that the candidates can claim the task again.',
     body: byUser,
@@ -163,6 +168,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
     ...change,
     grant: 'instances:write',
     path: '/sutra/user-tasks/{id}/assign',
+    concerns: about.userTasks,
     operationId: 'assignUserTask',
     summary: 'Assigns the task to a user, whoever has it now.',
     body: jsonBody('AssignUserTaskRequest', object({ assignee: userName })),
@@ -176,6 +182,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
   defineRoute({
     ...change,
     path: '/sutra/user-tasks/{id}/complete',
+    concerns: about.userTasks,
     operationId: 'submitUserTask',
     summary: "Completes the task. `variables` are checked against the task's form, and merge into its scope.",
     body: jsonBody(

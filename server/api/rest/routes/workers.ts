@@ -2,6 +2,7 @@
 import { listWorkers, WORKER_KINDS, WORKER_STATUSES } from '../../../../engine/store/queries/workers.ts';
 import { callerOf } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { list, object, orNull } from '../request-fields.ts';
@@ -30,6 +31,7 @@ export const workerRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/workers',
+    concerns: about.workers,
     grant: 'tasks:work',
     operationId: 'registerWorker',
     tag,
@@ -48,6 +50,7 @@ export const workerRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'DELETE',
     path: '/sutra/workers/{id}',
+    concerns: about.workers,
     grant: 'tasks:work',
     operationId: 'deregisterWorker',
     tag,
@@ -62,6 +65,8 @@ export const workerRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/workers',
+    concerns: about.workers,
+    showsNoPayloads: true,
     grant: 'read',
     operationId: 'listWorkers',
     tag,
@@ -88,6 +93,8 @@ export const workerRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/workers/{id}',
+    concerns: about.workers,
+    showsNoPayloads: true,
     grant: 'read',
     operationId: 'getWorker',
     tag,
@@ -101,6 +108,7 @@ export const workerRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/admin/workers/{id}/revoke',
+    concerns: about.workers,
     grant: 'operate',
     operationId: 'revokeWorker',
     tag,

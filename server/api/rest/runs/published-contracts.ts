@@ -14,6 +14,7 @@ import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/lis
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { contractView } from '../../views/run-view.ts';
+import * as about from '../concerns.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, orNull, refuse } from '../request-fields.ts';
@@ -63,6 +64,7 @@ function publishRoute({ runChannels, tasks }: Deps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/admin/contracts',
+    concerns: about.jobs,
     grant: 'deploy',
     operationId: 'publishContract',
     tag: 'runs',
@@ -109,6 +111,7 @@ const placeOf = ({
 const listRoute = defineRoute({
   method: 'GET',
   path: '/sutra/contracts',
+  concerns: about.jobs,
   grant: 'deployments:read',
   operationId: 'listContracts',
   tag: 'runs',
@@ -142,6 +145,7 @@ const listRoute = defineRoute({
 const testRoute = defineRoute({
   method: 'POST',
   path: '/admin/contracts/{channel}/test',
+  concerns: about.jobs,
   grant: 'operate',
   checksScope: true,
   operationId: 'testContract',

@@ -7,6 +7,7 @@ import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { previewView } from '../../views/run-view.ts';
 import { readSensitiveData } from '../../views/sensitive-data.ts';
+import * as about from '../concerns.ts';
 import { object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { name, taskId } from '../tasks/task-requests.ts';
@@ -25,6 +26,7 @@ const TASK_CODES = [
 const previewRoute = defineRoute({
   method: 'GET',
   path: PATH,
+  concerns: about.tasks,
   grant: 'operate',
   operationId: 'previewReplay',
   tag: 'runs',
@@ -67,6 +69,7 @@ function replayRoute({ replays, tasks }: Deps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: PATH,
+    concerns: about.tasks,
     grant: 'operate',
     operationId: 'replayTask',
     tag: 'runs',

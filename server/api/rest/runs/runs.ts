@@ -20,6 +20,7 @@ import type { RunHead } from '../../../../engine/store/runs/runs.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { stepView } from '../../views/run-view.ts';
+import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, orNull, refuse } from '../request-fields.ts';
@@ -63,6 +64,7 @@ function runKeyViolation(runName: string, key: string): Violation | null {
 const createRoute = defineRoute({
   method: 'POST',
   path: '/sutra/runs',
+  concerns: about.jobs,
   grant: 'messages:send',
   operationId: 'createRun',
   tag: 'runs',
@@ -88,6 +90,7 @@ const createRoute = defineRoute({
 const finishRoute = defineRoute({
   method: 'POST',
   path: '/sutra/runs/{id}/finish',
+  concerns: about.jobs,
   isHot: true,
   grant: 'messages:send',
   checksScope: true,
@@ -105,6 +108,7 @@ const finishRoute = defineRoute({
 const listRoute = defineRoute({
   method: 'GET',
   path: '/sutra/runs',
+  concerns: about.jobs,
   grant: 'read',
   operationId: 'listRuns',
   tag: 'runs',
@@ -128,6 +132,7 @@ const readRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/runs/{id}',
+    concerns: about.jobs,
     grant: 'runs:read',
     checksScope: true,
     operationId: 'getRun',
@@ -159,6 +164,7 @@ const readRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
     path: '/sutra/runs/{id}/steps/{stepId}',
+    concerns: about.jobs,
     grant: 'runs:read',
     checksScope: true,
     operationId: 'getStep',
@@ -176,6 +182,7 @@ const cancelRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/runs/{id}/cancel',
+    concerns: about.jobs,
     grant: 'instances:write',
     checksScope: true,
     operationId: 'cancelRun',
@@ -195,6 +202,7 @@ const cancelRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/sutra/runs/{id}/steps/{stepId}/cancel',
+    concerns: about.jobs,
     grant: 'instances:write',
     checksScope: true,
     operationId: 'cancelStep',
@@ -219,6 +227,7 @@ function enqueueRoute(deps: Deps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/sutra/runs/{id}/steps',
+    concerns: about.jobs,
     isHot: true,
     grant: 'messages:send',
     checksScope: true,

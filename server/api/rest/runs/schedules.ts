@@ -4,6 +4,7 @@ import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { deleteSchedule, listSchedules, OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import * as about from '../concerns.ts';
 import { pathParameter } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, orNull } from '../request-fields.ts';
@@ -33,6 +34,7 @@ export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly Res
   const putRoute = defineRoute({
     method: 'PUT',
     path: '/sutra/schedules/{name}',
+    concerns: about.jobs,
     grant: 'schedules:write',
     checksScope: true,
     operationId: 'setSchedule',
@@ -61,6 +63,7 @@ export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly Res
 const listRoute = defineRoute({
   method: 'GET',
   path: '/sutra/schedules',
+  concerns: about.jobs,
   grant: 'runs:read',
   operationId: 'listSchedules',
   tag: 'runs',
@@ -83,6 +86,7 @@ const listRoute = defineRoute({
 const deleteRoute = defineRoute({
   method: 'DELETE',
   path: '/sutra/schedules/{name}',
+  concerns: about.jobs,
   grant: 'schedules:write',
   checksScope: true,
   operationId: 'deleteSchedule',

@@ -14,6 +14,7 @@ import { answerRaw } from '../../http/client-error.ts';
 import { parseWith } from '../../http/parse-request.ts';
 import { snapshotView } from '../../views/instance-view.ts';
 import { processesOf, type SensitiveDeps } from '../../views/sensitive-data.ts';
+import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute, type ServedRoute } from '../rest-route.ts';
 import { instanceNotFound } from '../routes/history.ts';
@@ -35,6 +36,7 @@ export function streamRoute(deps: StreamDeps, taskRoutes: readonly ServedRoute[]
   return defineRoute({
     method: 'GET',
     path: '/sutra/streams',
+    concerns: about.work,
     grant: 'tasks:work',
     operationId: 'openStream',
     tag: 'external tasks',
@@ -79,6 +81,7 @@ export function queryRoute(deps: StreamDeps & SensitiveDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/queries/{name}',
+    concerns: about.instance,
     grant: 'read',
     operationId: 'queryInstance',
     tag: 'instances',

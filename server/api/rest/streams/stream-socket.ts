@@ -18,6 +18,7 @@ import type { Movable } from '../../../../channels/pull/streams/streams.ts';
 import { tasksFor, type CallerTasks } from '../../caller-tasks.ts';
 import { encodeProblem, problemOf } from '../../errors/problem.ts';
 import { admitBody, UNCOUNTED_BODY_BYTES } from '../../http/body-gate.ts';
+import { nothing } from '../../http/concerns.ts';
 import { mendText } from '../../http/json-body.ts';
 import type { Call } from '../../http/route.ts';
 import { encodeFetchAnswer } from '../tasks/task-json.ts';
@@ -260,7 +261,7 @@ export class StreamSocket implements Movable {
     const { principal } = this.#opening.caller;
     const path = '/sutra/streams';
     void this.#deps.identity.audit.denied(
-      { action: `GET ${path}`, path, params: null, address: null, principal },
+      { action: `GET ${path}`, path, params: null, concerns: nothing, address: null, principal },
       error,
     );
     this.#deps.log.warn('stream.rejected', { code: problem.code, detail: problem.detail });

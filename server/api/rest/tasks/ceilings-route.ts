@@ -9,12 +9,15 @@ import {
 } from '../../../../config/ceilings.ts';
 import { KEPT_HOURS, type CeilingReading } from '../../../../engine/store/workers/ceiling-use.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc } from '../rest-route.ts';
 
 export const ceilingsRoute = defineRoute({
   method: 'GET',
   path: '/sutra/ceilings',
+  concerns: about.nothing,
+  showsNoPayloads: true,
   grant: 'read',
   operationId: 'listCeilings',
   tag: 'releases and workers',

@@ -6,6 +6,7 @@ import { invalidField, type TaskLimits } from '../../../../channels/pull/task-li
 import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { bytesAnswer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
 import { list, object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { REGISTRATION_CODES } from './lock-routes.ts';
@@ -45,6 +46,7 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/sutra/external-tasks/fetch-and-lock',
+    concerns: about.work,
     isHot: true,
     grant: 'tasks:work',
     isAudited: false,

@@ -5,6 +5,7 @@ import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { HeldLock } from '../../../../engine/store/tasks/lock.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { duration, lockToken, taskBody, taskId, workerId } from './task-requests.ts';
@@ -29,11 +30,15 @@ export const LOCK_CODES = [
 export function workerCall(
   below: string,
   operationId: string,
-): Pick<RestRoute, 'method' | 'path' | 'isHot' | 'grant' | 'checksScope' | 'tag' | 'operationId'> {
+): Pick<
+  RestRoute,
+  'method' | 'path' | 'concerns' | 'isHot' | 'grant' | 'checksScope' | 'tag' | 'operationId'
+> {
   const path = `/sutra/external-tasks/${below}`;
   return {
     method: 'POST',
     path,
+    concerns: about.work,
     isHot: true,
     grant: 'tasks:work',
     checksScope: true,

@@ -137,7 +137,7 @@ export function queryRoutes<Row extends FoundInstance>(query: Query<Row>): reado
   const body = bodyFields([...names, 'sorting']);
   const posts = [
     route('POST', path, { grant, query: queryFields(paging), body }, list),
-    route('POST', `${path}/count`, { grant, query: queryFields([]), body }, count),
+    route('POST', `${path}/count`, { grant, showsNoPayloads: true, query: queryFields([]), body }, count),
   ];
   const one = {
     grant,
@@ -146,7 +146,7 @@ export function queryRoutes<Row extends FoundInstance>(query: Query<Row>): reado
   } as const;
   return [
     route('GET', path, { grant, query: queryFields([...names, ...paging]) }, list),
-    route('GET', `${path}/count`, { grant, query: queryFields(names) }, count),
+    route('GET', `${path}/count`, { grant, showsNoPayloads: true, query: queryFields(names) }, count),
     ...(query.isGetOnly === true ? [] : posts),
     route('GET', `${path}/{id}`, one, async (services, call) =>
       jsonAnswer(200, await view(await requireRow(query, services, call), services, call.query)),

@@ -1,0 +1,37 @@
+/** What the routes of the Camunda 8 API concern, by resource. */
+import type { Concerns } from '../../http/concerns.ts';
+
+export const jobs: Concerns = {
+  guarded: { jobKey: 'camunda8Job' },
+  ids: ['params.jobKey'],
+  tenants: ['answer.jobs.tenantId'],
+  workerField: 'worker',
+};
+
+/** Instances, and their incidents, variables and user tasks. The lists hide sensitive text themselves. */
+export const rowsOfInstances: Concerns = {
+  guarded: { processInstanceKey: 'camunda8Instance' },
+  ids: [
+    'params.processInstanceKey',
+    'params.userTaskKey',
+    'body.filter.processInstanceKey',
+    'body.filter.processDefinitionKey',
+    'answer.processInstanceKey',
+    'answer.items.processInstanceKey',
+  ],
+  tenants: ['body.filter.tenantId', 'answer.tenantId', 'answer.items.tenantId'],
+};
+
+/** Starts, messages, signals and decisions. */
+export const starts: Concerns = {
+  ids: [
+    'body.processDefinitionKey',
+    'body.decisionDefinitionKey',
+    'answer.processInstanceKey',
+    'answer.processDefinitionKey',
+    'answer.decisionDefinitionKey',
+  ],
+  tenants: ['body.tenantId', 'answer.tenantId'],
+};
+
+export const deployments: Concerns = { ids: ['answer.deploymentKey'] };

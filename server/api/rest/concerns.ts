@@ -1,0 +1,163 @@
+/** What the routes of our own API concern, by resource. Each row of a route names one of these. */
+import type { Concerns } from '../http/concerns.ts';
+
+export { nothing } from '../http/concerns.ts';
+
+const INSTANCE_TEXT = ['businessKey', 'failure.message'];
+const TASK_TEXT = ['lastError', 'progress'];
+const PREVIEW_TEXT = ['preview.failure.message', 'preview.signals.name'];
+
+export const instances: Concerns = {
+  ids: ['query.deploymentId'],
+  places: ['query', 'answer.instances'],
+  plainParameters: ['status', 'processId', 'elementId'],
+  freeText: { rows: ['answer.instances'], instanceId: 'id', fields: INSTANCE_TEXT },
+};
+
+/** The route commands the instance in its path, or shows something of it. */
+export const instance: Concerns = {
+  guarded: { id: 'instance' },
+  ids: ['params.id', 'answer.id', 'answer.instanceId', 'answer.deploymentId'],
+  freeText: { rows: ['answer'], instanceId: 'instanceId', fields: PREVIEW_TEXT },
+};
+
+export const instanceDetail: Concerns = {
+  ...instance,
+  freeText: {
+    rows: ['answer'],
+    instanceId: 'id',
+    fields: [
+      ...INSTANCE_TEXT,
+      ...TASK_TEXT.map((field) => `openTasks.${field}`),
+      'deliveries.lastError',
+      'aliases.value',
+      'waits.aliases.value',
+      // A model may compute the name of a signal or a message. The channel of a call is written in the model.
+      'waits.name',
+      { path: 'waits.channel', when: (wait) => wait['kind'] === 'message' },
+    ],
+  },
+};
+
+export const history: Concerns = {
+  ...instance,
+  freeText: {
+    rows: ['answer'],
+    instanceId: 'instanceId',
+    fields: ['message', 'errorMessage', 'lastError', 'reason', 'businessKey', 'dedupKey', 'signal'].map(
+      (field) => `entries.detail.${field}`,
+    ),
+  },
+};
+
+export const attempts: Concerns = {
+  ...instance,
+  freeText: { rows: ['answer'], instanceId: 'instanceId', fields: ['attempts.errorMessage'] },
+};
+
+/** Starts, signals, conditions and decisions. Their bodies hold users' data. */
+export const starts: Concerns = {
+  ids: ['answer.instanceId', 'answer.deploymentId'],
+  places: ['query', 'answer.started'],
+  freeText: { rows: ['answer'], instanceId: 'instanceId', fields: PREVIEW_TEXT },
+};
+
+/** A worker needs the values that operators are not shown, so nothing is hidden from its calls. */
+export const work: Concerns = {
+  ids: ['params.id', 'body.tasks.id', 'answer.instanceId', 'answer.tasks.id'],
+  workerField: 'workerId',
+};
+
+export const tasks: Concerns = {
+  guarded: { id: 'task' },
+  ids: [
+    'params.id',
+    'query.instanceId',
+    'query.deploymentId',
+    'answer.id',
+    'answer.instanceId',
+    'answer.deploymentId',
+  ],
+  places: ['query', 'answer.tasks'],
+  plainParameters: ['channel', 'state', 'processId', 'elementId'],
+  freeText: {
+    rows: ['answer', 'answer.tasks'],
+    instanceId: 'instanceId',
+    fields: [...TASK_TEXT, 'lastErrorDetails', 'reason'],
+  },
+};
+
+export const userTasks: Concerns = {
+  ids: ['params.id', 'query.instanceId', 'answer.id', 'answer.instanceId', 'answer.deploymentId'],
+  places: ['query', 'answer.userTasks'],
+  plainParameters: ['processId', 'elementId'],
+};
+
+export const deliveries: Concerns = {
+  guarded: { id: 'delivery' },
+  ids: ['params.id', 'query.instanceId', 'answer.instanceId'],
+  places: ['query', 'answer.deliveries'],
+  plainParameters: ['state', 'channel', 'elementId'],
+  freeText: { rows: ['answer.deliveries'], instanceId: 'instanceId', fields: ['lastError'] },
+};
+
+export const incidents: Concerns = {
+  ids: ['query.instanceId'],
+  places: ['query', 'answer.incidents'],
+  plainParameters: ['kind', 'processId', 'elementId'],
+  freeText: { rows: ['answer.incidents'], instanceId: 'instanceId', fields: ['businessKey', 'message'] },
+};
+
+export const deadLetters: Concerns = {
+  guarded: { id: 'deadLetter' },
+  ids: ['params.id', 'answer.id', 'answer.instanceId', 'answer.deploymentId'],
+  places: ['query', 'answer.deadLetters'],
+  plainParameters: ['kind', 'channel'],
+};
+
+export const bufferedMessages: Concerns = {
+  guarded: { id: 'bufferedMessage' },
+  ids: ['params.id', 'answer.messageId'],
+  places: ['query', 'answer.messages'],
+  plainParameters: ['channel'],
+};
+
+export const operations: Concerns = {
+  ids: [
+    'params.id',
+    'body.deploymentId',
+    'body.filter.deploymentId',
+    'answer.id',
+    'answer.deploymentId',
+    'answer.operations.id',
+  ],
+  places: ['body.filter'],
+  plainParameters: ['state'],
+  freeText: {
+    rows: ['answer.items'],
+    instanceId: 'instanceId',
+    fields: ['refusal.message', 'refusal.reasons.message', 'refusal.reasons.reason'],
+  },
+};
+
+export const deployments: Concerns = {
+  guarded: { id: 'deployment' },
+  ids: ['params.id', 'answer.id', 'answer.deploymentId'],
+};
+
+/** Runs, their steps, schedules and published contracts. */
+export const jobs: Concerns = {
+  ids: ['params.id', 'answer.id', 'answer.runId'],
+  places: ['query', 'body', 'answer', 'answer.runs', 'answer.schedules'],
+  plainParameters: ['status', 'channel'],
+};
+
+/** Registered workers and their releases. */
+export const workers: Concerns = { ids: ['params.id', 'answer.id'], places: ['query', 'body', 'answer'] };
+
+/** Services, data stores and statistics, which a query names by their tenant and module. */
+export const place: Concerns = { places: ['query', 'answer'] };
+
+export const subject: Concerns = { ids: ['body.deploymentId'], tenants: ['body.keyId'] };
+
+export const principals: Concerns = { ids: ['params.id', 'answer.id'], places: ['body.grants'] };
