@@ -54,7 +54,7 @@ async function serve({ config, processes, supervised }: ServeOptions): Promise<v
   const url = processes === undefined ? await serveAlone(live) : await supervise(live, processes);
   process.stdout.write(`sutra is ready at ${url}\n`);
   // Standard output has only the line above, which scripts read.
-  if (process.stderr.isTTY && loaded.settings.console?.isEnabled !== false)
+  if (process.stderr.isTTY && loaded.settings.console.isEnabled)
     process.stderr.write(`the console is at ${url}/console\n`);
 }
 

@@ -16,30 +16,33 @@ import { settingRows, type SettingKey } from './schema.ts';
 import type { Settings } from './settings.ts';
 
 type Group = 'externalTask' | 'intake' | 'buffer' | 'http';
-type Field = { [Name in Group]: readonly [group: Name, field: keyof Settings[Name]] }[Group];
 
-const fields = {
-  'sutra.external-task.max-lock-duration': ['externalTask', 'maxLockDurationMs'],
-  'sutra.external-task.max-async-response-timeout': ['externalTask', 'maxAsyncResponseTimeoutMs'],
-  'sutra.external-task.max-retry-timeout': ['externalTask', 'maxRetryTimeoutMs'],
-  'sutra.external-task.max-tasks': ['externalTask', 'maxTasks'],
-  'sutra.external-task.max-retries': ['externalTask', 'maxRetries'],
-  'sutra.intake.max-wait': ['intake', 'maxWaitMs'],
-  'sutra.intake.max-in-flight': ['intake', 'maxInFlight'],
-  'sutra.buffer.max-duration': ['buffer', 'maxDurationMs'],
-  'sutra.http.max-hold': ['http', 'maxHoldMs'],
-} as const satisfies Partial<Record<SettingKey, Field>>;
+export const ceilingKeys = [
+  'sutra.external-task.max-lock-duration',
+  'sutra.external-task.max-async-response-timeout',
+  'sutra.external-task.max-retry-timeout',
+  'sutra.external-task.max-tasks',
+  'sutra.external-task.max-retries',
+  'sutra.intake.max-wait',
+  'sutra.intake.max-in-flight',
+  'sutra.buffer.max-duration',
+  'sutra.http.max-hold',
+] as const satisfies readonly SettingKey[];
 
-export type CeilingKey = keyof typeof fields;
-export const ceilingKeys = Object.keys(fields) as readonly CeilingKey[];
+export type CeilingKey = (typeof ceilingKeys)[number];
+
+function fieldOf(key: CeilingKey): readonly [group: Group, field: string] {
+  const path: `${Group}.${string}` = settingRows[key].field;
+  return path.split('.') as [Group, string];
+}
 
 export function isCeilingKey(key: unknown): key is CeilingKey {
-  return typeof key === 'string' && Object.hasOwn(fields, key);
+  return ceilingKeys.some((known) => known === key);
 }
 
 /** A count, or a duration in milliseconds. */
 export function ceilingOf(settings: Settings, key: CeilingKey): number {
-  const [group, field] = fields[key];
+  const [group, field] = fieldOf(key);
   return Number(Reflect.get(settings[group], field));
 }
 
@@ -108,7 +111,7 @@ export class LiveSettings implements SettingsState {
 
   apply(reload: Reload): void {
     for (const { amount, ...entry } of reload.changed) {
-      const [group, field] = fields[entry.key];
+      const [group, field] = fieldOf(entry.key);
       Reflect.set(this.settings[group], field, amount);
       this.entries = this.entries.map((old) => (old.key === entry.key ? entry : old));
     }

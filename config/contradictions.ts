@@ -2,9 +2,10 @@
 import { parseEncryptionKeys } from '../base/encryption-keys.ts';
 import { isLoopback } from '../base/http/loopback.ts';
 import { formatDuration } from '../base/iso8601.ts';
+import type { Issuer } from './issuers.ts';
+import { authRows } from './rows/auth.ts';
 import type { SettingKey, SettingValues } from './schema.ts';
 import { repeatedTenant } from './tenant-limits.ts';
-import { moreIssuers } from './to-settings.ts';
 
 /** A rule over two keys, or over the content of a secret. `fault` says what is wrong with the values, or null when they agree. */
 export interface Contradiction {
@@ -156,4 +157,8 @@ function needs(key: SettingKey, needed: SettingKey, reason: string): Contradicti
     fault: (values) =>
       values[key] !== null && values[needed] === null ? `${key} is set without ${needed}: ${reason}` : null,
   };
+}
+
+function moreIssuers(values: SettingValues): readonly Issuer[] {
+  return authRows['sutra.auth.oidc.more-issuers'].convert(values['sutra.auth.oidc.more-issuers']);
 }

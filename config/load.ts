@@ -23,8 +23,7 @@ import type { SettingKey, SettingValues } from './schema.ts';
 import { LINE_END, secretSource } from './secrets.ts';
 import type { SecretSource } from './secrets.ts';
 import { isServiceLink } from './service-links.ts';
-import type { Settings } from './settings.ts';
-import { toSettings } from './to-settings.ts';
+import { toSettings, type Settings } from './settings.ts';
 import { readSettingsFile } from './yaml-file.ts';
 import type { FileSetting } from './yaml-file.ts';
 
@@ -154,7 +153,7 @@ class Loader {
       throw new ConfigError(this.#faults);
     }
     return {
-      settings: toSettings(Object.fromEntries(this.#values) as SettingValues, this.#references),
+      settings: toSettings(Object.fromEntries(this.#values), this.#references),
       entries: Object.freeze(this.#entries),
       file,
       secrets: this.#secrets,

@@ -49,18 +49,15 @@ const OWN_VARIABLES = [
 const MIN_PART_LENGTH = 12;
 
 export function packageAccess(settings: Settings, source: SecretSource): PackageAccess {
-  const unlisted = settings.auth?.mode === 'required' ? [] : ['*'];
-  const isListed = allowList(settings.packages?.secrets ?? unlisted, parseReferencePattern);
-  const isReachable = allowList(settings.packages?.outbound ?? unlisted, parseDestinationPattern);
-  const ownReferences = [
-    ...(settings.packages?.ownReferences ?? []),
-    ...OWN_VARIABLES.map((name) => `env:${name}`),
-  ];
+  const unlisted = settings.auth.mode === 'required' ? [] : ['*'];
+  const isListed = allowList(settings.packages.secrets ?? unlisted, parseReferencePattern);
+  const isReachable = allowList(settings.packages.outbound ?? unlisted, parseDestinationPattern);
+  const ownReferences = [...settings.packages.ownReferences, ...OWN_VARIABLES.map((name) => `env:${name}`)];
   const atStart = ownSecrets(settings, source, ownReferences);
   const forbid = (message: string): PackageSecret => ({ ok: false, isForbidden: true, message });
   return {
     secret: (owner, reference, isOnlyCompared = false) => {
-      const mayBeOwn = isOnlyCompared && settings.auth?.mode !== 'required';
+      const mayBeOwn = isOnlyCompared && settings.auth.mode !== 'required';
       const own = `${reference} is or holds one of the engine's own secrets; give the package a secret of its own`;
       if (!mayBeOwn && ownReferences.includes(reference)) return forbid(own);
       if (!isListed(owner, reference)) return forbid(`${reference} is not listed in sutra.secrets.allow`);
@@ -73,7 +70,7 @@ export function packageAccess(settings: Settings, source: SecretSource): Package
       return secrets.some((secret) => parts.some((part) => overlap(secret, part))) ? forbid(own) : found;
     },
     destinationRefusal: (owner, url, isFromData = false) =>
-      isReachable(owner, url) && (!isFromData || Array.isArray(settings.packages?.outbound))
+      isReachable(owner, url) && (!isFromData || Array.isArray(settings.packages.outbound))
         ? null
         : `this URL of ${url.protocol}//${url.host} is not listed in sutra.outbound.allow`,
   };

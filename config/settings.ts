@@ -1,164 +1,87 @@
-import type { CredentialHandle } from './credential-handles.ts';
-import type { Issuer } from './issuers.ts';
-import type { GroupGrant } from './roles.ts';
-import type { LogLevel } from './rows/log.ts';
-import type { TenantLimit } from './tenant-limits.ts';
+/** Builds the nested, frozen settings that the parts of the engine take. Both the object and its type follow from the rows. */
+import { deepFreeze } from '../base/deep-freeze.ts';
+import { InvariantError } from '../base/invariant-error.ts';
+import { parseValue } from './parse-value.ts';
+import type { SettingRow } from './rows/row.ts';
+import { settingRows, type SettingKey, type SettingValues } from './schema.ts';
 
-/** The checked, frozen settings. One field a key of `schema.ts`; durations are milliseconds. */
-export interface Settings {
-  readonly http: {
-    readonly port: number;
-    readonly host: string;
-    readonly maxHoldMs: number;
-    /** Absent or null: plain HTTP. */
-    readonly tls?: {
-      readonly certFile: string;
-      readonly keyFile: string;
-      readonly clientCaFile: string | null;
-    } | null;
-    readonly corsOrigins?: readonly string[] | null;
-    readonly allowedHosts?: readonly string[] | null;
-  };
-  /** What packages may use. A list that is null allows everything, or nothing if authentication is required. */
-  readonly packages?: {
-    readonly secrets: readonly string[] | null;
-    readonly outbound: readonly string[] | null;
-    /** The references in these settings. No package may use them. */
-    readonly ownReferences?: readonly string[];
-  };
-  readonly datasource: {
-    readonly url: string | null;
-    readonly poolMax: number;
-    /** Absent or null: the URL's `search_path`, else `public`. */
-    readonly schema?: string | null;
-    /** Absent: ten seconds. */
-    readonly idleInTransactionMs?: number;
-  };
-  /** `keys` is the resolved list. Never printed. Absent or null: no encryption. */
-  readonly encryption?: { readonly keys: string | null };
-  /** The embedded database's directory, or `memory:`. */
-  readonly dataDir: string;
-  readonly deployments: { readonly dir: string | null; readonly pollIntervalMs: number };
-  readonly externalTask: {
-    readonly defaultLockDurationMs: number;
-    readonly maxLockDurationMs: number;
-    readonly maxAsyncResponseTimeoutMs: number;
-    readonly maxTasks: number;
-    readonly retries: number;
-    readonly maxRetries: number;
-    readonly retryTimeoutMs: number;
-    readonly maxRetryTimeoutMs: number;
-    /** Locks in a row that ran out without an outcome. Null: as many as there are. */
-    readonly maxAttempts: number | null;
-    /** Absent: false. */
-    readonly requiresLockToken?: boolean;
-  };
-  /** Of streams and queries. Absent: the defaults. */
-  readonly matching?: {
-    readonly dispatchWaitMs: number;
-    readonly queryTimeoutMs: number;
-    readonly pingIntervalMs: number;
-    readonly maxSlotsPerStream: number;
-    readonly maxSlots: number;
-  };
-  /** Absent: no credential can be leased. */
-  readonly credentials?: { readonly handles: readonly CredentialHandle[] };
-  readonly outbox: {
-    readonly tickIntervalMs: number;
-    readonly retry: {
-      readonly baseDelayMs: number;
-      readonly maxDelayMs: number;
-      readonly jitter: boolean;
-      /** Null: for ever. */
-      readonly maxAttempts: number | null;
-    };
-  };
-  readonly inbox: { readonly retentionMs: number };
-  readonly instance: {
-    readonly retentionMs: number;
-    readonly retentionSweepIntervalMs: number;
-    readonly maxRetentionMs?: number;
-  };
-  /** Absent: runs are kept for ever. */
-  readonly run?: { readonly retentionMs: number; readonly idleRetentionMs: number };
-  /** `retentionMs` is never less than that of instances. */
-  readonly history: {
-    readonly retentionMs: number;
-    readonly maxPayloadBytes: number;
-    readonly keepsOldDecisionValues?: boolean;
-  };
-  readonly deadLetter: { readonly maxCount: number; readonly retentionMs: number };
-  /** Ceilings on messages that come before an instance waits for them. */
-  readonly buffer: { readonly maxDurationMs: number; readonly maxCount: number; readonly maxPerKey: number };
-  readonly intake: { readonly maxInFlight: number; readonly maxWaitMs: number };
-  /** Absent or null: no tenant has such a limit. */
-  readonly tenants?: {
-    readonly messagesPerMinute: TenantLimit | null;
-    readonly liveInstances: TenantLimit | null;
-    readonly waitingFetches: TenantLimit | null;
-  };
-  /** What expressions may cost; as `CostLimits` of definitions/feel. */
-  readonly feel: {
-    readonly turnUnits: number;
-    readonly evaluationUnits: number;
-    readonly iterations: number;
-    readonly listSize: number;
-    readonly depth: number;
-  };
-  /** Absent: not strict. */
-  readonly limits?: { readonly isStrict: boolean };
-  readonly codec: { readonly maxPayloadBytes: number };
-  readonly admin: {
-    /** The resolved key, or null. Never printed. */
-    readonly apiKey: string | null;
-    readonly isOpen: boolean;
-  };
-  /** Absent: authentication is off. */
-  readonly auth?: { readonly mode: 'off' | 'required'; readonly oidc: OidcSettings | null };
-  /** Absent: entries are kept for ever. */
-  readonly audit?: { readonly retentionMs: number; readonly hasReads?: boolean };
-  /** Absent: the default. */
-  readonly broker?: { readonly maxWaiting: number };
-  /** Absent: this replica has no MQTT sessions of its own. */
-  readonly mqtt?: { readonly replicaName: string | null };
-  /** Absent: the web console is served. */
-  readonly console?: { readonly isEnabled: boolean };
-  /** Absent: `info`. */
-  readonly log?: { readonly level: LogLevel };
-  /** Which facades of other systems are served. */
-  readonly compat: {
-    readonly camunda7: boolean;
-    readonly camunda8: boolean;
-    readonly weave?: boolean;
-    /** The name of this installation in the paths of the Weave worker protocol. Absent: `default`. */
-    readonly environment?: string;
-    readonly runsCodeAsTasks?: boolean;
-    readonly ignoresListeners?: boolean;
-    readonly usesTimeToLive?: boolean;
-    readonly translatesScripts?: boolean;
-    readonly translatesConnectors?: boolean;
-    /** Absent or null: each piece of code has a topic of its own. */
-    readonly codeTopic?: string | null;
-    /** If this is absent or null, uploads name no edition. */
-    readonly edition?: number | null;
-  };
+type Rows = typeof settingRows;
+
+type ValueOf<Key extends SettingKey> = Rows[Key] extends { convert: (parsed: never) => infer Value }
+  ? Value
+  : Rows[Key] extends { enablesGroup: true } | { defaultFrom: string }
+    ? NonNullable<SettingValues[Key]>
+    : SettingValues[Key];
+
+/** This type maps the path of each field to its value. */
+type Fields = { [Key in SettingKey as Rows[Key]['field']]: ValueOf<Key> } & {
+  /** These secret references occur in the settings themselves, so no package may use them. */
+  'packages.ownReferences': readonly string[];
+};
+
+type FirstName<Path> = Path extends `${infer Name}.${string}` ? Name : Path;
+type NamesIn<Prefix extends string, Path = keyof Fields> = Path extends `${Prefix}${infer Rest}`
+  ? FirstName<Rest>
+  : never;
+type Group<Prefix extends string> = { readonly [Name in NamesIn<Prefix>]: Member<`${Prefix}${Name}`> };
+type Member<Path extends string> = Path extends keyof Fields
+  ? Fields[Path]
+  : Group<`${Path}.`> | (Path extends 'http.tls' | 'auth.oidc' ? null : never);
+
+/** The settings have a field for every row. Durations are milliseconds, and secrets are resolved, so never print them. */
+export type Settings = Group<''>;
+export type OidcSettings = Group<'auth.oidc.'>;
+
+type Tree = Readonly<Record<string, unknown>>;
+
+const rows = Object.entries<SettingRow>(settingRows);
+
+export function toSettings(values: Tree, ownReferences: readonly string[]): Settings {
+  let settings: Tree = { packages: { ownReferences } };
+  for (const [key, row] of rows) {
+    const parsed = values[key] ?? values[row.defaultFrom ?? key];
+    settings = withField(settings, row, () => converted(row, parsed));
+  }
+  return deepFreeze(settings) as Settings;
 }
 
-/** A program may build its settings itself, and those of release 0.1.0 have no `buffer`. */
-export type GivenSettings = Omit<Settings, 'buffer'> & Partial<Pick<Settings, 'buffer'>>;
+/**
+ * Adds the fields that a program has left out of settings that it built itself, so that no user of a setting needs a default.
+ * Complete settings stay the same object, because `entriesOf` and a reload of the ceilings know them by their identity.
+ */
+export function completeSettings(given: object): Settings {
+  let settings = withField(given as Tree, { field: 'packages.ownReferences' }, () => []);
+  for (const [, row] of rows) settings = withField(settings, row, () => row.whenOmitted ?? defaultOf(row));
+  return settings as Settings;
+}
 
-export interface OidcSettings {
-  readonly issuer: string;
-  readonly audience: string;
-  readonly jwksUrl: string | null;
-  readonly clockToleranceMs: number;
-  readonly groupsClaim: string | null;
-  readonly groupGrants: readonly GroupGrant[];
-  readonly nameClaim: string;
-  readonly clientId: string | null;
-  readonly scope: string;
-  readonly moreAudiences?: readonly string[];
-  /** Absent: `aud`. */
-  readonly audienceClaim?: string;
-  readonly moreIssuers?: readonly Issuer[];
+function defaultOf(row: SettingRow): unknown {
+  if (row.default === null) return converted(row, null);
+  const parsed = parseValue(row, row.default);
+  if (!parsed.ok) throw new InvariantError(`the default of ${row.field} ${parsed.message}`);
+  return converted(row, parsed.value);
+}
+
+function converted({ convert }: SettingRow, parsed: unknown): unknown {
+  return convert === undefined ? parsed : convert(parsed as never);
+}
+
+/** Returns a copy that has the row's field, or the same object if it has the field already or the field's group is null. */
+function withField(
+  settings: Tree,
+  row: Pick<SettingRow, 'field' | 'enablesGroup'>,
+  valueOf: () => unknown,
+): Tree {
+  const fill = (group: Tree | null, [name = '', ...rest]: readonly string[]): Tree | null => {
+    if (group === null) return null;
+    const present = group[name];
+    if (rest.length > 0) {
+      const inner = fill(present === undefined ? {} : (present as Tree | null), rest);
+      return inner === present ? group : { ...group, [name]: inner };
+    }
+    if (present !== undefined) return group;
+    const value = valueOf();
+    return value === null && row.enablesGroup ? null : { ...group, [name]: value };
+  };
+  return fill(settings, row.field.split('.')) ?? settings;
 }

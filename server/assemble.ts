@@ -350,10 +350,10 @@ function workerServices(
   | 'lastReload'
   | 'fetchPlaces'
 > {
-  const handles = settings.credentials?.handles ?? [];
+  const handles = settings.credentials.handles;
   const credentials = new CredentialLeases({ tasks, dispatcher, handles, secrets, log });
   const lastReload = (): Reload | null => host?.live.lastReload ?? null;
-  const limit = settings.tenants?.waitingFetches;
+  const limit = settings.tenants.waitingFetches;
   const fetchPlaces = limit ? new FetchPlaces(limit, meter) : null;
   return { tasks, workers, presence, backlog, streams, credentials, ceilingUse, lastReload, fetchPlaces };
 }

@@ -27,7 +27,7 @@ export function brokerTransports(
       return settings.http.maxHoldMs;
     },
   };
-  const adapters = [rabbitmq, nats, mqtt(settings.mqtt?.replicaName ?? null), kafka, file(maxPayloadBytes)];
+  const adapters = [rabbitmq, nats, mqtt(settings.mqtt.replicaName), kafka, file(maxPayloadBytes)];
   const transports = adapters.map((adapter) => new BrokerTransport(adapter, options));
   parts.meter.gauge('sutra_broker_up', () =>
     transports

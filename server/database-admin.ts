@@ -55,7 +55,7 @@ export async function administerDatabase(
   { datasource, dataDir, log: logging }: Settings,
   migration: Migration | null,
 ): Promise<DatabaseReport> {
-  const log = withLevel(createLog(), logging?.level);
+  const log = withLevel(createLog(), logging.level);
   const database = await openDatabase({ dataDir, log, ...datasource });
   try {
     const applied =
@@ -122,7 +122,7 @@ async function withKeys<Result>(
   { datasource, dataDir, encryption, log: logging }: Settings,
   work: (database: Database, given: Pick<RekeyOptions, 'keys' | 'log'>) => Promise<Result>,
 ): Promise<Result> {
-  const log = withLevel(createLog(), logging?.level);
+  const log = withLevel(createLog(), logging.level);
   const database = await openDatabase({ dataDir, log, ...datasource });
   try {
     // A mistyped URL or directory must not pass for a database that is done.
@@ -132,7 +132,7 @@ async function withKeys<Result>(
         'no engine has used this database, so it has nothing to encrypt',
       );
     await migrate(database, { log });
-    return await work(database, { keys: encryption?.keys ?? null, log });
+    return await work(database, { keys: encryption.keys, log });
   } catch (error) {
     throw withServerReason(error);
   } finally {

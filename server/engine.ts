@@ -4,9 +4,9 @@
  */
 import { useStrictLimits } from '../base/heap-limits.ts';
 import { processEnvironment } from '../config/load.ts';
+import type { GivenSettings, Settings as PublicSettings } from '../config/public-settings.ts';
 import type { SecretSource } from '../config/secrets.ts';
-import type { GivenSettings, Settings } from '../config/settings.ts';
-import { withBuffer } from '../config/to-settings.ts';
+import { completeSettings, type Settings } from '../config/settings.ts';
 import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
@@ -29,7 +29,7 @@ import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 
 export interface EngineOptions {
-  readonly settings: Settings;
+  readonly settings: PublicSettings;
   /** Resolves the `env:` and `secret:` references of channels. */
   readonly secrets: SecretSource;
   /** In-process workers for `implementation="registered:<name>"`. */
@@ -64,21 +64,22 @@ const MOUNTED_NOTICE =
   'Set sutra.auth.mode to required (docs/reference/security.md)';
 
 type GivenOptions = Omit<EngineOptions, 'settings'> & { readonly settings: GivenSettings };
+type CompleteOptions = Omit<EngineOptions, 'settings'> & { readonly settings: Settings };
 
 /**
  * Opens the database, migrates it, deploys the watched folder and serves.
  * @throws EngineError when any part cannot start; what was started is stopped again.
  */
 export async function startEngine(given: GivenOptions): Promise<MountableEngine> {
-  const options = { ...given, settings: withBuffer(given.settings) };
-  const log = withLevel(options.log ?? createLog(), options.settings.log?.level);
+  const options = { ...given, settings: completeSettings(given.settings) };
+  const log = withLevel(options.log ?? createLog(), options.settings.log.level);
   const { datasource, dataDir } = options.settings;
   const database = options.database ?? (await openDatabase({ dataDir, log, ...datasource }));
   if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
   try {
     await migrate(database, { log });
     await refreshFormat(database);
-    await new Keyring(database, options.settings.encryption?.keys ?? null, log).load();
+    await new Keyring(database, options.settings.encryption.keys, log).load();
   } catch (error) {
     await database.close();
     throw withServerReason(error);
@@ -86,9 +87,9 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
   return startParts(options, database, log);
 }
 
-async function startParts(options: EngineOptions, database: Database, log: Log): Promise<MountableEngine> {
+async function startParts(options: CompleteOptions, database: Database, log: Log): Promise<MountableEngine> {
   const { settings, secrets, registered: functions = {}, host } = options;
-  if (settings.limits?.isStrict === true) useStrictLimits();
+  if (settings.limits.isStrict) useStrictLimits();
   let isStarted = false;
   const isReady = (): boolean => isStarted && !lifecycle.isStopping;
   let components: Components;
@@ -114,10 +115,10 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
       port === 0
         ? ''
         : `${settings.http.tls ? 'https' : 'http'}://${urlHost(settings.http.host)}:${String(port)}`;
-    const page = settings.console?.isEnabled === false || url === '' ? null : `${url}/console`;
+    const page = !settings.console.isEnabled || url === '' ? null : `${url}/console`;
     log.info('ready', { url, console: page, database: database.kind });
     const handler = (prefix = ''): RequestHandler => {
-      if (settings.auth?.mode !== 'required') log.warn('auth.off', { prefix, notice: MOUNTED_NOTICE });
+      if (settings.auth.mode !== 'required') log.warn('auth.off', { prefix, notice: MOUNTED_NOTICE });
       return components.server.handler(prefix);
     };
     return { port, url, database, lifecycle, handler, stop: (reason = 'stop') => lifecycle.shutdown(reason) };

@@ -1,7 +1,7 @@
 /** The public face for embedding programs. */
 export { EngineError, type Finding, type Place } from '../base/engine-error.ts';
-export { ConfigError, loadSettings, type LoadedSettings, type LoadOptions } from '../config/load.ts';
-export type { Settings } from '../config/settings.ts';
+export { ConfigError, type LoadOptions } from '../config/load.ts';
+export { loadSettings, type LoadedSettings, type Settings } from '../config/public-settings.ts';
 export type { RequestHandler } from './api/http/mount.ts';
 export { startEngine, type EngineOptions, type MountableEngine, type RunningEngine } from './engine.ts';
 export type { RegisteredFunction, RegisteredTask } from './registered-function.ts';

@@ -87,7 +87,7 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
   for (const poll of polls) poll.resume();
   if (options.exec !== undefined) worker = startWorker(options.exec, engine.url, lifecycle);
   say(`sutra is ready at ${engine.url}`);
-  if (settings.console?.isEnabled !== false) say(`the console is at ${engine.url}/console`);
+  if (settings.console.isEnabled) say(`the console is at ${engine.url}/console`);
 }
 
 async function checkFolder(folder: string, { types }: DevOptions): Promise<void> {
@@ -107,7 +107,7 @@ function forDevelopment({ settings, entries }: LoadedSettings): Settings {
   return {
     ...settings,
     dataDir: given.includes('sutra.data-dir') ? settings.dataDir : resolve('.sutra/dev'),
-    datasource: { url: null, poolMax: settings.datasource.poolMax },
+    datasource: { ...settings.datasource, url: null, schema: null },
     deployments: { ...settings.deployments, dir: null },
     http: { ...settings.http, host: '127.0.0.1', tls: null },
     admin: { apiKey: null, isOpen: true },

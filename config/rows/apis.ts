@@ -3,6 +3,7 @@ import { type SettingRows } from './row.ts';
 
 export const apiRows = {
   'sutra.admin.api-key': {
+    field: 'admin.apiKey',
     kind: 'secret-reference',
     default: null,
     meaning:
@@ -10,26 +11,31 @@ export const apiRows = {
       '/run/secrets/NAME). Unset: admin routes answer 503 unless `sutra.admin.open` is true.',
   },
   'sutra.admin.open': {
+    field: 'admin.isOpen',
     kind: 'boolean',
     default: 'false',
     meaning: 'Admin routes need no key. Only on a loopback host, for development.',
   },
   'sutra.compat.camunda7': {
+    field: 'compat.camunda7',
     kind: 'boolean',
     default: 'false',
     meaning: 'Serve what clients of Camunda 7 call, under `/engine-rest`.',
   },
   'sutra.compat.camunda8': {
+    field: 'compat.camunda8',
     kind: 'boolean',
     default: 'false',
     meaning: 'Serve what clients of the Camunda 8 REST API call, under `/v2`.',
   },
   'sutra.compat.weave': {
+    field: 'compat.weave',
     kind: 'boolean',
     default: 'false',
     meaning: 'Serve the Weave worker protocol, under `/api/v1/tenants`. Its calls always need a principal.',
   },
   'sutra.environment': {
+    field: 'compat.environment',
     kind: 'text',
     default: 'default',
     form: 'a name',
@@ -40,36 +46,42 @@ export const apiRows = {
     meaning: 'The name of this installation in the paths of the Weave worker protocol.',
   },
   'sutra.compat.code-as-tasks': {
+    field: 'compat.runsCodeAsTasks',
     kind: 'boolean',
     default: 'false',
     meaning:
       'In models that are uploaded through a Camunda API, Java classes, beans and scripts become tasks for workers, as with `unbound-tasks: external-task` in a package.',
   },
   'sutra.compat.history-time-to-live': {
+    field: 'compat.usesTimeToLive',
     kind: 'boolean',
     default: 'false',
     meaning:
       'In models that are uploaded through a Camunda API from now on, `historyTimeToLive` is the retention of the process, as with `history-time-to-live: true` in a package.',
   },
   'sutra.compat.ignore-listeners': {
+    field: 'compat.ignoresListeners',
     kind: 'boolean',
     default: 'false',
     meaning:
       'An upload through a Camunda API is deployed without the listeners that cannot run, as with `listeners: ignore-unsupported` in a package.',
   },
   'sutra.compat.translate-scripts': {
+    field: 'compat.translatesScripts',
     kind: 'boolean',
     default: 'false',
     meaning:
       'With `code-as-tasks`, the engine still evaluates simple scripts itself, as with `scripts: translate` in a package.',
   },
   'sutra.compat.translate-connectors': {
+    field: 'compat.translatesConnectors',
     kind: 'boolean',
     default: 'false',
     meaning:
       'With `code-as-tasks`, the engine still sends the requests of HTTP connectors itself, as with `connectors: translate` in a package.',
   },
   'sutra.compat.edition': {
+    field: 'compat.edition',
     kind: 'integer',
     default: null,
     min: 3,
@@ -78,6 +90,7 @@ export const apiRows = {
       'The edition of new uploads through a Camunda API, as with `edition` in a package. Models that are deployed already keep theirs.',
   },
   'sutra.compat.code-topic': {
+    field: 'compat.codeTopic',
     kind: 'text',
     default: null,
     form: 'a name',

@@ -1,18 +1,18 @@
 /** The transports over brokers and folders. */
 import { type SettingRows } from './row.ts';
 
-export const DEFAULT_MAX_WAITING = 100_000;
-
 export const brokerRows = {
   'sutra.broker.max-waiting': {
+    field: 'broker.maxWaiting',
     kind: 'integer',
-    default: String(DEFAULT_MAX_WAITING),
+    default: '100000',
     min: 1,
     max: 10_000_000,
     meaning:
       'The most messages of one broker or file channel that wait for room in the database. Then the channel pauses.',
   },
   'sutra.mqtt.replica-name': {
+    field: 'mqtt.replicaName',
     kind: 'text',
     default: null,
     form: '1 to 64 letters, digits, dots, `_` or `-`',

@@ -1,9 +1,11 @@
 /** Which secrets workers may lease. */
 import { HANDLE_FORM, parseHandle } from '../credential-handles.ts';
-import type { SettingRows } from './row.ts';
+import { parsedEntries, type SettingRows } from './row.ts';
 
 export const credentialRows = {
   'sutra.credentials.handles': {
+    field: 'credentials.handles',
+    convert: parsedEntries(parseHandle),
     kind: 'list',
     default: null,
     entry: HANDLE_FORM,

@@ -2,6 +2,7 @@ import { type SettingRows } from './row.ts';
 
 export const encryptionRows = {
   'sutra.encryption.keys': {
+    field: 'encryption.keys',
     kind: 'secret-reference',
     default: null,
     meaning:

@@ -1,16 +1,18 @@
 /** Limits on the work that requests and expressions may cause. */
-import { isTenantLimitEntry, TENANT_LIMIT_FORM } from '../tenant-limits.ts';
+import { isTenantLimitEntry, parseTenantLimit, TENANT_LIMIT_FORM } from '../tenant-limits.ts';
 import { TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 const forEachTenant = {
   kind: 'list',
   entry: TENANT_LIMIT_FORM,
   isEntry: isTenantLimitEntry,
+  convert: parseTenantLimit,
   default: null,
 } as const;
 
 export const limitRows = {
   'sutra.limits.strict': {
+    field: 'limits.isStrict',
     kind: 'boolean',
     default: 'false',
     meaning:
@@ -18,6 +20,7 @@ export const limitRows = {
       'none keeps other requests waiting for long. Set it if you do not trust all senders.',
   },
   'sutra.intake.max-in-flight': {
+    field: 'intake.maxInFlight',
     kind: 'integer',
     default: '10000',
     min: 1,
@@ -27,6 +30,7 @@ export const limitRows = {
       'Completions, timers and commands are refused at twice as many.',
   },
   'sutra.intake.max-wait': {
+    field: 'intake.maxWaitMs',
     kind: 'duration',
     default: 'PT2S',
     minMs: 1,
@@ -35,20 +39,24 @@ export const limitRows = {
       'A message that would wait longer than this for its place in a commit is refused: 429 with Retry-After.',
   },
   'sutra.tenants.max-messages-per-minute': {
+    field: 'tenants.messagesPerMinute',
     ...forEachTenant,
     meaning:
       'The most messages, starts, signals and jobs that a tenant may send in a minute, to all replicas together. Over it: 429 with Retry-After.',
   },
   'sutra.tenants.max-live-instances': {
+    field: 'tenants.liveInstances',
     ...forEachTenant,
     meaning: 'The most running and failed instances of a tenant. A further start from outside gets 429.',
   },
   'sutra.tenants.max-waiting-fetches': {
+    field: 'tenants.waitingFetches',
     ...forEachTenant,
     meaning:
       "The most fetches and streams that a tenant's workers may have open on each replica. It needs `sutra.auth.mode: required`.",
   },
   'sutra.feel.max-turn-cost': {
+    field: 'feel.turnUnits',
     kind: 'integer',
     default: '12000000',
     min: 100_000,
@@ -58,6 +66,7 @@ export const limitRows = {
       'else runs meanwhile. Over it the instance fails with SUTRA.CORE.COST_LIMIT, and can be retried.',
   },
   'sutra.feel.max-cost': {
+    field: 'feel.evaluationUnits',
     kind: 'integer',
     default: '5000000',
     min: 10_000,
@@ -65,6 +74,7 @@ export const limitRows = {
     meaning: 'What one expression or decision may cost, in the same units.',
   },
   'sutra.feel.max-iterations': {
+    field: 'feel.iterations',
     kind: 'integer',
     default: '100000',
     min: 100,
@@ -74,6 +84,7 @@ export const limitRows = {
       'multiplied.',
   },
   'sutra.feel.max-list-size': {
+    field: 'feel.listSize',
     kind: 'integer',
     default: '1000000',
     min: 100,
@@ -81,6 +92,7 @@ export const limitRows = {
     meaning: 'The most elements of a list that an expression makes.',
   },
   'sutra.feel.max-depth': {
+    field: 'feel.depth',
     kind: 'integer',
     default: '256',
     min: 10,
@@ -88,6 +100,7 @@ export const limitRows = {
     meaning: 'How deep lists and contexts may nest in what an expression gives.',
   },
   'sutra.codec.max-payload-bytes': {
+    field: 'codec.maxPayloadBytes',
     kind: 'integer',
     default: '10485760',
     min: 1,

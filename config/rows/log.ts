@@ -6,6 +6,8 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 
 export const logRows = {
   'sutra.log.level': {
+    field: 'log.level',
+    convert: (level: LogLevel) => level,
     kind: 'text',
     form: 'info, warn, error or silent',
     check: (text) =>

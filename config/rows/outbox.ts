@@ -3,6 +3,7 @@ import { SPAN_MAX_MS, TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 export const outboxRows = {
   'sutra.outbox.tick-interval': {
+    field: 'outbox.tickIntervalMs',
     kind: 'duration',
     default: 'PT1S',
     minMs: 1,
@@ -12,6 +13,7 @@ export const outboxRows = {
       'outbox also wakes it.',
   },
   'sutra.outbox.retry.base-delay': {
+    field: 'outbox.retry.baseDelayMs',
     kind: 'duration',
     default: 'PT1S',
     minMs: 1,
@@ -19,6 +21,7 @@ export const outboxRows = {
     meaning: 'The wait after the first failed delivery; it doubles with every further one.',
   },
   'sutra.outbox.retry.max-delay': {
+    field: 'outbox.retry.maxDelayMs',
     kind: 'duration',
     default: 'PT5M',
     minMs: 1,
@@ -26,12 +29,14 @@ export const outboxRows = {
     meaning: 'The longest wait between two attempts of one delivery.',
   },
   'sutra.outbox.retry.jitter': {
+    field: 'outbox.retry.jitter',
     kind: 'boolean',
     default: 'true',
     meaning:
       'Whether waits are spread at random, so that deliveries that failed together do not return together.',
   },
   'sutra.outbox.retry.max-attempts': {
+    field: 'outbox.retry.maxAttempts',
     kind: 'integer',
     default: null,
     min: 1,

@@ -4,6 +4,8 @@ import type { SettingRows } from './row.ts';
 
 export const perimeterRows = {
   'sutra.http.tls.cert-file': {
+    field: 'http.tls.certFile',
+    enablesGroup: true,
     kind: 'path',
     default: null,
     meaning:
@@ -11,17 +13,21 @@ export const perimeterRows = {
       'file is loaded without a restart.',
   },
   'sutra.http.tls.key-file': {
+    field: 'http.tls.keyFile',
+    enablesGroup: true,
     kind: 'path',
     default: null,
     meaning: "A PEM file with the certificate's private key, not encrypted.",
   },
   'sutra.http.tls.client-ca-file': {
+    field: 'http.tls.clientCaFile',
     kind: 'path',
     default: null,
     meaning:
       'A PEM file with certificate authorities. Every client must then present a certificate that one of them signed.',
   },
   'sutra.http.cors.origins': {
+    field: 'http.corsOrigins',
     kind: 'list',
     default: null,
     entry: 'an origin without a path, such as https://app.example.com',
@@ -29,6 +35,7 @@ export const perimeterRows = {
     meaning: "Web pages of these origins may call the engine. Unset: only the engine's own pages may.",
   },
   'sutra.http.allowed-hosts': {
+    field: 'http.allowedHosts',
     kind: 'list',
     default: null,
     entry: 'a host name in lower case with an optional port, such as sutra.example.com',
@@ -38,6 +45,7 @@ export const perimeterRows = {
       'refused. Unset: programs may use any name; browsers may too if TLS is on or authentication is required.',
   },
   'sutra.secrets.allow': {
+    field: 'packages.secrets',
     kind: 'list',
     default: null,
     entry:
@@ -47,6 +55,7 @@ export const perimeterRows = {
       "The secret references that packages may use. Unset: none if authentication is required, otherwise all but the engine's own.",
   },
   'sutra.outbound.allow': {
+    field: 'packages.outbound',
     kind: 'list',
     default: null,
     entry:

@@ -3,6 +3,7 @@ import { SPAN_MAX_MS, TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 export const retentionRows = {
   'sutra.inbox.retention': {
+    field: 'inbox.retentionMs',
     kind: 'duration',
     default: 'P7D',
     minMs: 1,
@@ -11,6 +12,7 @@ export const retentionRows = {
       'How long a dedup key, its outcome and a completion receipt are kept. A repeat after that runs again.',
   },
   'sutra.instance.retention': {
+    field: 'instance.retentionMs',
     kind: 'duration',
     default: 'P7D',
     minMs: 0,
@@ -18,6 +20,8 @@ export const retentionRows = {
     meaning: 'How long a finished instance is kept. PT0S deletes it at completion.',
   },
   'sutra.instance.max-retention': {
+    field: 'instance.maxRetentionMs',
+    whenOmitted: Infinity,
     kind: 'duration',
     default: 'P365D',
     minMs: 0,
@@ -26,6 +30,7 @@ export const retentionRows = {
       'The longest [retention that a package may give a process](erasure.md#retention-for-each-process).',
   },
   'sutra.instance.retention-sweep-interval': {
+    field: 'instance.retentionSweepIntervalMs',
     kind: 'duration',
     default: 'PT1H',
     minMs: 1,
@@ -33,6 +38,8 @@ export const retentionRows = {
     meaning: 'How often what is past its retention is deleted.',
   },
   'sutra.run.retention': {
+    field: 'run.retentionMs',
+    whenOmitted: SPAN_MAX_MS,
     kind: 'duration',
     default: 'P7D',
     minMs: 1,
@@ -41,6 +48,8 @@ export const retentionRows = {
       'How long a [run](runs.md) that has succeeded is kept, with its results and its idempotency keys.',
   },
   'sutra.run.idle-retention': {
+    field: 'run.idleRetentionMs',
+    whenOmitted: SPAN_MAX_MS,
     kind: 'duration',
     default: 'P30D',
     minMs: 1,
@@ -50,6 +59,8 @@ export const retentionRows = {
       'get is kept regardless.',
   },
   'sutra.history.retention': {
+    field: 'history.retentionMs',
+    defaultFrom: 'sutra.instance.retention',
     kind: 'duration',
     default: null,
     minMs: 0,
@@ -59,12 +70,14 @@ export const retentionRows = {
       'as the instance.',
   },
   'sutra.history.old-decision-values': {
+    field: 'history.keepsOldDecisionValues',
     kind: 'boolean',
     default: 'false',
     meaning:
       'The history also keeps the inputs and results of decisions in deployments that release 0.1.0 or 0.2.0 stored.',
   },
   'sutra.history.max-payload-bytes': {
+    field: 'history.maxPayloadBytes',
     kind: 'integer',
     default: '16384',
     min: 0,
@@ -74,6 +87,7 @@ export const retentionRows = {
       'size is written.',
   },
   'sutra.dead-letter.max-count': {
+    field: 'deadLetter.maxCount',
     kind: 'integer',
     default: '10000',
     min: 0,
@@ -82,6 +96,7 @@ export const retentionRows = {
       'The most dead letters that are kept. Over it nothing more is kept; the log and `sutra_dead_letters_dropped_total` say so.',
   },
   'sutra.dead-letter.retention': {
+    field: 'deadLetter.retentionMs',
     kind: 'duration',
     default: 'P30D',
     minMs: 1,
@@ -89,6 +104,7 @@ export const retentionRows = {
     meaning: 'How long a dead letter is kept after it was refused the last time.',
   },
   'sutra.buffer.max-duration': {
+    field: 'buffer.maxDurationMs',
     kind: 'duration',
     default: 'P30D',
     minMs: 1,
@@ -96,6 +112,7 @@ export const retentionRows = {
     meaning: 'The longest `buffer` of a channel, and the longest time to live of a Camunda 8 message.',
   },
   'sutra.buffer.max-count': {
+    field: 'buffer.maxCount',
     kind: 'integer',
     default: '100000',
     min: 0,
@@ -103,6 +120,7 @@ export const retentionRows = {
     meaning: 'The most messages that wait in the buffer for an instance. A further one is refused with 429.',
   },
   'sutra.buffer.max-per-key': {
+    field: 'buffer.maxPerKey',
     kind: 'integer',
     default: '1000',
     min: 1,

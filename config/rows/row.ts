@@ -1,5 +1,18 @@
 /** The shape of a setting's row, and the bounds that several rows share. */
 interface RowBase {
+  /** The field's path in `Settings`, such as `http.port`. The type of `Settings` follows from these paths. */
+  readonly field: string;
+  /** Turns the parsed value into the field's value, where the two differ. */
+  readonly convert?: (parsed: never) => unknown;
+  /** The field takes the value of this other key while its own key is unset. */
+  readonly defaultFrom?: string;
+  /** The field's whole group, such as `http.tls`, is null while this key is unset. */
+  readonly enablesGroup?: true;
+  /**
+   * A program may build its settings by hand, and leave out a field that its release did not have. The field then gets this
+   * value instead of the default, where the default would delete or refuse what that program has always kept.
+   */
+  readonly whenOmitted?: number;
   /** As one would write it. Null: unset unless configured. */
   readonly default: string | null;
   /** One sentence for the reference page. */
@@ -35,3 +48,10 @@ export const TIMER_MAX_MS = 24 * DAY_MS;
 export const SPAN_MAX_MS = 36_500 * DAY_MS;
 
 export type SettingRows = Readonly<Record<string, SettingRow>>;
+
+/** Returns the `convert` of a list whose entries have a parser. An unset list becomes an empty one. */
+export function parsedEntries<Entry>(
+  parse: (text: string) => Entry | null,
+): (texts: readonly string[] | null) => readonly Entry[] {
+  return (texts) => (texts ?? []).map((text) => parse(text)).filter((entry) => entry !== null);
+}

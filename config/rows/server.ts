@@ -3,6 +3,7 @@ import { TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 export const serverRows = {
   'sutra.http.port': {
+    field: 'http.port',
     kind: 'integer',
     default: '8080',
     min: 0,
@@ -10,12 +11,14 @@ export const serverRows = {
     meaning: 'The port of the HTTP server. 0 takes any free port.',
   },
   'sutra.http.host': {
+    field: 'http.host',
     kind: 'host',
     default: '127.0.0.1',
     meaning:
       'The address to listen on. The default is reached from this machine only; 0.0.0.0 is every address.',
   },
   'sutra.http.max-hold': {
+    field: 'http.maxHoldMs',
     kind: 'duration',
     default: 'PT30S',
     minMs: 0,
@@ -25,6 +28,7 @@ export const serverRows = {
       'with the address of the status.',
   },
   'sutra.datasource.url': {
+    field: 'datasource.url',
     kind: 'database-url',
     default: null,
     meaning:
@@ -32,6 +36,7 @@ export const serverRows = {
       '`sutra.data-dir`.',
   },
   'sutra.datasource.schema': {
+    field: 'datasource.schema',
     kind: 'schema-name',
     default: null,
     meaning:
@@ -39,6 +44,7 @@ export const serverRows = {
       '`search_path` in the URL, else `public`.',
   },
   'sutra.datasource.pool-max': {
+    field: 'datasource.poolMax',
     kind: 'integer',
     default: '10',
     min: 1,
@@ -46,6 +52,7 @@ export const serverRows = {
     meaning: 'The most connections that this replica opens to PostgreSQL. The embedded database has one.',
   },
   'sutra.datasource.idle-in-transaction-timeout': {
+    field: 'datasource.idleInTransactionMs',
     kind: 'duration',
     default: 'PT10S',
     minMs: 1_000,
@@ -55,17 +62,20 @@ export const serverRows = {
       'transactions are rolled back.',
   },
   'sutra.data-dir': {
+    field: 'dataDir',
     kind: 'path',
     default: '.sutra/data',
     meaning:
       'The folder of the embedded database. `memory:` keeps it in memory: everything is lost when the process ends.',
   },
   'sutra.deployments.dir': {
+    field: 'deployments.dir',
     kind: 'path',
     default: null,
     meaning: 'A folder of packages that is watched: what appears in it is deployed.',
   },
   'sutra.deployments.poll-interval': {
+    field: 'deployments.pollIntervalMs',
     kind: 'duration',
     default: 'PT2S',
     minMs: 1,

@@ -3,6 +3,7 @@ import { SPAN_MAX_MS, TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 export const taskRows = {
   'sutra.external-task.default-lock-duration': {
+    field: 'externalTask.defaultLockDurationMs',
     kind: 'duration',
     default: 'PT30S',
     minMs: 1,
@@ -11,6 +12,7 @@ export const taskRows = {
       'How long a task is locked when the worker names no duration, and the grace after a refused completion.',
   },
   'sutra.external-task.max-lock-duration': {
+    field: 'externalTask.maxLockDurationMs',
     kind: 'duration',
     default: 'PT1H',
     minMs: 1,
@@ -18,6 +20,7 @@ export const taskRows = {
     meaning: 'The longest lock that a worker may ask for. A worker that dies costs at most this time.',
   },
   'sutra.external-task.max-async-response-timeout': {
+    field: 'externalTask.maxAsyncResponseTimeoutMs',
     kind: 'duration',
     default: 'PT30S',
     minMs: 1,
@@ -25,6 +28,7 @@ export const taskRows = {
     meaning: 'The longest wait for work that a worker may ask for, and the wait when it names none.',
   },
   'sutra.external-task.max-tasks': {
+    field: 'externalTask.maxTasks',
     kind: 'integer',
     default: '100',
     min: 1,
@@ -32,6 +36,7 @@ export const taskRows = {
     meaning: 'The most tasks that one fetch may ask for, and the number when it names none.',
   },
   'sutra.external-task.retries': {
+    field: 'externalTask.retries',
     kind: 'integer',
     default: '3',
     min: 1,
@@ -39,6 +44,7 @@ export const taskRows = {
     meaning: 'The failure budget of a freshly parked task: so many failures make it terminal.',
   },
   'sutra.external-task.max-retries': {
+    field: 'externalTask.maxRetries',
     kind: 'integer',
     default: '1000',
     min: 1,
@@ -46,6 +52,7 @@ export const taskRows = {
     meaning: 'The largest failure budget that a worker, an operator or a channel may set.',
   },
   'sutra.external-task.retry-timeout': {
+    field: 'externalTask.retryTimeoutMs',
     kind: 'duration',
     default: 'PT10S',
     minMs: 0,
@@ -53,6 +60,7 @@ export const taskRows = {
     meaning: 'How long a failed task waits until it can be fetched again, when the worker names no time.',
   },
   'sutra.external-task.max-retry-timeout': {
+    field: 'externalTask.maxRetryTimeoutMs',
     kind: 'duration',
     default: 'P1D',
     minMs: 0,
@@ -60,6 +68,7 @@ export const taskRows = {
     meaning: 'The longest wait after a failure that a worker may ask for.',
   },
   'sutra.external-task.require-lock-token': {
+    field: 'externalTask.requiresLockToken',
     kind: 'boolean',
     default: 'false',
     meaning:
@@ -67,6 +76,7 @@ export const taskRows = {
       'workers must activate jobs `withLease`.',
   },
   'sutra.external-task.max-attempts': {
+    field: 'externalTask.maxAttempts',
     kind: 'integer',
     default: null,
     min: 1,

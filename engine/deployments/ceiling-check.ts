@@ -66,7 +66,7 @@ export class CeilingCheck {
     this.#live = live;
     const withTasks = new Set<string>();
     for (const { id: deploymentId, model } of live.filter(({ id }) => !this.#checkedIds.has(id))) {
-      const { maxRetentionMs = Infinity } = this.#settings.instance;
+      const { maxRetentionMs } = this.#settings.instance;
       for (const [processId, retentionMs] of model.retention ?? []) {
         if (retentionMs <= maxRetentionMs) continue;
         const message = `the retention of ${processId} is ${formatDuration(retentionMs)}, over sutra.instance.max-retention; ${formatDuration(maxRetentionMs)} applies instead`;

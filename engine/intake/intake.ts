@@ -10,7 +10,6 @@ import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
-import { DEFAULT_MAX_WAITING } from '../../config/rows/brokers.ts';
 import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { checkedMessage } from '../codec/checked-message.ts';
@@ -173,7 +172,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       log: options.log,
     };
     this.#queue = this.#createQueue(batchOptions);
-    const perMinute = options.settings.tenants?.messagesPerMinute;
+    const perMinute = options.settings.tenants.messagesPerMinute;
     this.rate = perMinute ? new MessageRate(perMinute, options) : null;
     const submit = (this.#submit = this.#createSubmit());
     this.commands = new InstanceCommands(submit);
@@ -189,7 +188,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   #createSubmit(): SubmitTurn {
     const submit: SubmitTurn = (request) => this.#queue.submit(request);
-    const limit = this.#options.settings.tenants?.liveInstances;
+    const limit = this.#options.settings.tenants.liveInstances;
     if (!limit) return submit;
     const instances = new LiveInstances(limit, this.#options);
     return (request) => instances.submit(request, submit);
@@ -265,7 +264,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       buffered: (answer) => this.buffer.kept(answer),
       deadLetters: this.deadLetters,
       rate: this.rate,
-      maxCount: settings.broker?.maxWaiting ?? DEFAULT_MAX_WAITING,
+      maxCount: settings.broker.maxWaiting,
       ...{ database, deployments, submit, meter, log },
     });
   }

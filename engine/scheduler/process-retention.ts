@@ -40,7 +40,7 @@ export class ProcessRetention {
 
   /** Call it before each sweep. False: no process has a retention of its own. */
   async load(): Promise<boolean> {
-    const { maxRetentionMs = Infinity } = this.#settings;
+    const { maxRetentionMs } = this.#settings;
     const rows = await listOwnRetentions(this.#runner);
     this.#own = new Map(rows.map((row) => [processText(row), Math.min(row.retentionMs, maxRetentionMs)]));
     return rows.length > 0;

@@ -97,7 +97,7 @@ export class Retention implements Service {
     const swept = {
       instances: await this.#purgeInstances(),
       taskValues: await this.#purge(purgeTaskValues, 0, INSTANCE_BATCH),
-      ...(run && { runRows: await this.#purge(() => purgeRuns(database, run, ROW_BATCH), 0, ROW_BATCH) }),
+      runRows: await this.#purge(() => purgeRuns(database, run, ROW_BATCH), 0, ROW_BATCH),
       // After the instances: where both are kept as long, the history of those that have just gone goes too.
       historyRows: await this.#purge(purgeHistory, history.retentionMs, ROW_BATCH),
       inboxRows:
@@ -108,7 +108,7 @@ export class Retention implements Service {
         (await this.#purge(purgeAttempts, inbox.retentionMs, ROW_BATCH)),
       deadLetters: await this.#purge(purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
       incidents: await this.#purge(purgeIncidents, instance.retentionMs, ROW_BATCH),
-      ...(audit && { auditEntries: await this.#purge(purgeAuditEntries, audit.retentionMs, ROW_BATCH) }),
+      auditEntries: await this.#purge(purgeAuditEntries, audit.retentionMs, ROW_BATCH),
       auditLinks: await this.#purge(purgeAuditLinks, 0, ROW_BATCH),
       operationRows: await this.#purge(purgeOperations, OPERATION_RETENTION_MS, ROW_BATCH),
       workers: await this.#purge(purgeWorkers, WORKER_RETENTION_MS, ROW_BATCH),

@@ -214,7 +214,7 @@ export class CallerTasks {
   }
 
   #lacksToken({ lockToken }: LockProof): boolean {
-    return lockToken === null && this.#deps.settings.externalTask.requiresLockToken === true;
+    return lockToken === null && this.#deps.settings.externalTask.requiresLockToken;
   }
 
   #one<Proof extends LockProof, Done>(proof: Proof, act: (owned: Proof) => Promise<Done>): Promise<Done> {

@@ -68,7 +68,7 @@ export class ChannelPaths {
     const services = this.#services();
     this.#apis ??= OPTIONAL_APIS.map(([name, routesOf]) => ({
       name,
-      isOn: services.settings.compat[name] === true,
+      isOn: services.settings.compat[name],
       routes: routesOf(services),
     }));
     for (const { name, isOn, routes } of this.#apis) {

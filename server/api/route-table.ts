@@ -57,7 +57,7 @@ export function routeTable(services: Services): readonly Route[] {
   return [
     ...restRoutes(services),
     ...consoleRoutes(services),
-    ...OPTIONAL_APIS.flatMap(([name, routesOf]) => (compat[name] === true ? routesOf(services) : [])),
+    ...OPTIONAL_APIS.flatMap(([name, routesOf]) => (compat[name] ? routesOf(services) : [])),
   ].map((route) => guardScope(hideSensitive(services, route), services.database));
 }
 

@@ -1,7 +1,8 @@
-/** Tasks whose bodies refer to their instance's large values. Every reader must get the body that a copy would have been. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
+/** Tasks whose bodies refer to their instance's large values. Every reader must get the body that a copy would have been. */
+import { completeSettings } from '../../config/settings.ts';
 import { encodeValue } from '../../definitions/data/values/value-codec.ts';
 import { isContext } from '../../definitions/data/values/value.ts';
 import { encodeBody } from '../../engine/codec/codec.ts';
@@ -121,7 +122,7 @@ for (const target of testDatabases()) {
       assert.equal((await engine.post(`/sutra/instances/${id}/cancel`, {})).status, 200);
     const sweep = () => {
       const none = { retentionMs: 0 };
-      const settings = { inbox: none, instance: none, history: none, deadLetter: none };
+      const settings = completeSettings({ inbox: none, instance: none, history: none, deadLetter: none });
       return new Retention({ database: engine.engine.database, settings, log: silentLog }).sweep();
     };
     before(async () => {

@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
 import { loadSettings } from '../../config/load.ts';
-import { withBuffer } from '../../config/to-settings.ts';
+import { completeSettings } from '../../config/settings.ts';
 import { currentEntries, lostEntries, RECORD_DIR } from '../../tools/docs/public-record.ts';
 import { projectDir } from '../e2e/command.ts';
 import { hasPython, PACKAGE_DIR } from '../python/python.ts';
@@ -37,7 +37,7 @@ it('releases.json lists every release that has a record or a fixture', () => {
 
 it('settings that lack `buffer`, as those of 0.1.0 do, get its defaults', () => {
   const { buffer, ...others } = loadSettings({ env: {}, cwd: RECORD_DIR }).settings;
-  assert.deepEqual(withBuffer(others).buffer, buffer);
+  assert.deepEqual(completeSettings(others).buffer, buffer);
 });
 
 if (hasReleases) {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
+import { completeSettings } from '../../config/settings.ts';
 import { Retention } from '../../engine/scheduler/retention.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { openPgDatabase } from '../../engine/store/driver/pg-database.ts';
@@ -19,12 +20,13 @@ import { simpleOrder } from '../support/packages.ts';
 
 const HOUR_MS = 3_600_000;
 
-const settings = (intervalMs: number) => ({
-  inbox: { retentionMs: HOUR_MS },
-  instance: { retentionMs: HOUR_MS, retentionSweepIntervalMs: intervalMs },
-  history: { retentionMs: HOUR_MS, maxPayloadBytes: 0 },
-  deadLetter: { maxCount: 10, retentionMs: HOUR_MS },
-});
+const settings = (intervalMs: number) =>
+  completeSettings({
+    inbox: { retentionMs: HOUR_MS },
+    instance: { retentionMs: HOUR_MS, retentionSweepIntervalMs: intervalMs },
+    history: { retentionMs: HOUR_MS, maxPayloadBytes: 0 },
+    deadLetter: { maxCount: 10, retentionMs: HOUR_MS },
+  });
 
 /** A log that hands the fields of one event to whoever waits for it. */
 function listeningLog(event: string): { log: Log; next: () => Promise<Readonly<Record<string, unknown>>> } {
@@ -70,11 +72,13 @@ for (const target of testDatabases()) {
       assert.deepEqual(await retention.sweep(), {
         instances: 205,
         taskValues: 0,
+        runRows: 0,
         historyRows: 206,
         inboxRows: 1_050,
         receipts: 1,
         deadLetters: 1,
         incidents: 0,
+        auditEntries: 0,
         auditLinks: 0,
         operationRows: 0,
         workers: 0,
@@ -84,11 +88,13 @@ for (const target of testDatabases()) {
       assert.deepEqual(await retention.sweep(), {
         instances: 0,
         taskValues: 0,
+        runRows: 0,
         historyRows: 0,
         inboxRows: 0,
         receipts: 0,
         deadLetters: 0,
         incidents: 0,
+        auditEntries: 0,
         auditLinks: 0,
         operationRows: 0,
         workers: 0,

@@ -7,7 +7,7 @@ import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { EngineError } from '../../base/engine-error.ts';
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import { taskLimits } from '../../channels/pull/task-limits.ts';
-import type { Settings } from '../../config/settings.ts';
+import { completeSettings } from '../../config/settings.ts';
 import { defaultCostLimits } from '../../definitions/feel.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { createMetrics } from '../../engine/telemetry/metrics.ts';
@@ -20,7 +20,7 @@ import { restRoutes } from '../../server/api/route-table.ts';
 import type { Services } from '../../server/api/services.ts';
 import { createHttpServer } from '../../server/create-http-server.ts';
 
-export const testSettings: Settings = {
+export const testSettings = completeSettings({
   http: { port: 0, host: '127.0.0.1', maxHoldMs: 1_000 },
   datasource: { url: null, poolMax: 10 },
   dataDir: 'memory:',
@@ -50,7 +50,7 @@ export const testSettings: Settings = {
   codec: { maxPayloadBytes: 10_485_760 },
   admin: { apiKey: 'the-admin-key', isOpen: false },
   compat: { camunda7: false, camunda8: false },
-};
+});
 
 export const adminHeaders = { authorization: 'Bearer the-admin-key' } as const;
 

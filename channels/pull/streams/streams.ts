@@ -6,7 +6,6 @@
  * R1 When a stream closes, its locks expire at once, so the channel's `lost-lock` and `effect` rules decide what follows.
  * R2 A stream that the engine has asked to move keeps its locks. Its worker names them when it registers again.
  */
-import { MATCHING_DEFAULTS } from '../../../config/rows/matching.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { expireLock } from '../../../engine/store/streams/locks.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
@@ -32,7 +31,7 @@ export interface Movable {
 }
 
 export class Streams {
-  readonly settings: NonNullable<Settings['matching']>;
+  readonly settings: Settings['matching'];
   readonly sticky: StickyRouting;
   readonly queries: QueryRouter;
   /** A socket removes itself when it has ended. */
@@ -47,7 +46,7 @@ export class Streams {
   #isStopping = false;
 
   constructor(options: StreamsOptions) {
-    const { database, dispatcher, meter, log, matching = MATCHING_DEFAULTS } = options;
+    const { database, dispatcher, meter, log, matching } = options;
     const directory = new StreamDirectory(database, log);
     const warn = (error: unknown): void => directory.warn(error);
     this.#options = options;

@@ -53,7 +53,7 @@ export function consoleRoutes({
   settings,
   identity,
 }: Pick<Services, 'settings' | 'identity'>): readonly Route[] {
-  if (settings.console?.isEnabled === false) return [];
+  if (!settings.console.isEnabled) return [];
   let files: Promise<ReadonlyMap<string, ConsoleFile>> | undefined;
   const serve = async (name: string, call: Call, headers: Answer['headers']): Promise<Answer> => {
     const file = (await (files ??= readFiles())).get(name);

@@ -31,8 +31,8 @@ export class Origins {
   constructor({ http, auth, admin }: Pick<Settings, 'http' | 'auth' | 'admin'>) {
     this.#isAdminOpen = admin.isOpen;
     this.#origins = http.corsOrigins ?? [];
-    this.#hosts = http.allowedHosts ?? null;
-    this.#isRebindingUseless = auth?.mode === 'required' || (http.tls ?? null) !== null;
+    this.#hosts = http.allowedHosts;
+    this.#isRebindingUseless = auth.mode === 'required' || http.tls !== null;
   }
 
   /** The headers that let a page of a listed origin read the answer. Null: the request is not from such a page. */

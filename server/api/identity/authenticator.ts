@@ -60,8 +60,8 @@ export class Authenticator {
 
   constructor({ settings: { admin, auth }, database, provider, log }: AuthenticatorOptions) {
     this.directory = new PrincipalDirectory(database, log, (hasChanged) => this.#review(hasChanged));
-    this.isRequired = auth?.mode === 'required';
-    this.#oidc = auth?.oidc ?? null;
+    this.isRequired = auth.mode === 'required';
+    this.#oidc = auth.oidc;
     this.#provider = provider;
     this.#anonymous = anonymousSessions(admin);
     this.#adminDigest = admin.apiKey === null ? null : digestOfSecret(admin.apiKey);

@@ -29,7 +29,7 @@ export class Identity implements Service {
 
   constructor(options: IdentityOptions) {
     const { settings, database, log } = options;
-    const oidc = settings.auth?.oidc ?? null;
+    const oidc = settings.auth.oidc;
     this.#options = options;
     this.#provider = oidc === null ? null : new OidcProviders(oidc, options.fetch, log);
     this.authenticator = new Authenticator({ settings, database, provider: this.#provider, log });
@@ -38,7 +38,7 @@ export class Identity implements Service {
       database,
       log,
       keyHolder: settings.admin.apiKey === null ? null : ADMIN_KEY_PRINCIPAL,
-      hasReads: settings.audit?.hasReads === true,
+      hasReads: settings.audit.hasReads,
       liveTenants: options.liveTenants ?? (() => []),
     });
   }

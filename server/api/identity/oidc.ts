@@ -57,7 +57,7 @@ export class OidcProviders {
   readonly #byIssuer: ReadonlyMap<unknown, OidcProvider>;
 
   constructor(settings: OidcSettings, send: typeof fetch, log: Log) {
-    const { audience, moreAudiences = [], audienceClaim = 'aud', moreIssuers = [] } = settings;
+    const { audience, moreAudiences, audienceClaim, moreIssuers } = settings;
     const first = { ...settings, name: null, audiences: [audience, ...moreAudiences], audienceClaim };
     this.#settings = settings;
     this.#first = new OidcProvider(first, send, log);
@@ -71,7 +71,7 @@ export class OidcProviders {
   async verify(token: string): Promise<VerifiedToken | string> {
     // Loaded late: most engines never need it, and every start would wait for it.
     const jose = await import('jose');
-    const { clockToleranceMs, moreIssuers = [] } = this.#settings;
+    const { clockToleranceMs, moreIssuers } = this.#settings;
     try {
       // The unverified claim only chooses the keys, and is checked with the signature.
       const provider = this.#byIssuer.get(jose.decodeJwt(token).iss) ?? this.#first;

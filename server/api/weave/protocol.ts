@@ -93,7 +93,7 @@ export function weaveRoute<Body>({ path, body, handle, ...guard }: WeaveRoute<Bo
       parse: (decoded) => parseWith(body, decoded, fieldInvalid),
     },
     handle: (call) => {
-      const { environment = 'default' } = services.settings.compat;
+      const { environment } = services.settings.compat;
       if (call.params.environment !== environment || scopeWithin(call.params, call.scope)?.length === 0) {
         throw workerError(
           'SUTRA.WORKER.FORBIDDEN',

@@ -6,6 +6,7 @@ import { pullCodes } from '../../../channels/pull/codes.ts';
 import { hashToken } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { createPullTransport } from '../../../channels/pull/pull-transport.ts';
 import type { PullTransport } from '../../../channels/pull/pull-transport.ts';
+import { completeSettings } from '../../../config/settings.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
@@ -58,7 +59,7 @@ for (const target of testDatabases()) {
       database = await target.open();
       pull = createPullTransport({
         database,
-        settings: { externalTask: limits },
+        settings: completeSettings({ externalTask: limits }),
         calls: taskCalls(database, submit),
         meter: silentMeter,
         log: silentLog,

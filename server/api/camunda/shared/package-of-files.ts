@@ -184,25 +184,21 @@ function isEarlierUpload(
 /** With code as tasks, a script or connector is a worker's unless the operator says otherwise. */
 function leftToWorkers(compat: Settings['compat']): TranslateOptions {
   const runner = (translates?: boolean): Runner | undefined =>
-    compat.runsCodeAsTasks === true && translates !== true ? 'worker' : undefined;
+    compat.runsCodeAsTasks && translates !== true ? 'worker' : undefined;
   return { scripts: runner(compat.translatesScripts), connectors: runner(compat.translatesConnectors) };
 }
 
 function allowedOptions(compat: Settings['compat']): readonly TranslateOptions[] {
   const codeAsTasks: TranslateOptions = {
     unboundTasks: 'external-task',
-    scripts: compat.translatesScripts === true ? 'translate' : undefined,
-    connectors: compat.translatesConnectors === true ? 'translate' : undefined,
+    scripts: compat.translatesScripts ? 'translate' : undefined,
+    connectors: compat.translatesConnectors ? 'translate' : undefined,
     codeChannel: compat.codeTopic ?? undefined,
   };
-  const ignoring: TranslateOptions =
-    compat.ignoresListeners === true ? { listeners: 'ignore-unsupported' } : {};
+  const ignoring: TranslateOptions = compat.ignoresListeners ? { listeners: 'ignore-unsupported' } : {};
   // Without a topic the two go together, so that the listeners that release 0.2.0 left out stay out.
   const first = codeAsTasks.codeChannel === undefined ? { ...codeAsTasks, ...ignoring } : codeAsTasks;
-  return [
-    ...(compat.runsCodeAsTasks === true ? [first] : []),
-    ...(compat.ignoresListeners === true ? [ignoring] : []),
-  ];
+  return [...(compat.runsCodeAsTasks ? [first] : []), ...(compat.ignoresListeners ? [ignoring] : [])];
 }
 
 /** A `package.yaml` with these keys that allows whatever one of `options` allows. The first that says something wins. */

@@ -44,7 +44,7 @@ export const fetchRoute = route(
 
 /** A lock that this API takes could never be used. */
 export function refuseIfTokenRequired({ settings }: Services): void {
-  if (settings.externalTask.requiresLockToken !== true) return;
+  if (!settings.externalTask.requiresLockToken) return;
   throw tokenRequired('the Camunda 7 API has no lock tokens, so its workers cannot take tasks');
 }
 

@@ -58,7 +58,7 @@ async function activateJobs(services: Services, call: CamundaCall<RequestBody>):
     fetchVariables: namesOrAll(body.optionalTexts('fetchVariable', MAX_NAMES)),
     withLease: body.optionalBoolean('withLease') ?? false,
   };
-  if (!wording.withLease && services.settings.externalTask.requiresLockToken === true) {
+  if (!wording.withLease && services.settings.externalTask.requiresLockToken) {
     throw tokenRequired('activate jobs withLease, and report with their leaseToken');
   }
   const tenants = tenantsOf(body);

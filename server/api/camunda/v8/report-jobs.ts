@@ -121,10 +121,7 @@ async function updateJob(services: Services, call: CamundaCall<RequestBody>): Pr
   if (retries !== null) checkField('retries', countViolation(retries, tasks.limits.retries));
   if (priority !== null) checkField('priority', countViolation(priority, tasks.limits.priority));
   if (timeoutMs !== null) checkField('timeout', durationViolation(timeoutMs, tasks.limits.lockDuration));
-  if (
-    timeoutMs !== null &&
-    (body.has('leaseToken') || services.settings.externalTask.requiresLockToken === true)
-  )
+  if (timeoutMs !== null && (body.has('leaseToken') || services.settings.externalTask.requiresLockToken))
     return tasksFor(services, call).extend(await lockOf(services, id, body), timeoutMs);
   return tasks.adjust(id, { retries, priority, lockDurationMs: timeoutMs });
 }

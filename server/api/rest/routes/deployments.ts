@@ -109,7 +109,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
     codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
     handle: async ({ params: { id }, query: { format } }, services) => {
       const model = await requireModel(services, id);
-      const document = channelOpenApi(model, services.settings.auth?.mode === 'required');
+      const document = channelOpenApi(model, services.settings.auth.mode === 'required');
       if (format === 'json') return jsonAnswer(200, document);
       // Version 1.1 quotes `no` and `on`, which many tools would read as booleans.
       const options = { aliasDuplicateObjects: false, version: '1.1' } as const;

@@ -1,0 +1,172 @@
+/**
+ * The settings as embedding programs see them. Programs build values of these types, so the types keep the shape in which
+ * they were released. A later setting needs no field here: a program sets it through the `env` or the file of `loadSettings`.
+ */
+import type { CredentialHandle } from './credential-handles.ts';
+import type { Issuer } from './issuers.ts';
+import { loadSettings as load, type LoadedSettings as Loaded, type LoadOptions } from './load.ts';
+import type { GroupGrant } from './roles.ts';
+import type { LogLevel } from './rows/log.ts';
+import type { TenantLimit } from './tenant-limits.ts';
+
+/** The checked, frozen settings. Durations are milliseconds. */
+export interface Settings {
+  readonly http: {
+    readonly port: number;
+    readonly host: string;
+    readonly maxHoldMs: number;
+    /** Absent or null: plain HTTP. */
+    readonly tls?: {
+      readonly certFile: string;
+      readonly keyFile: string;
+      readonly clientCaFile: string | null;
+    } | null;
+    readonly corsOrigins?: readonly string[] | null;
+    readonly allowedHosts?: readonly string[] | null;
+  };
+  /** What packages may use. A list that is null allows everything, or nothing if authentication is required. */
+  readonly packages?: {
+    readonly secrets: readonly string[] | null;
+    readonly outbound: readonly string[] | null;
+    /** The references in these settings. No package may use them. */
+    readonly ownReferences?: readonly string[];
+  };
+  readonly datasource: {
+    readonly url: string | null;
+    readonly poolMax: number;
+    /** Absent or null: the URL's `search_path`, else `public`. */
+    readonly schema?: string | null;
+    /** Absent: ten seconds. */
+    readonly idleInTransactionMs?: number;
+  };
+  /** `keys` is the resolved list. Never printed. Absent or null: no encryption. */
+  readonly encryption?: { readonly keys: string | null };
+  /** The embedded database's directory, or `memory:`. */
+  readonly dataDir: string;
+  readonly deployments: { readonly dir: string | null; readonly pollIntervalMs: number };
+  readonly externalTask: {
+    readonly defaultLockDurationMs: number;
+    readonly maxLockDurationMs: number;
+    readonly maxAsyncResponseTimeoutMs: number;
+    readonly maxTasks: number;
+    readonly retries: number;
+    readonly maxRetries: number;
+    readonly retryTimeoutMs: number;
+    readonly maxRetryTimeoutMs: number;
+    /** Locks in a row that ran out without an outcome. Null: as many as there are. */
+    readonly maxAttempts: number | null;
+    /** Absent: false. */
+    readonly requiresLockToken?: boolean;
+  };
+  /** Of streams and queries. Absent: the defaults. */
+  readonly matching?: {
+    readonly dispatchWaitMs: number;
+    readonly queryTimeoutMs: number;
+    readonly pingIntervalMs: number;
+    readonly maxSlotsPerStream: number;
+    readonly maxSlots: number;
+  };
+  /** Absent: no credential can be leased. */
+  readonly credentials?: { readonly handles: readonly CredentialHandle[] };
+  readonly outbox: {
+    readonly tickIntervalMs: number;
+    readonly retry: {
+      readonly baseDelayMs: number;
+      readonly maxDelayMs: number;
+      readonly jitter: boolean;
+      /** Null: for ever. */
+      readonly maxAttempts: number | null;
+    };
+  };
+  readonly inbox: { readonly retentionMs: number };
+  readonly instance: {
+    readonly retentionMs: number;
+    readonly retentionSweepIntervalMs: number;
+    readonly maxRetentionMs?: number;
+  };
+  /** Absent: runs are kept for ever. */
+  readonly run?: { readonly retentionMs: number; readonly idleRetentionMs: number };
+  /** `retentionMs` is never less than that of instances. */
+  readonly history: { readonly retentionMs: number; readonly maxPayloadBytes: number };
+  readonly deadLetter: { readonly maxCount: number; readonly retentionMs: number };
+  /** Ceilings on messages that come before an instance waits for them. */
+  readonly buffer: { readonly maxDurationMs: number; readonly maxCount: number; readonly maxPerKey: number };
+  readonly intake: { readonly maxInFlight: number; readonly maxWaitMs: number };
+  /** Absent or null: no tenant has such a limit. */
+  readonly tenants?: {
+    readonly messagesPerMinute: TenantLimit | null;
+    readonly liveInstances: TenantLimit | null;
+    readonly waitingFetches: TenantLimit | null;
+  };
+  /** What expressions may cost; as `CostLimits` of definitions/feel. */
+  readonly feel: {
+    readonly turnUnits: number;
+    readonly evaluationUnits: number;
+    readonly iterations: number;
+    readonly listSize: number;
+    readonly depth: number;
+  };
+  /** Absent: not strict. */
+  readonly limits?: { readonly isStrict: boolean };
+  readonly codec: { readonly maxPayloadBytes: number };
+  readonly admin: {
+    /** The resolved key, or null. Never printed. */
+    readonly apiKey: string | null;
+    readonly isOpen: boolean;
+  };
+  /** Absent: authentication is off. */
+  readonly auth?: { readonly mode: 'off' | 'required'; readonly oidc: OidcSettings | null };
+  /** Absent: entries are kept for ever. */
+  readonly audit?: { readonly retentionMs: number; readonly hasReads?: boolean };
+  /** Absent: the default. */
+  readonly broker?: { readonly maxWaiting: number };
+  /** Absent: this replica has no MQTT sessions of its own. */
+  readonly mqtt?: { readonly replicaName: string | null };
+  /** Absent: the web console is served. */
+  readonly console?: { readonly isEnabled: boolean };
+  /** Absent: `info`. */
+  readonly log?: { readonly level: LogLevel };
+  /** Which facades of other systems are served. */
+  readonly compat: {
+    readonly camunda7: boolean;
+    readonly camunda8: boolean;
+    readonly weave?: boolean;
+    /** The name of this installation in the paths of the Weave worker protocol. Absent: `default`. */
+    readonly environment?: string;
+    readonly runsCodeAsTasks?: boolean;
+    readonly ignoresListeners?: boolean;
+    readonly usesTimeToLive?: boolean;
+    readonly translatesScripts?: boolean;
+    readonly translatesConnectors?: boolean;
+    /** Absent or null: each piece of code has a topic of its own. */
+    readonly codeTopic?: string | null;
+  };
+}
+
+/** A program may build its settings itself, and those of release 0.1.0 have no `buffer`. */
+export type GivenSettings = Omit<Settings, 'buffer'> & Partial<Pick<Settings, 'buffer'>>;
+
+export interface OidcSettings {
+  readonly issuer: string;
+  readonly audience: string;
+  readonly jwksUrl: string | null;
+  readonly clockToleranceMs: number;
+  readonly groupsClaim: string | null;
+  readonly groupGrants: readonly GroupGrant[];
+  readonly nameClaim: string;
+  readonly clientId: string | null;
+  readonly scope: string;
+  readonly moreAudiences?: readonly string[];
+  /** Absent: `aud`. */
+  readonly audienceClaim?: string;
+  readonly moreIssuers?: readonly Issuer[];
+}
+
+export interface LoadedSettings extends Omit<Loaded, 'settings'> {
+  readonly settings: Settings;
+}
+
+/** @throws ConfigError SUTRA.CONFIG.INVALID with every fault of the file and the environment. */
+export function loadSettings(options: LoadOptions = {}): LoadedSettings {
+  return load(options);
+}
