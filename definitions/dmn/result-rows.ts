@@ -3,6 +3,7 @@
  *
  * Source: Camunda 7 manual, "Invoke Decisions from Processes and Cases", the decision result and its predefined mappers.
  */
+import type { ResultForm } from '../feel/camunda/names.ts';
 import type { FeelContext, FeelValue } from '../feel/runtime.ts';
 import { isFeelContext, isList, propertyOf } from '../feel/value-kind.ts';
 import type { DecisionElement } from './model.ts';
@@ -34,10 +35,6 @@ export function rowsOf(value: FeelValue, { names, rows }: ResultShape): readonly
 export function columnOf(rows: readonly FeelContext[], name: string): readonly FeelValue[] {
   return rows.map((row) => propertyOf(row, name)).filter((value) => value !== undefined);
 }
-
-export const RESULT_FORMS = ['singleEntry', 'singleResult', 'collectEntries', 'resultList'] as const;
-
-export type ResultForm = (typeof RESULT_FORMS)[number];
 
 /** The rows in that form, or why they do not have it. */
 export function inForm(

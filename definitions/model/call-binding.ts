@@ -1,6 +1,6 @@
 /** Which version of a process or decision a call takes. */
-import type { ResultForm } from '../dmn/result-rows.ts';
 import type { CompiledExpression } from '../feel.ts';
+import type { ResultForm } from '../feel/camunda/names.ts';
 
 /**
  * `caller`: that of the caller's own deployment, else the active one of another module of the tenant.

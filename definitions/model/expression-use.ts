@@ -7,6 +7,7 @@
 import type { Place } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { Expectation } from '../feel/check/check-expression.ts';
+import { openContext, type StaticType } from '../feel/check/static-type.ts';
 
 export interface PlacedExpression {
   readonly expression: CompiledExpression;
@@ -118,3 +119,13 @@ export const expectations: Readonly<Record<ExpressionRole | ChannelExpression['r
   recordKey: { what: 'the key of the record', ...key },
   value: data,
 };
+
+/** Names that stand for a message where one has come. Headers, and attributes of events, are as senders like them. */
+export function messageNames(payload: StaticType, payloadName = 'payload'): Map<string, StaticType> {
+  return new Map([
+    ['payload', payload],
+    [payloadName, payload],
+    ['header', openContext],
+    ['event', openContext],
+  ]);
+}

@@ -1,4 +1,5 @@
 /** Parts of the model that only files of other engines produce (bpmn/vendor-semantics.ts). */
+import type { Place } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../feel.ts';
 
 /**
@@ -31,9 +32,6 @@ export interface JobDefinition {
 
 /** The header in which a worker gets the `facts` of `CodeWork` and the values of its operands, as JSON. */
 export const CODE_HEADER = 'sutra-work';
-
-/** In a translated expression, the context of all visible variables. It serves names that are computed. */
-export const ALL_VARIABLES = 'execution.variables';
 
 /** Code of another engine that a task stands for. */
 export interface CodeWork {
@@ -93,4 +91,20 @@ export interface CodeOptions {
   /** Gives the code when the event is reached; the model's code is then the text that the author wrote. */
   readonly computedCode?: CompiledExpression;
   readonly message?: CompiledExpression;
+}
+
+/** A channel that a file uses without an author having declared it. */
+export interface ChannelRequest {
+  readonly name: string;
+  /** `work`: workers take tasks and answer. `catch`, `throw`: messages of that name come in, go out. */
+  readonly use: 'work' | 'catch' | 'throw';
+  readonly place: Place;
+  /** The name of the message, if it is not that of the channel. */
+  readonly messageName?: string;
+  /** The header `priority` of its tasks says theirs. */
+  readonly hasPriority?: boolean;
+  /** A Camunda 8 model catches the message. */
+  readonly isPublished?: true;
+  /** The work is a request that the engine sends. A null origin is computed. */
+  readonly http?: { readonly origin: string | null; readonly contentType: string };
 }

@@ -16,6 +16,7 @@ import { CURRENT_EDITION, hasBehaviour, keptEffect, NEWEST_EDITION, type Edition
 import type { ModelExpression } from '../model/expression-use.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
+import type { ChannelRequest } from '../model/vendor-model.ts';
 import { addImplicitChannels } from '../notations/channels/implicit-channels.ts';
 import {
   readChannels,
@@ -25,7 +26,6 @@ import {
 import { inFlowWords } from '../notations/flows/flow-words.ts';
 import { readForms } from '../notations/forms/read-forms.ts';
 import { TemplateDirectory } from '../notations/templates/template-directory.ts';
-import type { ChannelRequest } from '../vendors/dialect-context.ts';
 import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
 import { readCodecFolders } from './codec-folders.ts';

@@ -1,7 +1,7 @@
 /** `schemas/<folder>/<name>.json`: read exactly, and compiled once to see that each can be. */
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
-import { schemaCompiler } from '../data/formats/compile-schema.ts';
+import { schemaFault } from '../data/formats/compile-schema.ts';
 import { defaultJsonLimits, parseExactJsonFile } from '../data/values/exact-json.ts';
 import type { PackageModel } from '../model/package-model.ts';
 import type { PackageLayout } from './layout.ts';
@@ -38,24 +38,4 @@ export function* readSchemas(files: PackageLayout['schemas']): Steps<SchemasRead
     else note(`The schema cannot be used: ${fault}`, 1, 1);
   }
   return { schemas, findings };
-}
-
-export function schemaFault(schema: unknown): string | null {
-  if (
-    typeof schema !== 'boolean' &&
-    (typeof schema !== 'object' || schema === null || Array.isArray(schema))
-  ) {
-    return 'it must be an object or a boolean';
-  }
-  // An asynchronous validator answers a promise, which would pass for "valid".
-  if (typeof schema === 'object' && Object.hasOwn(schema, '$async')) return '$async is not supported';
-  const compile = schemaCompiler(schema);
-  try {
-    compile();
-    return null;
-  } catch (error) {
-    return error instanceof Error
-      ? (error.message.split('\n')[0] ?? '').slice(0, 300)
-      : 'it cannot be compiled';
-  }
 }

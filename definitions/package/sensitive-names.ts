@@ -11,6 +11,7 @@
  */
 import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
+import { ALL_VARIABLES } from '../feel/camunda/names.ts';
 import { REDACTED_VALUES } from '../model/messaging.ts';
 import {
   isActivity,
@@ -28,8 +29,7 @@ import {
   type ThrowDefinition,
   type VariableDeclaration,
 } from '../model/model.ts';
-import { ALL_VARIABLES } from '../model/vendor-model.ts';
-import { ANY_PART, RENDERED_TEXT, SOURCE_TEXT } from '../notations/templates/template.ts';
+import { ANY_PART, RENDERED_TEXT, SOURCE_TEXT } from '../model/variables/template-names.ts';
 
 /** No variable has this name. */
 export const ANYTHING = '*';

@@ -1,11 +1,10 @@
 /** What every translator of one file shares. */
-import type { Place } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { madeFor, type Written } from '../data/xml/source-text.ts';
 import { type Edition, type Behaviour, hasBehaviour, keptMeaning } from '../edition.ts';
-import type { CodeFacts } from '../model/vendor-model.ts';
+import type { CodeFacts, ChannelRequest } from '../model/vendor-model.ts';
 import type { ElementMaker } from '../notations/bpmn/element-maker.ts';
 import { channelNameFault } from '../notations/bpmn/q-values.ts';
 import { Report } from '../notations/bpmn/report.ts';
@@ -43,22 +42,6 @@ export interface WorkerValue {
   readonly variable: string;
   /** The variable was made up for it. */
   readonly isOwn: boolean;
-}
-
-/** A channel that a file uses without an author having declared it. */
-export interface ChannelRequest {
-  readonly name: string;
-  /** `work`: workers take tasks and answer. `catch`, `throw`: messages of that name come in, go out. */
-  readonly use: 'work' | 'catch' | 'throw';
-  readonly place: Place;
-  /** The name of the message, if it is not that of the channel. */
-  readonly messageName?: string;
-  /** The header `priority` of its tasks says theirs. */
-  readonly hasPriority?: boolean;
-  /** A Camunda 8 model catches the message. */
-  readonly isPublished?: true;
-  /** The work is a request that the engine sends. A null origin is computed. */
-  readonly http?: { readonly origin: string | null; readonly contentType: string };
 }
 
 export interface DialectContext {

@@ -8,6 +8,7 @@ import type { Finding } from '../../base/engine-error.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
 import { Origins, TranslatedDocument } from '../data/xml/translated-document.ts';
 import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
+import type { ChannelRequest } from '../model/vendor-model.ts';
 import { isDocumentation } from '../notations/bpmn/check/structure.ts';
 import { ElementMaker } from '../notations/bpmn/element-maker.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
@@ -20,7 +21,6 @@ import { siteOfExpression } from './camunda7/worker-values.ts';
 import { checkNames } from './check-names.ts';
 import type { DialectCode } from './codes.ts';
 import {
-  type ChannelRequest,
   type DialectContext,
   type Listeners,
   isCorrected,

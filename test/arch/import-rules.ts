@@ -14,11 +14,57 @@ export interface ZoneRule {
   readonly isPlanned?: true;
 }
 
+const inDefinitions = (paths: readonly string[]): string[] => paths.map((path) => `definitions/${path}`);
+const sharedByRooms = ['codes.ts', 'edition.ts', 'new-findings.ts'];
+/** The rooms of `definitions` are listed from the bottom up. Each imports only those before it. */
+const rooms = ['data', 'feel', 'feel.ts', 'dmn', 'model', 'notations', 'vendors', 'checks', 'package'];
+const below = (room: string): string[] => [
+  'base',
+  ...inDefinitions([...sharedByRooms, ...rooms.slice(0, rooms.indexOf(room))]),
+];
+
+/** The engine runs models. Of the code that reads and checks files, it sees only the package and these few parts. */
+const definitionsForEngine = inDefinitions([
+  ...sharedByRooms,
+  'data',
+  'feel',
+  'feel.ts',
+  'dmn/decision-run.ts',
+  'dmn/decisions.ts',
+  'dmn/model-parts.ts',
+  'dmn/result-rows.ts',
+  'model',
+  'notations/bpmn/q-values.ts',
+  'notations/channels/bind.ts',
+  'notations/channels/task-policy.ts',
+  'notations/channels/transports.ts',
+  'notations/channels/variables.ts',
+  'notations/templates',
+  'package',
+]);
+/** The server also lists the codes, shows forms and decisions, and passes on the settings for vendors' files. */
+const definitionsForServer = [
+  ...definitionsForEngine,
+  ...inDefinitions([
+    'dmn/codes.ts',
+    'dmn/model.ts',
+    'notations/bpmn/codes.ts',
+    'notations/channels/codes.ts',
+    'notations/flows/codes.ts',
+    'notations/forms',
+    'vendors/codes.ts',
+    'vendors/dialect-context.ts',
+    'vendors/translate.ts',
+    'vendors/zeebe/listener-scope.ts',
+    'checks/lint/codes.ts',
+  ]),
+];
+
 /** What every part of the engine above the store builds on. */
 const foundation = [
   'base',
   'config',
-  'definitions',
+  ...definitionsForEngine,
   'engine/ports',
   'engine/telemetry',
   'engine/core',
@@ -26,7 +72,7 @@ const foundation = [
 ];
 const transport = ['base', 'config', 'engine/ports', 'engine/telemetry/observe.ts'];
 /** What an API needs of the product. It does not see the composition root, which hands it its services. */
-const api = ['base', 'config', 'definitions', 'engine', 'channels', 'server/api/errors'];
+const api = ['base', 'config', ...definitionsForServer, 'engine', 'channels', 'server/api/errors'];
 /** One wire protocol. It does not see another. */
 const protocol = [
   ...api,
@@ -44,13 +90,55 @@ const developmentOnly = ['test', 'bench', 'tools'];
 export const importRules: Readonly<Record<string, ZoneRule>> = {
   base: { ours: [], packages: ['iconv-lite', 'luxon', 'uuid', 'node:'] },
   config: { ours: ['base'], packages: ['yaml', 'node:fs', 'node:path'] },
-  definitions: {
-    ours: ['base'],
-    // A package is read from a folder or an archive, its schemas compiled, its bytes hashed.
+  // The files at the top hold the editions and the codes, which every room may use.
+  definitions: { ours: ['base'], packages: [] },
+  'definitions/data': {
+    ours: below('data'),
     packages: [
-      ...['saxes', 'yaml', 'lezer-feel', 'decimal.js', 're2js', 'luxon', 'bpmn-auto-layout'],
-      ...['@handlebars/parser', 'libxml2-wasm'],
-      ...['ajv', 'ajv-formats', 'node:buffer', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
+      'saxes',
+      'yaml',
+      'decimal.js',
+      'libxml2-wasm',
+      'ajv',
+      'ajv-formats',
+      'node:path',
+      'node:buffer',
+      'node:crypto',
+    ],
+  },
+  'definitions/feel': {
+    ours: [...below('feel'), 'definitions/feel.ts'],
+    packages: ['lezer-feel', 'decimal.js', 're2js', 'luxon', 'node:buffer', 'node:crypto'],
+  },
+  // This file is the face of the room `feel`, and belongs to it.
+  'definitions/feel.ts': { ours: below('feel.ts'), packages: [] },
+  'definitions/dmn': { ours: below('dmn'), packages: [] },
+  'definitions/model': { ours: below('model'), packages: ['luxon', 'node:crypto'] },
+  'definitions/notations': {
+    ours: below('notations'),
+    packages: [
+      'yaml',
+      '@handlebars/parser',
+      're2js',
+      'libxml2-wasm',
+      'node:buffer',
+      'node:crypto',
+      'node:path',
+    ],
+  },
+  'definitions/vendors': { ours: below('vendors'), packages: ['node:crypto'] },
+  'definitions/checks': { ours: below('checks'), packages: [] },
+  'definitions/package': {
+    ours: below('package'),
+    packages: [
+      'yaml',
+      'ajv',
+      'bpmn-auto-layout',
+      'node:buffer',
+      'node:crypto',
+      'node:fs',
+      'node:path',
+      'node:zlib',
     ],
   },
   'engine/ports': { ours: ['base/broker-address.ts', 'base/http/channel-auth.ts'], packages: [] },
@@ -73,7 +161,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'base/invariant-error.ts',
       'base/redact-secrets.ts',
       'base/trace-context.ts',
-      'definitions',
+      ...definitionsForEngine,
     ],
     packages: [],
   },
@@ -89,7 +177,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     packages: ['knex', 'pg', '@electric-sql/pglite', 'node:'],
   },
   'engine/codec': {
-    ours: ['base', 'definitions', 'engine/ports', 'engine/core'],
+    ours: ['base', ...definitionsForEngine, 'engine/ports', 'engine/core'],
     packages: ['ajv', 'yaml', 'node:buffer', 'node:vm'],
   },
   'engine/deployments': { ours: foundation, packages: ['node:'] },

@@ -4,11 +4,16 @@ import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType } from '../../feel/check/static-type.ts';
-import { expectations, type ChannelExpression, type ModelExpression } from '../../model/expression-use.ts';
+import {
+  expectations,
+  type ChannelExpression,
+  type ModelExpression,
+  messageNames,
+} from '../../model/expression-use.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { CheckedProcess } from './checked-process.ts';
-import { messageNames, PayloadTypes } from './payload-types.ts';
+import { PayloadTypes } from './payload-types.ts';
 
 /** A person corrects tens of faults, not thousands. */
 const MAX_FINDINGS = 500;

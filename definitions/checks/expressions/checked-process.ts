@@ -11,7 +11,12 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { checkExpression, type CheckScope, type FeelFinding } from '../../feel/check/check-expression.ts';
 import type { KnownTypes } from '../../feel/check/scope.ts';
 import { anyType, simple, unionOf, type StaticType } from '../../feel/check/static-type.ts';
-import { expectations, type ExpressionRole, type ModelExpression } from '../../model/expression-use.ts';
+import {
+  expectations,
+  type ExpressionRole,
+  type ModelExpression,
+  messageNames,
+} from '../../model/expression-use.ts';
 import {
   messageTriggersOf,
   type FlowNode,
@@ -19,7 +24,7 @@ import {
   type ProcessDefinition,
   type SourceDefinition,
 } from '../../model/model.ts';
-import { messageNames, type PayloadTypes } from './payload-types.ts';
+import type { PayloadTypes } from './payload-types.ts';
 import { variablesOf, type ProcessVariables } from './process-variables.ts';
 
 /** One process, and what is known of its variables. */

@@ -1,5 +1,5 @@
 /** What is known of messages: the types of their payloads, by the schemas of their channels, and the names that they have. */
-import { openContext, anyType, type StaticType } from '../../feel/check/static-type.ts';
+import { anyType, type StaticType } from '../../feel/check/static-type.ts';
 import type { SourceDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { payloadTypeOf } from './schema-types.ts';
@@ -30,14 +30,4 @@ export class PayloadTypes {
     this.#known.set(key, known);
     return known;
   }
-}
-
-/** Names that stand for a message where one has come. Headers, and attributes of events, are as senders like them. */
-export function messageNames(payload: StaticType, payloadName = 'payload'): Map<string, StaticType> {
-  return new Map([
-    ['payload', payload],
-    [payloadName, payload],
-    ['header', openContext],
-    ['event', openContext],
-  ]);
 }

@@ -25,7 +25,7 @@ import {
   type ScriptTask,
   type ServiceTask,
 } from '../../model/model.ts';
-import { RENDERED_TEXT } from '../../notations/templates/template.ts';
+import { RENDERED_TEXT } from '../../model/variables/template-names.ts';
 import type { PayloadTypes } from './payload-types.ts';
 
 export interface ProcessVariables {

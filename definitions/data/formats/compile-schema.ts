@@ -86,3 +86,24 @@ export function withSortedKeys(_key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)));
 }
+
+/** Says why the schema cannot be used, or returns null if it can. */
+export function schemaFault(schema: unknown): string | null {
+  if (
+    typeof schema !== 'boolean' &&
+    (typeof schema !== 'object' || schema === null || Array.isArray(schema))
+  ) {
+    return 'it must be an object or a boolean';
+  }
+  // An asynchronous validator answers a promise, which would pass for "valid".
+  if (typeof schema === 'object' && Object.hasOwn(schema, '$async')) return '$async is not supported';
+  const compile = schemaCompiler(schema);
+  try {
+    compile();
+    return null;
+  } catch (error) {
+    return error instanceof Error
+      ? (error.message.split('\n')[0] ?? '').slice(0, 300)
+      : 'it cannot be compiled';
+  }
+}

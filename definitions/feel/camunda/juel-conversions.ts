@@ -1,5 +1,5 @@
 /**
- * JUEL's type conversions, as functions that translated JUEL calls (dialects/juel/operators.ts).
+ * JUEL's type conversions, as functions that translated JUEL calls (juel/operators.ts).
  *
  * Where JUEL has a result, they give it. Where JUEL throws, the strict functions fail the element. The lenient ones leave
  * the value to FEEL's operators, because release 0.1.0 did so and its deployments must keep running.

@@ -1,5 +1,5 @@
 /**
- * Properties, methods and text as Java has them, for the JUEL of Camunda 7 files (dialects/juel/exact.ts).
+ * Properties, methods and text as Java has them, for the JUEL of Camunda 7 files (juel/exact.ts).
  * Where Java throws, or where only Java could know the result, the element fails.
  */
 import { isCamundaObject } from '../../data/values/camunda-object.ts';

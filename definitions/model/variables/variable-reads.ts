@@ -5,9 +5,9 @@
  *    variables, or shows them to somebody, is whole.
  */
 import type { CompiledExpression } from '../../feel.ts';
-import { ALL_VARIABLES } from '../../notations/templates/template.ts';
 import { sendsOf } from '../channel-uses.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
+import { ALL_VARIABLES } from './template-names.ts';
 
 /** All expressions in a part of a model. */
 export function expressionsIn(part: unknown): readonly CompiledExpression[] {

@@ -5,7 +5,6 @@
  * V2 What is local to an activity is listed as well, under the same name; who tells variables apart gives up on a
  *    name that is local anywhere.
  */
-import { RENDERED_TEXT } from '../../notations/templates/template.ts';
 import { COVERAGE_VARIABLES } from '../coverage.ts';
 import {
   messageTriggersOf,
@@ -15,6 +14,7 @@ import {
   type DataMapping,
   type FlowNode,
 } from '../model.ts';
+import { RENDERED_TEXT } from './template-names.ts';
 
 export interface Writes {
   /** Before the node's own work: data inputs, and what a loop counts. */

@@ -1,7 +1,7 @@
 /** Whether the text of a q attribute is of its kind. */
 import { parseDuration } from '../../../base/iso8601.ts';
 import { shown } from '../../data/xml/shown.ts';
-import { RESULT_FORMS } from '../../dmn/result-rows.ts';
+import { RESULT_FORMS } from '../../feel/camunda/names.ts';
 import type { QAttributeKind } from './q-elements.ts';
 
 /** Longest name of a channel, variable, alias, parameter or header: what the tables of the engine index. */

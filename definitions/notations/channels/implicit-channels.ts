@@ -21,8 +21,7 @@ import type {
   TaskPolicy,
 } from '../../model/package-model.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
-import { ANY_JOB_TYPE, ANY_MESSAGE } from '../../model/vendor-model.ts';
-import type { ChannelRequest } from '../../vendors/dialect-context.ts';
+import { ANY_JOB_TYPE, ANY_MESSAGE, type ChannelRequest } from '../../model/vendor-model.ts';
 import { resolveBind } from './bind.ts';
 import { http, local, pull, transportKindOf, type TransportKind } from './transports.ts';
 
@@ -91,7 +90,7 @@ const ANSWERS = new Map(
   ['3xx', '4xx', '5xx', '408', '425', '429'].map((status) => [status, { kind: 'accept' } as const]),
 );
 
-/** The task's input is `url`, `method` and `body` (dialects/camunda7/connector.ts). */
+/** The task's input is `url`, `method` and `body` (vendors/camunda7/connector.ts). */
 function outboundOf({
   origin,
   contentType,

@@ -9,12 +9,11 @@
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { nearest } from '../../../base/nearest.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { messageNames } from '../../checks/expressions/payload-types.ts';
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType } from '../../feel/check/static-type.ts';
-import type { ChannelExpression } from '../../model/expression-use.ts';
+import { type ChannelExpression, messageNames } from '../../model/expression-use.ts';
 import type {
   ChannelDefinition,
   Codec,

@@ -2,7 +2,7 @@
  * A flow: a process as a list of steps that is read from top to bottom (docs/reference/flows.md).
  *
  * F1 It is what the author wrote, with places, and nothing else: what BPMN needs besides (gateways, sequence flows, the
- *    start and end events of parts) is made from it by build/document.ts, and found again by convert/read-bpmn.ts.
+ *    start and end events of parts) is made from it by build/document.ts, and found again by convert/read-bpmn.
  * F2 Every step has an id. One that was not given is derived from the step itself, never from where it stands
  *    (step-ids.ts).
  * F3 Expressions are FEEL texts here, with or without `=`; they are compiled as those of BPMN files are.

@@ -2,11 +2,11 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
+import { schemaFault } from '../../data/formats/compile-schema.ts';
 import type { PackageFile } from '../../data/package-file.ts';
 import { isContext } from '../../data/values/value.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { Form, Forms } from '../../model/user-task.ts';
-import { schemaFault } from '../../package/schemas.ts';
 import { parseForm, parseObject } from './parse-form.ts';
 import { formOfSchema } from './schema-form.ts';
 

@@ -10,6 +10,7 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { readNumberLiteral } from '../../data/values/number-literal.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import type { CompiledExpression } from '../../feel.ts';
+import { ALL_VARIABLES, ANY_PART } from '../../model/variables/template-names.ts';
 import { textOf, written, type TemplateFormat } from './escaping.ts';
 import { helpers, isTruthy, partOf, type Helper } from './functions.ts';
 import {
@@ -23,15 +24,7 @@ import {
   type Program,
   type Statement,
 } from './handlebars-syntax.ts';
-import {
-  ALL_VARIABLES,
-  ANY_PART,
-  atTag,
-  Reads,
-  TemplateFault,
-  templateOf,
-  type Rendering,
-} from './template.ts';
+import { atTag, Reads, TemplateFault, templateOf, type Rendering } from './template.ts';
 
 export const MAX_TEMPLATE_DEPTH = 64;
 const STEP_UNITS = 4;

@@ -10,15 +10,7 @@ import { FeelEvaluationError, type CompiledExpression, type VariableLookup } fro
 import type { Expression } from '../../feel/ast.ts';
 import { Meter } from '../../feel/budget.ts';
 import { uuid } from '../../feel/camunda/random-functions.ts';
-
-/** All visible variables as one context. */
-export const ALL_VARIABLES = 'vars';
-/** The body of the last message, as text. */
-export const SOURCE_TEXT = 'sourceXml';
-/** The variable that takes what a task has rendered. */
-export const RENDERED_TEXT = 'responseBody';
-/** Among the names that a template mentions: its text may hold any part of a value. */
-export const ANY_PART = 'any:text';
+import { ANY_PART, SOURCE_TEXT } from '../../model/variables/template-names.ts';
 
 /** A template that cannot be compiled. */
 export class TemplateFault extends Error {

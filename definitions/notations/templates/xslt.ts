@@ -6,9 +6,10 @@ import { isContext, type Value } from '../../data/values/value.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../data/xml/document.ts';
 import { readXml } from '../../data/xml/read-xml.ts';
 import type { CompiledExpression } from '../../feel.ts';
+import { SOURCE_TEXT } from '../../model/variables/template-names.ts';
 import { textOf } from './escaping.ts';
 import { partOf } from './functions.ts';
-import { atTag, Reads, SOURCE_TEXT, TemplateFault, templateOf, type Rendering } from './template.ts';
+import { atTag, Reads, TemplateFault, templateOf, type Rendering } from './template.ts';
 
 const XSL = 'http://www.w3.org/1999/XSL/Transform';
 const PARAMETER = /^\$([\p{L}_][\p{L}\p{N}_.-]*(?:\/@?[\p{L}_][\p{L}\p{N}_.-]*)*)$/u;

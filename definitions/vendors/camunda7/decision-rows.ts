@@ -2,8 +2,8 @@
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, type Written } from '../../data/xml/source-text.ts';
-import { RESULT_FORMS } from '../../dmn/result-rows.ts';
 import { DECISION_RESULT, FORMS_OF_ROWS } from '../../feel/camunda/juel/decision-result.ts';
+import { RESULT_FORMS } from '../../feel/camunda/names.ts';
 import { type DialectContext, made, readsAsCamunda7, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, addOutputs } from '../task-drafts.ts';

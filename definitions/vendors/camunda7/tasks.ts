@@ -10,7 +10,8 @@ import {
   writtenText,
 } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
-import { ALL_VARIABLES, ANY_JOB_TYPE, type CodeFacts } from '../../model/vendor-model.ts';
+import { ALL_VARIABLES } from '../../feel/camunda/names.ts';
+import { ANY_JOB_TYPE, type CodeFacts } from '../../model/vendor-model.ts';
 import { isEventDefinition } from '../../notations/bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { camunda7Binding } from '../called-versions.ts';

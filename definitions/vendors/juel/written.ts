@@ -6,7 +6,7 @@ import { DECISION_RESULT } from '../../feel/camunda/juel/decision-result.ts';
 import { quoted } from '../../feel/camunda/juel/feel-text.ts';
 import type { Replacements } from '../../feel/camunda/juel/paths.ts';
 import { type JuelOptions, translateJuel } from '../../feel/camunda/juel/translate.ts';
-import { ALL_VARIABLES } from '../../model/vendor-model.ts';
+import { ALL_VARIABLES } from '../../feel/camunda/names.ts';
 import type { WhenMissing } from '../../notations/bpmn/required-variables.ts';
 import { readsBean } from '../camunda7/beans.ts';
 import { type DialectContext, leaveToWorker } from '../dialect-context.ts';

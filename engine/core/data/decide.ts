@@ -2,9 +2,10 @@
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import type { Decision, DecisionProblem, DecisionResult } from '../../../definitions/dmn/decisions.ts';
-import { inForm, rowsOf, type ResultForm } from '../../../definitions/dmn/result-rows.ts';
+import { inForm, rowsOf } from '../../../definitions/dmn/result-rows.ts';
 import { TurnBudgetError, type TurnBudget } from '../../../definitions/feel.ts';
 import { Meter } from '../../../definitions/feel/budget.ts';
+import type { ResultForm } from '../../../definitions/feel/camunda/names.ts';
 import { toVariableValue } from '../../../definitions/feel/result.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import type { DecisionCall } from '../../../definitions/model/call-binding.ts';

@@ -10,8 +10,8 @@ import {
   type CompiledExpression,
   type TurnBudget,
 } from '../../../definitions/feel.ts';
+import { ALL_VARIABLES } from '../../../definitions/model/variables/template-names.ts';
 import { partOf } from '../../../definitions/notations/templates/functions.ts';
-import { ALL_VARIABLES } from '../../../definitions/notations/templates/template.ts';
 
 export const REDACTED = '[REDACTED]';
 

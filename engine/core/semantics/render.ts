@@ -1,7 +1,7 @@
 /** A task that renders a template. */
 import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { Rendering, ServiceTask } from '../../../definitions/model/model.ts';
-import { ALL_VARIABLES, RENDERED_TEXT } from '../../../definitions/notations/templates/template.ts';
+import { ALL_VARIABLES, RENDERED_TEXT } from '../../../definitions/model/variables/template-names.ts';
 import { evaluate, evaluateOver, resolve } from '../data/evaluate.ts';
 import { assign, visibleContext } from '../data/scope-variables.ts';
 import type { LiveToken } from '../state/live-state.ts';

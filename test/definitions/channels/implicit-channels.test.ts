@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { compileExpression } from '../../../definitions/feel.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
+import type { ChannelRequest } from '../../../definitions/model/vendor-model.ts';
 import { addImplicitChannels } from '../../../definitions/notations/channels/implicit-channels.ts';
-import type { ChannelRequest } from '../../../definitions/vendors/dialect-context.ts';
 
 const identity = { tenant: 't', module: 'm', version: '1' };
 const place = { file: 'bpmn/a.bpmn', line: 3, column: 1 };

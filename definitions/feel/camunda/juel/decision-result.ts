@@ -2,7 +2,7 @@
  * The accessors of `decisionResult`, which the output parameters of a business rule task have in Camunda 7.
  * Here the variable is the list of the rows. Source: DmnDecisionResult and DmnDecisionResultEntries.
  */
-import type { ResultForm } from '../../../dmn/result-rows.ts';
+import type { ResultForm } from '../names.ts';
 import { JuelFault } from './fault.ts';
 import { type FeelText, quoted, written } from './feel-text.ts';
 import { getterName } from './methods.ts';

@@ -3,7 +3,7 @@
  * It calls feel/camunda/juel-members.ts, so the text is in Camunda's FEEL.
  */
 import { TYPE_TAG } from '../../../data/values/camunda-object.ts';
-import { ALL_VARIABLES } from '../../../model/vendor-model.ts';
+import { ALL_VARIABLES } from '../names.ts';
 import { decisionAccessor } from './decision-result.ts';
 import { asValue, called, type FeelKind, type FeelText, isFeelName, quoted, written } from './feel-text.ts';
 import { getterName } from './methods.ts';

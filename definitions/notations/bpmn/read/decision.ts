@@ -4,7 +4,7 @@ import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { Decision } from '../../../dmn/decisions.ts';
 import { allColumnsOf } from '../../../dmn/file-decisions.ts';
-import { RESULT_FORMS } from '../../../dmn/result-rows.ts';
+import { RESULT_FORMS } from '../../../feel/camunda/names.ts';
 import type { Implementation } from '../../../model/model.ts';
 import type { BpmnCode } from '../codes.ts';
 import { readBinding } from './binding.ts';
