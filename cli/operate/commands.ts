@@ -5,7 +5,7 @@ import { ceilingsCommand } from './ceilings-command.ts';
 import { changeCommands } from './change-commands.ts';
 import { bareCommand } from './command.ts';
 import { contractCommands } from './contract-commands.ts';
-import { eraseCommand } from './erase-command.ts';
+import { eraseCommands } from './erase-command.ts';
 import { explainCommand } from './explain-command.ts';
 import { listCommands } from './list-commands.ts';
 import { migrateCommand } from './migrate-command.ts';
@@ -32,7 +32,7 @@ export function operateCommands(): readonly Command[] {
     moveCommand(),
     migrateCommand(),
     ...changeCommands(),
-    eraseCommand(),
+    ...eraseCommands(),
     ...operationCommands(),
     ...userTaskCommands(),
     ...runCommands(),

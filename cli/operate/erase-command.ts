@@ -1,55 +1,129 @@
-/** `sutra instance erase`: of one instance, or of all instances of a person. */
+/** The commands that erase an instance, a person, a job, or a row that an erasure has kept. */
 import { InvalidArgumentError, type Command } from 'commander';
-import { rowsOf, shown, type Row } from '../client/row.ts';
-import { operateCommand, runAndShow, uuid, type OperateOptions } from './command.ts';
+import { rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { count, note, operateCommand, runAndShow, uuid, type OperateOptions } from './command.ts';
+import { onOneLine } from './table.ts';
+
+type Pair = readonly [name: string, value: string];
 
 interface EraseOptions extends OperateOptions {
   readonly dryRun?: true;
-  readonly subject?: { readonly subjectName: string; readonly value: string };
+  readonly subject?: Pair;
+  readonly mention?: Pair;
   readonly tenant?: string;
   readonly deployment?: string;
+  readonly maxRows?: number;
 }
 
-export function eraseCommand(): Command {
-  const command = operateCommand('instance erase')
+const DRY_RUN = ['--dry-run', 'erase nothing; only say what would be erased'] as const;
+
+export function eraseCommands(): readonly Command[] {
+  const ofInstance = operateCommand('instance erase')
     .description('Delete an instance, or those of a person, with history, tasks, replies and messages.')
     .argument('[id]', 'the instance, running or not', uuid)
-    .option('--subject <name=value>', 'all instances whose subject key has had this value', subjectOf)
-    .option('--tenant <name>', 'the tenant of --subject')
+    .option(
+      '--subject <name=value>',
+      'all instances whose subject key has had this value',
+      pairLike('customerId=c-4711'),
+    )
+    .option('--mention <kind=id>', 'one row that an earlier erasure has kept', pairLike('signal=17'))
+    .option('--tenant <name>', 'the tenant of --subject or --mention')
     .option('--deployment <id>', 'with --subject: only instances of this deployment')
-    .option('--dry-run', 'erase nothing; only say what would be erased');
-  return command.action((id: string | undefined, options: EraseOptions) => {
-    const { subject, tenant: keyId, deployment: deploymentId, dryRun } = options;
-    const isValid =
-      id === undefined
-        ? subject !== undefined && keyId !== undefined
-        : (subject ?? keyId ?? deploymentId) === undefined;
-    if (!isValid) command.error('error: give an id, or --subject and --tenant; not both');
-    const path = id === undefined ? '/admin/subjects/erase' : `/admin/instances/${id}/erase`;
-    return runAndShow(
-      options,
-      (client) => client.post(path, { keyId, deploymentId, dryRun, ...subject }),
-      formatErasure,
-    );
-  });
+    .option('--max-rows <number>', 'how many rows of each table to search for mentions', count)
+    .option(...DRY_RUN)
+    .action((id: string | undefined, options: EraseOptions, command: Command) => {
+      const request =
+        requestOf(id, options) ??
+        command.error(
+          'error: give an id, or --subject and --tenant; not both. --mention takes only --tenant',
+        );
+      return erase(options, ...request);
+    });
+  const ofRun = operateCommand('run erase')
+    .description('Delete a run with its jobs, their inputs and their results.')
+    .argument('<id>', 'the run, ended or not', uuid)
+    .option(...DRY_RUN)
+    .action((id: string, options: EraseOptions) => erase(options, `/admin/runs/${id}/erase`, {}));
+  return [ofInstance, ofRun];
 }
 
-function subjectOf(text: string): EraseOptions['subject'] {
-  const [, subjectName, value] = /^([^=]+)=(.+)$/s.exec(text) ?? [];
-  if (subjectName !== undefined && value !== undefined) return { subjectName, value };
-  throw new InvalidArgumentError('It must be a variable and its value, as in customerId=c-4711.');
+/** Returns null if the options do not go together. */
+function requestOf(
+  id: string | undefined,
+  options: EraseOptions,
+): readonly [path: string, body: object] | null {
+  const { subject, mention, tenant, deployment: deploymentId, maxRows } = options;
+  if (id !== undefined)
+    return (subject ?? mention ?? tenant ?? deploymentId) === undefined
+      ? [`/admin/instances/${id}/erase`, { maxRows }]
+      : null;
+  if (tenant === undefined) return null;
+  if (mention !== undefined) {
+    const isAlone = (subject ?? deploymentId ?? maxRows) === undefined;
+    return isAlone ? ['/admin/mentions/erase', { tenant, kind: mention[0], id: mention[1] }] : null;
+  }
+  if (subject === undefined) return null;
+  return [
+    '/admin/subjects/erase',
+    { keyId: tenant, subjectName: subject[0], value: subject[1], deploymentId, maxRows },
+  ];
+}
+
+function pairLike(example: string): (text: string) => Pair {
+  return (text) => {
+    const [, name, value] = /^([^=]+)=(.+)$/s.exec(text) ?? [];
+    if (name !== undefined && value !== undefined) return [name, value];
+    throw new InvalidArgumentError(`It must be a name and a value, as in ${example}.`);
+  };
+}
+
+function erase(options: EraseOptions, path: string, body: object): Promise<void> {
+  return runAndShow(
+    options,
+    async (client) => {
+      const answer = await client.post(path, { ...body, dryRun: options.dryRun });
+      for (const warning of textsOf(answer, 'warnings')) note(`warning: ${onOneLine(warning)}`);
+      return answer;
+    },
+    formatErasure,
+  );
+}
+
+function textsOf(row: Row, field: string): string[] {
+  return [row[field] ?? []].flat().map(String);
 }
 
 function formatErasure(answer: Row): string {
-  const instanceIds = [answer['instanceIds'] ?? answer['instanceId']].flat().map(String);
+  const instanceIds = [...textsOf(answer, 'instanceIds'), ...textsOf(answer, 'instanceId')];
   const verb = answer['erased'] === true ? 'erased' : 'would erase';
-  const named = (field: string): string[] =>
-    rowsOf(answer, field).map((row) => `${shown(row, 'kind')} ${shown(row, 'id')}`);
-  const erased = [...instanceIds.map((id) => `instance ${id}`), ...named('messages')];
+  const erased = [
+    ...instanceIds.map((id) => `instance ${id}`),
+    ...textsOf(answer, 'runId').map((id) => `run ${id}`),
+    ...('kind' in answer ? [answer] : rowsOf(answer, 'messages')).map(nameOf),
+  ];
+  const kept = rowsOf(answer, 'kept');
+  const isCertain = kept.length + textsOf(answer, 'warnings').length === 0;
   const leftCount = Number(answer['matched'] ?? 0) - instanceIds.length;
   return [
-    ...(erased.length === 0 ? ['nothing matches'] : erased.map((name) => `${verb} ${name}`)),
-    ...named('mentions').map((name) => `kept ${name}: it has the same text, but may be somebody else's`),
+    ...(erased.length > 0
+      ? erased.map((name) => `${verb} ${name}`)
+      : [isCertain ? 'nothing matches' : `${verb} nothing`]),
+    ...kept.flatMap(keptLines),
     ...(leftCount > 0 ? [`${leftCount} more instances match: run it again after this erasure`] : []),
   ].join('\n');
+}
+
+function nameOf(row: Row): string {
+  return `${shown(row, 'kind')} ${onOneLine(shown(row, 'id'))}`;
+}
+
+function keptLines(row: Row): readonly string[] {
+  const command = textOf(row, 'command');
+  return [
+    `kept ${nameOf(row)}: it has the same text, but may be somebody else's`,
+    `  found in ${textsOf(row, 'columns').join(', ')}`,
+    command === null
+      ? '  no command removes it now; see "What stays" in docs/reference/erasure.md'
+      : `  to remove it: ${command}`,
+  ];
 }

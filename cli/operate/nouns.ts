@@ -54,7 +54,14 @@ export const nouns: Readonly<Record<string, Noun>> = {
   },
   run: {
     description: 'Enqueue and follow jobs, which need no process.',
-    verbs: { list: 'runs', show: 'run', enqueue: 'enqueue', finish: 'finish-run', cancel: 'cancel-run' },
+    verbs: {
+      list: 'runs',
+      show: 'run',
+      enqueue: 'enqueue',
+      finish: 'finish-run',
+      cancel: 'cancel-run',
+      erase: null,
+    },
   },
   schedule: {
     description: 'Jobs that are added at the times of a cron expression.',

@@ -61,7 +61,7 @@ import {
 import { planCompletion } from './completion-plan.ts';
 import { connectorStimulus } from './connector-answer.ts';
 import { DeadLetters } from './dead-letters.ts';
-import { Erasure } from './erasure.ts';
+import { Erasure } from './erasure/erasure.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watch.ts';
 import { MessageBuffer } from './message-buffer.ts';
@@ -77,7 +77,7 @@ export interface IntakeOptions {
   readonly database: Database;
   readonly deployments: Pick<
     DeploymentRegistry,
-    'route' | 'sync' | 'modelToRun' | 'loadedModel' | 'live' | 'services'
+    'route' | 'sync' | 'model' | 'modelToRun' | 'loadedModel' | 'live' | 'services'
   >;
   readonly settings: Settings;
   /** Asked at each batch, because the transports need the intake before. Default: none, all rows go into the outbox. */

@@ -3,7 +3,7 @@ export type Payload = string | Uint8Array | null;
 
 /**
  * Encrypts payloads on their way into the database, and decrypts them on their way out. Without encryption it returns what it
- * is given. `engine/store/encryption/payload-tables.ts` lists the columns.
+ * is given. `engine/store/catalogue/tables.ts` lists the columns.
  *
  * `owner` says what a value belongs to: the id of an instance, task or delivery, or else a tenant. A value opens only for the
  * owner that it was sealed for. SQL may copy it between rows of that owner, but cannot compare it or look into it.

@@ -198,6 +198,12 @@ export const intakeCodes = {
       'No active deployment of the module has the start event that the signal or the timer was for; the letter is kept.',
     remedy: 'Deploy a version that has it and replay again, or discard the letter.',
   },
+  'SUTRA.ERASURE.MENTION_NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'after-change',
+    meaning: 'The row that an erasure has listed is gone, or cannot be erased by itself; nothing was erased.',
+    remedy: 'Repeat the erasure as a dry run. It lists what is still there, each with its command.',
+  },
   'SUTRA.ERASURE.KEY_REQUIRED': {
     httpStatus: 412,
     retry: 'after-change',

@@ -15,7 +15,7 @@ import type { Settings } from '../../config/settings.ts';
 import type { Deployer } from '../../engine/deployments/deployer.ts';
 import type { DeploymentRegistry } from '../../engine/deployments/registry.ts';
 import type { DeadLetters } from '../../engine/intake/dead-letters.ts';
-import type { Erasure } from '../../engine/intake/erasure.ts';
+import type { Erasure } from '../../engine/intake/erasure/erasure.ts';
 import type { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { StartCommands } from '../../engine/intake/start-commands.ts';

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'node:test';
-import { mentionOfPerson } from '../../engine/intake/mentions.ts';
+import { fieldsWithValue, mentionOfAny, mentionOfPrints } from '../../engine/intake/erasure/mentions.ts';
+import { ALL_TABLES, OWNED_TABLES } from '../../engine/store/catalogue/selections.ts';
 import { rekey } from '../../engine/store/encryption/rekey.ts';
-import { INSTANCE_TABLES, KEPT_TABLES, MESSAGE_TABLES } from '../../engine/store/erasure/tables.ts';
+import { printOf } from '../../engine/store/erasure/instance-keys.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
 import { sutra } from '../e2e/command.ts';
 import { Canary, columnsWithCanary } from '../store/encryption/canary.ts';
@@ -57,10 +58,9 @@ for (const target of testDatabases()) {
 
     it('knows what to do with every table', async () => {
       const engine = await open();
-      const kept = Object.values(KEPT_TABLES).flatMap((names) => names.split(/\s+/));
-      const erased = new Set([...INSTANCE_TABLES, ...MESSAGE_TABLES].map(({ name }) => name));
-      const message = 'list each table once in engine/store/erasure/tables.ts';
-      assert.deepEqual([...erased, ...kept].sort(), (await tableNames(engine)).sort(), message);
+      const kept = ALL_TABLES.filter(({ owned }) => owned === undefined).map(({ name }) => name);
+      const message = 'give each table a row in engine/store/catalogue/tables.ts';
+      assert.deepEqual(ALL_TABLES.map(({ name }) => name).sort(), (await tableNames(engine)).sort(), message);
       const owned = await rows(
         engine,
         `information_schema.columns WHERE table_schema = 'public' AND column_name = 'instance_id'`,
@@ -78,8 +78,10 @@ for (const target of testDatabases()) {
         const jane = await storePerson(engine, JANE, 'r-1');
         const before = await tablesWith(engine, JANE, ...jane.ids);
         assert.deepEqual(
-          INSTANCE_TABLES.map(({ name }) => name).filter((name) => !before.includes(name)),
-          ['history_end', 'outbox', 'sticky_instance', 'worker_query', 'set_aside'],
+          OWNED_TABLES.map(({ name }) => name)
+            .filter((name) => !before.includes(name))
+            .sort(),
+          ['history_end', 'outbox', 'run', 'run_step', 'set_aside', 'sticky_instance', 'worker_query'],
         );
         const ofJohn = await tablesWith(engine, JOHN, ...john.ids);
         const erase = async (dryRun: boolean) => {
@@ -94,8 +96,8 @@ for (const target of testDatabases()) {
         const done = await erase(false);
         const erasedCount = isEncrypted && { erasedCount: 4 };
         assert.deepEqual(
-          done,
-          dry.map((answer) => ({ ...answer, erased: true, ...erasedCount })),
+          done.map(({ kept: _, ...answer }) => answer),
+          dry.map(({ kept: _, ...answer }) => ({ ...answer, erased: true, ...erasedCount })),
         );
         assert.deepEqual(kinds(done.flatMap(({ messages }) => messages)), [
           'buffered-message',
@@ -230,6 +232,8 @@ for (const target of anyDatabase()) {
         `would erase dead-letter ${broken}`,
         `would erase operation ${id}`,
         `kept dead-letter ${amount}: it has the same text, but may be somebody else's`,
+        '  found in dead_letter.body',
+        `  to remove it: sutra dead-letter discard ${amount}`,
       ]);
       assert.deepEqual([byId.code, byId.stdout], [0, `erased instance ${other}\n`]);
       assert.deepEqual(
@@ -242,7 +246,7 @@ for (const target of anyDatabase()) {
         [messages.map((row) => row.id), mentions],
         [[named, broken, id], [{ kind: 'dead-letter', id: amount }]],
       );
-      assert.deepEqual(await tablesWith(engine, named, broken), []);
+      assert.deepEqual(await tablesWith(engine, named, broken), ['audit_entry']);
       assert.equal((await rows(engine, 'dead_letter')).length, 2);
     });
 
@@ -274,7 +278,7 @@ for (const target of anyDatabase()) {
       const [entry] = (await ok(admin, 'GET', '/admin/audit?tenant=acme&limit=1')).entries;
       assert.deepEqual(
         [entry.status, entry.detail],
-        [200, { event: 'SUBJECT_ERASED', subjectName: 'customerId' }],
+        [200, { event: 'SUBJECT_ERASED', subjectName: 'customerId', instanceIds: [own], messages: [] }],
       );
       assert.deepEqual(await tablesWith(admin, JANE), []);
 
@@ -336,24 +340,36 @@ for (const target of postgresqlOnly()) {
   });
 }
 
-it('a message names a person by a whole long value, or by a short one behind its name', () => {
+it('a text mentions a long value anywhere and a short one as a word, however it is escaped', () => {
   const cases = [
-    [JANE, `{"to":"${JANE}"}`, 'names'],
-    [JANE, `to=${encodeURIComponent(JANE)}&a=1`, 'names'],
-    [JANE, JSON.stringify(`Dear\n${JANE}.`), 'names'],
-    [JANE, `mary.${JANE}`, 'mentions'],
-    [JANE, `${JANE}.au`, 'mentions'],
-    [JANE, `mary${JANE}`, null],
-    ['Zoë (O"Neil) & Co', String.raw`"Zo\u00eb (O\"Neil) & Co"`, 'names'],
-    ['Zoë (O"Neil) & Co', '<a>Zoë (O"Neil) &amp; Co</a>', 'names'],
-    ...['"customerId": 42,', '<customerId>42<', 'customerId=42&', "customerId: '42'"].map((text) => [
-      '42',
-      text,
-      'names',
-    ]),
-    ...['"amount": 42,', '"customerId": 42.5', 'other_customerId=42'].map((text) => ['42', text, 'mentions']),
-    ['42', '"customerId": 421', null],
+    [JANE, `{"to":"${JANE}"}`, true],
+    [JANE, `to=${encodeURIComponent(JANE)}&a=1`, true],
+    [JANE, JSON.stringify(`Dear\n${JANE}.`), true],
+    [JANE, `mary.${JANE}`, true],
+    [JANE, `${JANE}.au`, true],
+    [JANE, `mary${JANE}`, true],
+    ['Zoë (O"Neil) & Co', String.raw`"Zo\u00eb (O\"Neil) & Co"`, true],
+    ['Zoë (O"Neil) & Co', '<a>Zoë (O"Neil) &amp; Co</a>', true],
+    ['42', '"customerId": 421', false],
   ];
-  for (const [value, text, expected] of cases)
-    assert.equal(mentionOfPerson('customerId', value)(text), expected, text);
+  for (const [value, text, expected] of cases) assert.equal(mentionOfAny([value])(text), expected, text);
+  const texts = [JANE, `to ${JANE}.`, `mary${JANE}`, JOHN];
+  assert.deepEqual(texts.map(mentionOfPrints([printOf(JANE)])), [true, true, true, false]);
+});
+
+it('only a field of that name with the whole value names a person', () => {
+  const cases = {
+    all: ['{"customerId": 42}', '{"a":{"customerId" : "42"}}', '{"customerId": "42",'],
+    some: ['[{"customerId":42},{"customerId": 43}]'],
+    none: [
+      '{"amount":42}',
+      '{"customerId":42.5}',
+      '{"customerId":"42/B"}',
+      '{"my_customerId":42}',
+      '{"customerId":42',
+      JSON.stringify({ note: '{"customerId":42}' }),
+    ],
+  };
+  for (const [expected, texts] of Object.entries(cases))
+    for (const text of texts) assert.equal(fieldsWithValue('customerId', '42')(text), expected, text);
 });

@@ -6,8 +6,10 @@
  */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { insertKeyPrints, printOf } from '../../store/erasure/instance-keys.ts';
 import { insertSubjects, type SubjectRow } from '../../store/erasure/subjects.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
+import { COUNTED_ALIAS } from '../../turns/message-targets.ts';
 import { calledIn } from '../apply/call-targets.ts';
 import { textsAt } from './term-writes.ts';
 
@@ -38,6 +40,29 @@ export function writeSubjects(
     }
   }
   return rows.length === 0 ? [] : [insertSubjects(runner, rows)];
+}
+
+/** Records a fingerprint of each new alias, so that erasure knows the instance's messages after its end too. */
+export function writeKeyPrints(
+  runner: StatementRunner,
+  works: readonly InstanceWork[],
+  gone: readonly InstanceWork[],
+  models: ReadonlyMap<string, PackageModel>,
+): Promise<unknown>[] {
+  if (works.every((work) => work.aliases.length === 0)) return [];
+  const rows = works.flatMap((work) =>
+    work.aliases
+      .filter(({ name }) => name !== COUNTED_ALIAS)
+      .map(({ deploymentId, name, value }) => {
+        const { module } = models.get(deploymentId)?.identity ?? work.origin;
+        return {
+          instance: work.origin,
+          key: { module, name, print: printOf(value) },
+          isGone: gone.includes(work),
+        };
+      }),
+  );
+  return rows.length === 0 ? [] : [insertKeyPrints(runner, rows)];
 }
 
 function hasSubjectKeys(models: ReadonlyMap<string, PackageModel>): boolean {

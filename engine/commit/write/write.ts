@@ -50,7 +50,7 @@ import { park, sentRows, type DirectSinks } from './outgoing.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
 import { writeCalledInstances, writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
 import { StoredValues } from './stored-values.ts';
-import { writeSubjects } from './subject-writes.ts';
+import { writeKeyPrints, writeSubjects } from './subject-writes.ts';
 import { writeEnds, writeRuns } from './task-writes.ts';
 import { writeTerms } from './term-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
@@ -235,6 +235,7 @@ function writeMain(
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
   writes.push(...writeTerms(runner, kept, options.models), ...writeCalledInstances(runner, kept));
   writes.push(...writeSubjects(runner, works, gone, options.models));
+  writes.push(...writeKeyPrints(runner, works, gone, options.models));
   if (replies.size > 0) writes.push(recordReplies(runner, [...replies.values()]));
   if (gone.length > 0 && keepsHistory) {
     const goneIds = gone.map((work) => work.origin.id);

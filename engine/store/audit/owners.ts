@@ -1,3 +1,4 @@
+import { tableNamesWith } from '../catalogue/selections.ts';
 /** Finds the tenants and modules to which ids belong, whatever they are the ids of. */
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
@@ -7,10 +8,7 @@ export interface Owner {
   readonly module: string | null;
 }
 
-const OWNED_TABLES = [
-  ...['instance', 'external_task', 'user_task', 'outbox', 'dead_letter', 'buffered_message'],
-  ...['run', 'worker', 'worker_release'],
-];
+const AUDITED_TABLES = tableNamesWith((table) => table.hasAuditedIds);
 
 /** Uses the primary keys. An operation belongs to the owners of its first instances, and a principal to those of its grants. */
 export const READ_OWNERS: Statement = {
@@ -18,7 +16,7 @@ export const READ_OWNERS: Statement = {
   text: `
 SELECT DISTINCT tenant, NULLIF(module, '') AS module
 FROM (
-  ${OWNED_TABLES.map((table) => `SELECT tenant, module FROM ${table} WHERE id = ANY ($1::uuid[])`).join('\n  UNION ALL ')}
+  ${AUDITED_TABLES.map((table) => `SELECT tenant, module FROM ${table} WHERE id = ANY ($1::uuid[])`).join('\n  UNION ALL ')}
   UNION ALL SELECT tenant, module FROM deployment WHERE id = ANY ($2::text[])
   UNION ALL SELECT tenant, module FROM instance WHERE id = ANY (ARRAY(
     SELECT instance_id FROM operation_item WHERE operation_id = ANY ($1::uuid[]) LIMIT 10000))

@@ -1,9 +1,9 @@
 /** The database's record of its encryption keys, and the triggers that enforce it. Keys are named by their labels. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { PAYLOAD_TABLES } from '../catalogue/selections.ts';
 import { causeOf, codeOf } from '../driver/connection-errors.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
 import { requireFormat } from '../format/format.ts';
-import { PAYLOAD_TABLES } from './payload-tables.ts';
 
 export interface KeyState {
   readonly marker: string;

@@ -9,11 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { keyIdOf, NO_KEY } from '../../../base/encryption-keys.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
+import { PAYLOAD_TABLES } from '../catalogue/selections.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { AesCipher } from './aes-cipher.ts';
 import { awaitWriters, guardTables, readKeyState, writeKeyState, type KeyState } from './key-state.ts';
 import { keysOf, missingKeys, neededWith, type Keys } from './keyring.ts';
-import { PAYLOAD_TABLES } from './payload-tables.ts';
 import { TableRewriter, type RowKey } from './rewrite-rows.ts';
 
 /** One transaction holds at most so many rows, and so many bytes plus one row. Guesses: some tens of milliseconds. */

@@ -7,10 +7,11 @@
 import { NO_KEY } from '../../../base/encryption-keys.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { HEAD_LENGTH, type Payload } from '../../ports/payload-cipher.ts';
+import type { PayloadTable } from '../catalogue/selections.ts';
+import type { PayloadType } from '../catalogue/table-facts.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { valueIdOf } from '../instances/values.ts';
 import type { AesCipher } from './aes-cipher.ts';
-import type { PayloadTable, PayloadType } from './payload-tables.ts';
 
 /** A row's primary key, as text. */
 export type RowKey = readonly string[];

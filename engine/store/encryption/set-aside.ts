@@ -8,13 +8,12 @@
 import { keyIdOf } from '../../../base/encryption-keys.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
+import { OWNED_TABLES, PAYLOAD_TABLES, tableNamesWith } from '../catalogue/selections.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { KEYS_SETTING } from '../driver/session-settings.ts';
-import { INSTANCE_TABLES } from '../erasure/tables.ts';
 import { AesCipher } from './aes-cipher.ts';
 import { readKeyState, writeKeyState, type KeyState } from './key-state.ts';
 import { keysOf, missingKeys, neededWith, type Keys } from './keyring.ts';
-import { PAYLOAD_TABLES } from './payload-tables.ts';
 import { beginsWith } from './rewrite-rows.ts';
 
 export interface SetAsideOptions {
@@ -25,23 +24,11 @@ export interface SetAsideOptions {
 }
 
 /** By table: the column with the id of the instance or run. */
-const OWNERS: ReadonlyMap<string, string> = new Map([
-  ...INSTANCE_TABLES.filter(({ name }) => name !== 'set_aside').map(
-    ({ name, column = 'instance_id' }) => [name, column] as const,
-  ),
-  ['run', 'id'],
-  ['run_step', 'run_id'],
-]);
+const OWNERS: ReadonlyMap<string, string> = new Map(
+  OWNED_TABLES.filter(({ name }) => name !== 'set_aside').map(({ name, column }) => [name, column]),
+);
 
-/** An instance or run does without these. */
-const RECORDS: ReadonlySet<string> = new Set([
-  'history',
-  'incident',
-  'receipt',
-  'task_attempt',
-  'inbox',
-  'worker_query',
-]);
+const DISPENSABLE = tableNamesWith(({ owned }) => owned?.isDispensable);
 
 const long = (text: string): Statement => ({ name: '', text, isLong: true });
 
@@ -107,7 +94,7 @@ function moving(prefixes: readonly Buffer[], isDryRun: boolean): string {
       .join(' OR ') || 'false';
   const lostIn = (table: string, column = 'id'): string =>
     `SELECT t.${column} FROM ${table} AS t WHERE ${isLost(table)}`;
-  const vital = [...OWNERS].filter(([name]) => !RECORDS.has(name) && isLost(name) !== 'false');
+  const vital = [...OWNERS].filter(([name]) => !DISPENSABLE.includes(name) && isLost(name) !== 'false');
   const followers: Readonly<Record<string, string>> = {
     operation_item: `t.operation_id IN (${lostIn('operation')})`,
     incident: `t.id IN (${lostIn('dead_letter')})`,

@@ -1,5 +1,6 @@
+import { OWNED_TABLES, type OwnedTable } from '../catalogue/selections.ts';
 /**
- * Deletes everything that belongs to instances. It reads no payload, so it also works for one that is damaged.
+ * Deletes everything that belongs to instances or runs. It reads no payload, so it also works for one that is damaged.
  *
  * E1 It locks the instances first. A turn that comes later finds none, and a cached row fails its confirmation.
  * E2 Tasks and deliveries are withdrawn before the rest is deleted. That waits for the commits that are ending one of them,
@@ -7,14 +8,13 @@
  * E3 No receipt keeps the token of a lock, so a late report cannot store its result or its error.
  */
 import type { Connection, Statement } from '../driver/database.ts';
-import { returningRows } from '../driver/returning.ts';
 import { withdrawErased } from '../instances/withdrawals.ts';
+import { lockRuns } from '../runs/runs.ts';
 import { keyHashOf } from './erased-keys.ts';
-import { INSTANCE_TABLES, type InstanceTable } from './tables.ts';
 
-const belonging = ({ column = 'instance_id', within = 'true' }: InstanceTable): string =>
+const belonging = ({ column, within = 'true' }: OwnedTable): string =>
   `${column} = ANY ($1::uuid[]) AND ${within}`;
-const erasable = (table: InstanceTable): string => `${belonging(table)} AND NOT (${table.except ?? 'false'})`;
+const erasable = (table: OwnedTable): string => `${belonging(table)} AND NOT (${table.except ?? 'false'})`;
 
 /** `ctid` keeps the planner from reading a whole index. The steps of a run have its id in the place of an instance's. */
 export const COUNT_INSTANCE_ROWS: Statement = {
@@ -22,15 +22,15 @@ export const COUNT_INSTANCE_ROWS: Statement = {
   isLong: true,
   text: `
 SELECT name, count
-FROM (${INSTANCE_TABLES.map(
+FROM (${OWNED_TABLES.map(
     (table) => `
   SELECT '${table.name}' AS name, count(ctid) AS count FROM ${table.name} WHERE ${erasable(table)}`,
   ).join('\n  UNION ALL')}
 ) AS counted
-WHERE count > 0 AND NOT EXISTS (SELECT FROM run WHERE id = ANY ($1::uuid[]))`,
+WHERE count > 0`,
 };
 
-/** By table. Empty: nothing of them is stored, or one is a run. */
+/** Counts the rows by table. The result is empty if nothing of them is stored. */
 export async function countInstanceRows(
   connection: Connection,
   ids: readonly string[],
@@ -55,14 +55,14 @@ export const ERASE_INSTANCE_ROWS: Statement = {
   name: 'erase_instance_rows',
   isLong: true,
   text: `
-WITH ${INSTANCE_TABLES.map(
+WITH ${OWNED_TABLES.map(
     (table) => `erased_${table.name} AS (
   DELETE FROM ${table.name} WHERE ${erasable(table)}
   ${table.name === 'inbox' ? `RETURNING ${keyHashOf('inbox')} AS hash, instance_id, received_at` : ''}
 )`,
   ).join(', ')}, unlocked AS (
   UPDATE receipt SET token_hash = NULL
-  WHERE ${INSTANCE_TABLES.filter(({ name }) => name === 'receipt')
+  WHERE ${OWNED_TABLES.filter(({ name }) => name === 'receipt')
     .map(belonging)
     .join()}
     AND outcome = 'withdrawn' AND token_hash IS NOT NULL
@@ -83,42 +83,9 @@ export async function eraseInstanceRows(transaction: Connection, ids: readonly s
   await transaction.run(ERASE_INSTANCE_ROWS, [ids]);
 }
 
-/** A value by which messages find an instance. */
-export interface InstanceKey {
-  readonly tenant: string;
-  readonly module: string;
-  /** Null: the instance's id, or its business key, which is all that an ended instance keeps of its aliases. */
-  readonly name: string | null;
-  readonly value: string;
+/** Call it in a transaction. A turn locks a task before its run, so the tasks are withdrawn first, and again for steps that came meanwhile. */
+export async function eraseRunRows(transaction: Connection, id: string): Promise<void> {
+  await withdrawErased(transaction, [id]);
+  await lockRuns(transaction, [id]);
+  await eraseInstanceRows(transaction, [id]);
 }
-
-/**
- * Of instances of one tenant. Reads the aliases of their modules, to leave out the values that another instance has.
- * `is_unique` is selected so that the planner cannot answer by reading all of the primary key.
- */
-export const READ_INSTANCE_KEYS: Statement = {
-  name: 'read_instance_keys',
-  text: `
-WITH held AS MATERIALIZED (
-  SELECT tenant, module, name, value, is_unique FROM alias WHERE instance_id = ANY ($1::uuid[])
-), own AS MATERIALIZED (
-  SELECT tenant, module, name, value FROM held
-  UNION
-  SELECT tenant, module, NULL, id::text FROM instance WHERE id = ANY ($1::uuid[])
-  UNION
-  SELECT tenant, module, NULL, CASE WHEN ended_at IS NOT NULL THEN business_key END FROM instance WHERE id = ANY ($1::uuid[])
-  UNION
-  SELECT tenant, module, NULL, business_key FROM called_instance WHERE instance_id = ANY ($1::uuid[])
-), shared AS MATERIALIZED (
-  SELECT DISTINCT module, name, value
-  FROM alias
-  WHERE tenant = (SELECT min(tenant) FROM own) AND module = ANY (ARRAY(SELECT DISTINCT module FROM own))
-    AND value IN (SELECT value FROM own) AND instance_id <> ALL ($1::uuid[])
-)
-SELECT k.tenant, k.module, k.name, k.value
-FROM own AS k
-WHERE k.value IS NOT NULL AND NOT EXISTS (
-  SELECT FROM shared AS s WHERE s.module = k.module AND s.value = k.value AND s.name = COALESCE(k.name, s.name))`,
-};
-
-export const readInstanceKeys = returningRows<InstanceKey, [ids: readonly string[]]>(READ_INSTANCE_KEYS);

@@ -5,6 +5,7 @@
  * Each function deletes at most `limit` rows (instances: with all that is theirs but history) and answers how many.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Statement } from '../driver/database.ts';
 import { onlyRow, returningRows } from '../driver/returning.ts';
 import { leaveSubjects } from '../erasure/subjects.ts';
@@ -52,7 +53,7 @@ export const PURGE_ERASED_KEYS: Statement = {
 
 export const purgeErasedKeys = purgeOf(PURGE_ERASED_KEYS);
 
-const OUTLIVING_TABLES = ['history_end', 'external_task', 'outbox', 'incident', 'task_attempt'];
+const OUTLIVING_TABLES = tableNamesWith(({ owned }) => owned?.mayOutlive);
 
 /** Uses `instance_subject_gone`, and the indexes by instance. */
 export const PURGE_SUBJECTS: Statement = {

@@ -1,3 +1,4 @@
+import { tableNamesWith } from '../catalogue/selections.ts';
 /**
  * Vacuums and checkpoints. The embedded database has no background processes, so the engine does the work of autovacuum and
  * of the checkpointer. On a server it vacuums only the queues, sooner than autovacuum would.
@@ -5,8 +6,7 @@
 import type { Database, Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 
-/** What is claimed in the order of an index, from its start, where the dead entries are. */
-const queues = ['external_task', 'outbox', 'timer', 'buffer_check', 'send_queue'];
+const queues = tableNamesWith((table) => table.isQueue);
 
 /** A table and what it needs. */
 export interface TableUpkeep {

@@ -5,6 +5,7 @@
  * Shape: `deployment.writer_format` is the format of the replica that stored the row, and null for 0.1.0 and 0.2.0. Later
  * releases also store edition 2, so the edition alone does not tell which deployments predate the records of decisions.
  * An existing row counts as 0.3.0's if it was deployed after that release had migrated the database.
+ * A row of `instance_subject` with a `process_id` is the fingerprint of an alias (`../erasure/instance-keys.ts`).
  *
  * Rejected: guarding send_queue. Applications insert into it, and would run the trigger's function each time. A replica
  * deletes such a row only together with a write to a guarded table.
@@ -19,6 +20,8 @@ ALTER TABLE deployment ADD COLUMN writer_format integer;
 ALTER TABLE deployment ALTER COLUMN writer_format SET DEFAULT nullif(current_setting('sutra.format', true), '')::integer;
 UPDATE deployment SET writer_format = 3
 WHERE deployed_at > (SELECT applied_at FROM schema_migration WHERE version = 25 AND applied_at <> now());
+
+ALTER TABLE instance_subject ADD COLUMN process_id text;
 
 DO $$
 BEGIN

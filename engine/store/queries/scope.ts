@@ -1,6 +1,8 @@
 /** A caller's scope in SQL: the condition that lists add, and where the row with an id belongs. */
 import type { Knex } from 'knex';
 import type { Place, Scope } from '../../ports/scope.ts';
+import type { ScopedTable } from '../catalogue/selections.ts';
+import { tables } from '../catalogue/tables.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { runComposed } from './list.ts';
@@ -10,21 +12,7 @@ export interface Scoped {
   readonly scope: Scope;
 }
 
-const HAS_CHANNEL = {
-  instance: false,
-  called_instance: false,
-  deployment: false,
-  incident: false,
-  run: false,
-  schedule: true,
-  external_task: true,
-  outbox: true,
-  dead_letter: true,
-  buffered_message: true,
-  worker_release: false,
-} as const;
-
-export type ScopedTable = keyof typeof HAS_CHANNEL;
+export type { ScopedTable };
 
 /**
  * The condition of `isInScope`. The scope is one parameter, so all scopes share one prepared statement.
@@ -46,7 +34,7 @@ export function rowsInScope({ knex }: Database, table: ScopedTable, scope: Scope
   const tenants = scope.flatMap(({ tenant }) => tenant ?? []);
   // Implied by the condition below, but the planner can estimate this one and use an index for it.
   if (tenants.length === scope.length) builder.whereRaw(`${table}.tenant = ANY (?::text[])`, [tenants]);
-  return builder.whereRaw(inScopeSql('?', table, HAS_CHANNEL[table]), [JSON.stringify(scope)]);
+  return builder.whereRaw(inScopeSql('?', table, tables[table].scope === 'channel'), [JSON.stringify(scope)]);
 }
 
 /** IS_ROW_IN_SCOPE. Uses the primary key. False also if there is no such row. */

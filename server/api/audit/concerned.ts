@@ -57,11 +57,14 @@ export function isPlainParameter(concerns: Concerns, name: string, value: string
 }
 
 /** The declared ids at the top of an answer, which say what was changed or created. */
-export function answeredIds({ ids = [] }: Concerns, answer: unknown): Record<string, unknown> {
+export function answeredIds(
+  { ids = [], auditedFields = [] }: Concerns,
+  answer: unknown,
+): Record<string, unknown> {
   if (!isJsonObject(answer)) return {};
   const names = ids.flatMap((path) => /^answer\.(\w+)$/.exec(path)?.[1] ?? []);
   return Object.fromEntries(
-    names.filter((name) => isLabel(answer[name])).map((name) => [name, answer[name]]),
+    [...names.filter((name) => isLabel(answer[name])), ...auditedFields].map((name) => [name, answer[name]]),
   );
 }
 

@@ -51,6 +51,8 @@ export interface Concerns {
   readonly tenants?: readonly FieldPath[];
   /** The audit entry keeps the values of these query parameters, because they cannot name a person. */
   readonly plainParameters?: readonly string[];
+  /** The audit entry keeps these fields of the answer whole. They must hold nothing but ids. */
+  readonly auditedFields?: readonly string[];
   readonly freeText?: FreeText;
   /** The field of the body in which a worker gives its name. */
   readonly workerField?: string;

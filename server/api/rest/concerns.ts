@@ -158,6 +158,14 @@ export const workers: Concerns = { ids: ['params.id', 'answer.id'], places: ['qu
 /** Services, data stores and statistics, which a query names by their tenant and module. */
 export const place: Concerns = { places: ['query', 'answer'] };
 
-export const subject: Concerns = { ids: ['body.deploymentId'], tenants: ['body.keyId'] };
+export const subject: Concerns = {
+  ids: ['body.deploymentId'],
+  tenants: ['body.keyId'],
+  auditedFields: ['instanceIds', 'messages'],
+};
+
+export const erasedInstance: Concerns = { ...instance, auditedFields: ['messages'] };
+
+export const mention: Concerns = { tenants: ['body.tenant'] };
 
 export const principals: Concerns = { ids: ['params.id', 'answer.id'], places: ['body.grants'] };

@@ -1,42 +1,57 @@
-/** Erasing an instance, and all instances of a person. */
+/** The routes that erase an instance, a person, a run, or a row that an erasure has kept. */
 import { EngineError } from '../../../base/engine-error.ts';
+import { isUuid } from '../../../base/new-id.ts';
 import { MAX_PATH_LENGTH } from '../../../definitions/data/values/value-path.ts';
 import { LABEL, LABEL_RULE } from '../../../definitions/package/identity.ts';
+import { DEFAULT_MAX_ROWS } from '../../../engine/intake/erasure/search.ts';
 import { covers } from '../../../engine/ports/scope.ts';
+import { runNotFound } from '../../../engine/runs/refusals.ts';
+import { isRowInScope } from '../../../engine/store/queries/scope.ts';
 import { jsonAnswer } from '../http/answer.ts';
+import { erasureView } from '../views/erasure-view.ts';
 import * as about from './concerns.ts';
-import { instanceParams } from './path-parameters.ts';
-import { dryRun as anyDryRun, object, orNull, text } from './request-fields.ts';
+import { instanceParams, uuidOf } from './path-parameters.ts';
+import { dryRun as anyDryRun, object, orNull, text, whole } from './request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from './rest-route.ts';
 
 const dryRun = anyDryRun.describe('Nothing is erased; the answer says what would be.');
 
+const maxRows = whole(999_999_999)
+  .default(DEFAULT_MAX_ROWS)
+  .describe('So many rows of each table are searched for mentions. Messages are always searched to the end.');
+const tenantName = text(63).regex(LABEL, `must be a tenant: ${LABEL_RULE}`).describe('The tenant.');
+
+const mentionRequest = object({ tenant: tenantName, kind: text(40), id: text(4_000), dryRun });
+
+const KEYS_GO_TOO = 'Idempotency keys are erased with the run, so a job that is sent again runs again.';
+
 const subjectRequest = object({
-  keyId: text(63).regex(LABEL, `must be a tenant: ${LABEL_RULE}`).describe('The tenant.'),
+  keyId: tenantName,
   subjectName: text(MAX_PATH_LENGTH).describe('A variable that is declared a subject key.'),
   value: text(2_000).describe('Its value, as a string also if it is a number.'),
   deploymentId: orNull(text(100)).describe('Only instances of this deployment, and messages of its module.'),
   dryRun,
+  maxRows,
 });
 
 export const erasureRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/erase',
-    concerns: about.instance,
+    concerns: about.erasedInstance,
     grant: 'admin',
     operationId: 'eraseInstance',
     tag: 'admin',
     summary:
       'Deletes an instance, running or not, with its history, tasks, deliveries, replies and messages.',
     params: instanceParams,
-    body: jsonBody('EraseInstanceRequest', object({ dryRun }), OPTIONAL),
+    body: jsonBody('EraseInstanceRequest', object({ dryRun, maxRows }), OPTIONAL),
     answers: { 200: jsonDoc('Erased.', 'InstanceErasure') },
     codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'INSTANCE_ERASED' }),
     handle: async ({ params: { id }, body, scope }, { erasure }) => {
-      const { instanceIds: _, ...found } = await erasure.ofInstance(id, scope, body.dryRun);
-      return jsonAnswer(200, { instanceId: id, erased: !body.dryRun, ...found });
+      const found = await erasure.ofInstance(id, { scope, isDryRun: body.dryRun, maxRows: body.maxRows });
+      return jsonAnswer(200, { instanceId: id, erased: !body.dryRun, ...erasureView(found) });
     },
   }),
   defineRoute({
@@ -70,9 +85,62 @@ export const erasureRoutes: readonly RestRoute[] = [
           attributes,
         });
       }
-      const found = await erasure.ofSubject({ tenant, name, value, deployment }, body.dryRun);
-      const erasedCount = body.dryRun ? 0 : found.instanceIds.length;
-      return jsonAnswer(200, { tenant, erased: !body.dryRun, erasedCount, ...found });
+      const found = await erasure.ofSubject(
+        { tenant, name, value, deployment },
+        { scope, isDryRun: body.dryRun, maxRows: body.maxRows },
+      );
+      const { matched, instanceIds } = found;
+      const erasedCount = body.dryRun ? 0 : instanceIds.length;
+      return jsonAnswer(200, {
+        tenant,
+        erased: !body.dryRun,
+        erasedCount,
+        matched,
+        instanceIds,
+        ...erasureView(found),
+      });
+    },
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/admin/runs/{id}/erase',
+    grant: 'admin',
+    concerns: about.jobs,
+    checksScope: true,
+    operationId: 'eraseRun',
+    tag: 'admin',
+    summary: 'Deletes a run, ended or not, with its jobs, their inputs and their results.',
+    params: { id: uuidOf('a run id') },
+    body: jsonBody('EraseRunRequest', object({ dryRun }), OPTIONAL),
+    answers: { 200: jsonDoc('Erased.', 'RunErasure') },
+    codes: ['SUTRA.RUN.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'RUN_ERASED' }),
+    handle: async ({ params: { id }, body, scope }, { erasure, database }) => {
+      if (!(await isRowInScope(database, 'run', id, scope))) throw runNotFound(id);
+      const rowCounts = await erasure.ofRun(id, body.dryRun);
+      return jsonAnswer(200, { runId: id, erased: !body.dryRun, rowCounts, warnings: [KEYS_GO_TOO] });
+    },
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/admin/mentions/erase',
+    grant: 'admin',
+    concerns: about.mention,
+    operationId: 'eraseMention',
+    tag: 'admin',
+    summary: 'Deletes a message, record or other row that an erasure has listed under `kept`.',
+    body: jsonBody('EraseMentionRequest', mentionRequest),
+    answers: { 200: jsonDoc('Erased.', 'MentionErasure') },
+    codes: ['SUTRA.ERASURE.MENTION_NOT_FOUND', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    // The id of a record contains its key, which may name a person.
+    auditDetail: ({ body: { kind, id, dryRun } }) => ({
+      kind,
+      ...((isUuid(id) || kind === 'signal') && { id }),
+      ...(dryRun ? { isDryRun: true } : { event: 'MENTION_ERASED' }),
+    }),
+    handle: async ({ body: { tenant, kind, id, dryRun }, scope }, { erasure }) => {
+      await erasure.ofMention(tenant, { kind, id }, scope, dryRun);
+      return jsonAnswer(200, { kind, id, erased: !dryRun });
     },
   }),
 ];

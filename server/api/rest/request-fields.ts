@@ -97,3 +97,11 @@ export const tokenId = orNull(
 );
 
 export const dryRun = z.boolean().default(false).describe('Nothing is written; the answer has a `preview`.');
+
+export function whole(maximum: number): z.ZodType<number> {
+  const isValid = (value: unknown): boolean =>
+    Number.isInteger(value) && Number(value) >= 1 && Number(value) <= maximum;
+  return z
+    .custom<number>(isValid, `must be a whole number from 1 to ${maximum}`)
+    .meta({ type: 'integer', minimum: 1, maximum });
+}

@@ -27,7 +27,10 @@ const ALLOWED: [RegExp, string][] = [
   [/\/queries\//, 'viewer operator'],
   [/^GET \/sutra\/streams$/, 'worker'],
   [/^GET \/(sutra\/me|openapi.json|v2\/topology|engine-rest\/(version|engine))$/, ROLES.join(' ')],
-  [/^\w+ \/admin\/(principals|audit|settings|subjects|instances\/\{id\}\/(block|erase))/, ''],
+  [
+    /^\w+ \/admin\/(principals|audit|settings|subjects|mentions|runs\/\{id\}\/erase|instances\/\{id\}\/(block|erase))/,
+    '',
+  ],
   [/^POST \/admin\/contracts$/, 'deployer'],
   [/^POST \/(admin\/contracts\/\S+\/test|sutra\/runs\/\S+\/cancel)$/, 'operator'],
   [/^POST \/sutra\/operations/, 'operator'],

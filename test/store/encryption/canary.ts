@@ -66,7 +66,8 @@ export class Canary {
     this.#call('POST', `/sutra/external-tasks/${id}/${verb}`, { workerId: 'worker-1', lockToken, ...fields });
   #order = () => this.#call('POST', '/orders', MESSAGE, { 'idempotency-key': 'order' });
   #start = async (process: string, variables: object) =>
-    (await this.#call('POST', `/sutra/processes/${process}/start`, { variables })).instanceId;
+    (await this.#call('POST', `/sutra/processes/${process}/start?tenant=acme&module=vault`, { variables }))
+      .instanceId;
 
   async store(engine: TestEngine): Promise<void> {
     this.#engine = engine;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { PAYLOAD_TABLES } from '../../../engine/store/catalogue/selections.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { PAYLOAD_TABLES } from '../../../engine/store/encryption/payload-tables.ts';
 import { anyDatabase } from '../../support/database.ts';
 
 /** Names and ids, which are readable in every table. */

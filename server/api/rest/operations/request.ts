@@ -10,7 +10,7 @@ import type { Grant } from '../../http/grants.ts';
 import { requireJson } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import { instanceFilter } from '../instance-list.ts';
-import { object, reason, refuse } from '../request-fields.ts';
+import { object, reason, refuse, whole } from '../request-fields.ts';
 import { jsonBody } from '../rest-route.ts';
 import { DEFAULT_REASON } from '../routes/instances.ts';
 import { migrateFields } from '../routes/migrate.ts';
@@ -28,14 +28,6 @@ const OWN_FIELDS = {
   moves: 'move',
   variables: 'move',
 } as const;
-
-function whole(maximum: number): z.ZodType<number> {
-  const isValid = (value: unknown): boolean =>
-    Number.isInteger(value) && Number(value) >= 1 && Number(value) <= maximum;
-  return z
-    .custom<number>(isValid, `must be a whole number from 1 to ${maximum}`)
-    .meta({ type: 'integer', minimum: 1, maximum });
-}
 
 /** A query has only strings, but in JSON people write `4711` and `true` without quotes. */
 function asQuery(given: unknown): unknown {

@@ -1,0 +1,61 @@
+/** The facts that a row of the catalogue can state about a table. */
+
+export type PayloadType = 'text' | 'bytea' | 'jsonb';
+
+/** The table has columns with payloads. They are sealed where they are written, and `sutra db rekey` rewrites them. */
+export interface Sealing {
+  /** The primary key's columns in order, with their types. */
+  readonly key: Readonly<Record<string, string>>;
+  /** SQL for the owner that the values are sealed for. */
+  readonly owner: string;
+  readonly columns: Readonly<Record<string, PayloadType>>;
+  /** The rows have no locks of their own: they may be changed only under the lock of their instance. */
+  readonly isLockedByInstance?: true;
+  /** The column that holds the keyed hash of `data`. */
+  readonly hashColumn?: string;
+}
+
+/** The table's rows belong to an instance or a run, and are erased with it. */
+export interface Ownership {
+  /** The column with the id of the instance or run. */
+  readonly column: string;
+  /** A condition that loses no row, and lets an index find them. $1 is the ids. */
+  readonly within?: string;
+  /** A condition on the rows that erasure leaves. They hold nothing of a person. */
+  readonly except?: string;
+  /** The instance can go on without these rows, so a lost key sets them aside one by one. */
+  readonly isDispensable?: true;
+  /** The rows may stay after retention has deleted the instance. Its subject keys stay as long. */
+  readonly mayOutlive?: true;
+}
+
+/** The table has rows that belong to no instance. Erasure searches them, and names each match by a kind and an id. */
+export interface Search {
+  readonly kind: string;
+  /** SQL over the row `m` for its id. Default: the primary key, as a JSON list if it has several columns. */
+  readonly id?: string;
+  /** A condition that selects the rows of the tenant $1. Default: the column `tenant`. */
+  readonly ofTenant?: string;
+  /** A row is an input that no instance has taken. Erasure reads them all, and deletes those that are certainly the person's. */
+  readonly isInput?: true;
+  /** A condition on the rows that an administrator may erase one by one. Default: none may be. */
+  readonly erasable?: string;
+}
+
+/** Every table must say what erasure does with it, so that a new one cannot be forgotten. */
+type ErasureFacts =
+  | { readonly owned: Ownership }
+  | { readonly searched: Search }
+  | { readonly notSearched: string };
+
+export type TableFacts = ErasureFacts & {
+  readonly owned?: Ownership;
+  readonly searched?: Search;
+  readonly sealed?: Sealing;
+  /** Lists filter the table by a caller's scope, down to this column. */
+  readonly scope?: 'module' | 'channel';
+  /** The audit log looks ids up in this table, to find the tenant that a request concerns. */
+  readonly hasAuditedIds?: true;
+  /** Rows are claimed from the start of an index, where dead entries gather, so the engine vacuums the table itself. */
+  readonly isQueue?: true;
+};
