@@ -6,7 +6,8 @@
  * largest inputs fit at once and none holds the thread for long. Its shares were found by sending the costliest bodies
  * that fit them to an engine with a heap of 512 MB.
  */
-import { getHeapStatistics } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 
 export interface HeapLimits {
   /** The values of one JSON text, as `jsonSize` estimates them, and its different keys. */
@@ -88,4 +89,29 @@ export function watchHeap(): () => boolean {
     lowest = Math.min(lowest, used);
     return used > lowest + HEAP_BYTES / 8 && used > 0.85 * (HEAP_BYTES - RESERVED_BYTES);
   };
+}
+
+/** A smaller value cannot fill the heap in one step, so `makeRoom` does nothing for it. */
+export const HUGE_VALUE_BYTES = HEAP_BYTES / 8;
+
+/**
+ * Collects garbage before a huge value is made, if both would not fit. V8 does not always do so in time. A collection that is
+ * under way keeps everything that was alive when it began, such as the last request's value, and if the new value then takes
+ * the heap over its limit, V8 ends the process without a second try.
+ */
+export function makeRoom(bytes: number): void {
+  if (bytes < HUGE_VALUE_BYTES) return;
+  if (getHeapStatistics().used_heap_size + bytes <= 0.85 * (HEAP_BYTES - RESERVED_BYTES)) return;
+  collectGarbage ??= globalThis.gc ?? exposeCollector();
+  collectGarbage();
+}
+
+let collectGarbage: (() => unknown) | undefined;
+
+/** Node offers the collector only to contexts that are made while this flag is set. The host's own contexts do not get it. */
+function exposeCollector(): () => void {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  setFlagsFromString('--no-expose-gc');
+  return collect;
 }

@@ -11,7 +11,7 @@
  * J4 A text whose values would not fit into the heap is refused before they are made.
  */
 import { decodeFileText } from '../../../base/file-text.ts';
-import { heapLimits } from '../../../base/heap-limits.ts';
+import { heapLimits, makeRoom } from '../../../base/heap-limits.ts';
 import { replaceStandIns, withStandIns } from './json-decimals.ts';
 import {
   findInexactMembers,
@@ -133,6 +133,7 @@ export function parseExactJsonText(text: string, limits: JsonLimits = defaultJso
   if (traits.isTooDeep) return refused(text, limits);
   const tooLarge = sizeRefusal(text, traits, limits);
   if (tooLarge !== null) return tooLarge;
+  makeRoom(sizeOf(traits));
   let parsed: unknown;
   try {
     parsed = JSON.parse(spans.length === 0 ? text : withStandIns(text, spans));

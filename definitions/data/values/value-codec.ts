@@ -12,7 +12,9 @@
  */
 import { Decimal } from 'decimal.js';
 import { EngineError } from '../../../base/engine-error.ts';
+import { HUGE_VALUE_BYTES, makeRoom } from '../../../base/heap-limits.ts';
 import { changedEntries, changedList } from './changed-copy.ts';
+import { JSON_SIZES, jsonSize } from './exact-json.ts';
 import { numberLiteral, readNumberLiteral } from './number-literal.ts';
 import { canonical } from './number.ts';
 import { MAX_VALUE_DEPTH, Temporal, type TemporalKind, type Value } from './value.ts';
@@ -55,6 +57,8 @@ const LONG_NUMBER = /(?:^|[:,[]) ?-?(?:[\d.]{16}|[\d.]+e[+-]3)/;
 
 /** The inverse of `stringifyWithValues`. @throws SyntaxError when `text` is not JSON. */
 export function parseWithValues(text: string): unknown {
+  // A short text cannot make a huge value, so it is not measured.
+  if (text.length * JSON_SIZES.collection > HUGE_VALUE_BYTES) makeRoom(jsonSize(text));
   const parsed: unknown = JSON.parse(text);
   return mayHaveTags(text) || LONG_NUMBER.test(text) ? untag(parsed, 0) : parsed;
 }
