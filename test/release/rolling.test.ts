@@ -23,12 +23,21 @@ import { Client, packageOf, type Story } from './story.ts';
 const STILL_RUNNING = 'SUTRA.STORE.OLD_REPLICA_RUNNING';
 const upload = (files) => ({ files: Object.entries(files).map(([path, text]) => ({ path, text })) });
 
-/** A package that every release would read differently: there, the `end` would leave the other branch running. */
-const latest = (name) =>
-  packageOf({
+/** Releases before 0.3.0 are found by their database sessions. */
+const hasHeartbeat = (release) => release.format >= 3;
+
+/**
+ * The release must not run this package. Before edition 3, the `end` would leave the other branch running. For a later
+ * release, the package names an edition that the release does not know.
+ */
+function tooNewFor(release, name) {
+  const files = packageOf({
     name,
     steps: ` [{ parallel: { any: [[{ call: ${name} }, { end: won }], [{ wait: { timer: P1D } }]] } }]`,
   });
+  if (release.edition >= 3) files['package.yaml'] += `edition: ${release.edition + 1}\n`;
+  return files;
+}
 
 if (hasReleases)
   for (const target of postgresqlOnly())
@@ -84,7 +93,7 @@ function whileBothRun(target, release) {
   ];
 
   // These have no instance to follow, or need the settings of the fixtures. upgrade.test.ts runs them.
-  const ofFixtures = ['run', 'published', 'principal', 'buffered'];
+  const ofFixtures = ['run', 'published', 'principal', 'buffered', 'delayed', 'keyed', 'erased'];
   const shared = stories.filter(
     (story) => !isTimed(story) && (story.format ?? 1) <= release.format && !ofFixtures.includes(story.name),
   );
@@ -118,7 +127,7 @@ function whileBothRun(target, release) {
   it("starts a replica with a new package in its folder, and deploys it after the release's last replica", async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'sutra-packages-'));
     t.after(() => rmSync(dir, { recursive: true }));
-    for (const [path, text] of Object.entries(latest('later'))) {
+    for (const [path, text] of Object.entries(tooNewFor(release, 'later'))) {
       mkdirSync(dirname(join(dir, path)), { recursive: true });
       writeFileSync(join(dir, path), text);
     }
@@ -131,7 +140,7 @@ function whileBothRun(target, release) {
     await old.process.kill('SIGTERM');
     await eventually(() => logged('deployed'));
     assert.equal(logged('deployment-postponed'), 1);
-    assert.equal(await replicas.format(), 3);
+    assert.ok((await replicas.format()) > release.format);
     await engine.stop();
   });
 }
@@ -203,7 +212,7 @@ function besideFirstRelease(replicas, clientsOf, oldReplica) {
 /** It is frozen and has lost its connections while new features are turned on. Then it comes back. */
 function hiddenReplica(target, release) {
   const replicas = new MixedReplicas(release);
-  const payment = latest('payment');
+  const payment = tooNewFor(release, 'payment');
   let old, upgraded, held;
   before(async () => {
     await replicas.create(target);
@@ -216,16 +225,20 @@ function hiddenReplica(target, release) {
   });
   after(() => replicas.stop());
 
-  it('prevents new features as long as it has its connections', async () => {
+  it('prevents new features as long as it has its connections, or its heartbeat is recent', async () => {
     const { body } = await upgraded.post('/admin/deployments', upload(payment));
     assert.equal(body.code, STILL_RUNNING);
-    assert.match(body.detail, new RegExp(`${release.version} on [^ ]+ \\(pid \\d+ in pg_stat_activity`));
+    const pid = hasHeartbeat(release) ? old.process.pid : '\\d+ in pg_stat_activity';
+    assert.match(body.detail, new RegExp(`${release.version} on [^ ]+ \\(pid ${pid}`));
   });
 
-  it('can change nothing afterwards, and the status shows it', async () => {
+  it('can change nothing afterwards, and stops itself or is shown in the status', async () => {
     const ofOld = `FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'old'`;
     await eventually(
       async () => (await replicas.sql(`SELECT pg_terminate_backend(pid) ${ofOld}`)).length === 0,
+    );
+    await replicas.sql(
+      `UPDATE replica SET seen_at = seen_at - interval '1 minute' WHERE pid = ${old.process.pid}`,
     );
     await upgraded.deploy(payment);
     assert.ok((await upgraded.post('/sutra/processes/payment/start', {})).body.instanceId);
@@ -235,24 +248,37 @@ function hiddenReplica(target, release) {
       );
     const earlier = await rows();
     process.kill(old.process.pid, 'SIGCONT');
-    await eventually(async () => (await old.get('/sutra/instances')).status === 200);
-
-    const fetch = { workerId: 'old', channels: ['work'], asyncResponseTimeout: 'PT0S' };
-    for (const answer of [
-      await old.post('/channels/orders', { n: 3 }),
-      await old.complete(held, {}),
-      await old.post(`/sutra/instances/${held.instanceId}/cancel`, {}),
-      await old.post('/sutra/external-tasks/fetch-and-lock', fetch),
-      await old.post('/admin/deployments', upload(simpleOrder('2.0.0'))),
-    ])
-      assert.deepEqual([answer.status, answer.body.code], [503, 'SUTRA.PERSISTENCE_UNAVAILABLE']);
+    await (hasHeartbeat(release) ? assertStopsItself() : assertIsRefused());
     assert.deepEqual(await rows(), earlier);
+    assert.equal((await upgraded.complete(held, {})).status, 200);
+  });
+
+  const fetch = { workerId: 'old', channels: ['work'], asyncResponseTimeout: 'PT0S' };
+  const writes = [
+    () => old.post('/channels/orders', { n: 3 }),
+    () => old.complete(held, {}),
+    () => old.post(`/sutra/instances/${held.instanceId}/cancel`, {}),
+    () => old.post('/sutra/external-tasks/fetch-and-lock', fetch),
+    () => old.post('/admin/deployments', upload(simpleOrder('2.0.0'))),
+  ];
+
+  /** Its next heartbeat finds the new format. The writes race with that stop, so only their effect can be checked. */
+  async function assertStopsItself() {
+    await Promise.allSettled(writes.map((write) => write()));
+    await eventually(() => old.process.log.includes('format unknown'));
+  }
+
+  async function assertIsRefused() {
+    await eventually(async () => (await old.get('/sutra/instances')).status === 200);
+    for (const write of writes) {
+      const { status, body } = await write();
+      assert.deepEqual([status, body.code], [503, 'SUTRA.PERSISTENCE_UNAVAILABLE']);
+    }
     const { settings } = loadSettings({ env: replicas.store.env });
     const { format, replicas: listed } = await administerDatabase(settings, null);
     assert.ok(listed.some((replica) => replica.release === release.version && replica.format < format));
-    assert.equal((await upgraded.complete(held, {})).status, 200);
     assert.equal(await old.process.kill('SIGTERM'), 0);
-  });
+  }
 }
 
 async function behindPooler(t, target, release) {
@@ -270,11 +296,14 @@ async function behindPooler(t, target, release) {
   replicas.atEnd(async () => load.abandon());
   load.begin(1, 0);
   await eventually(() => load.sent > 0);
-  const { body } = await upgraded.post('/admin/deployments', upload(latest('new')));
-  assert.match(body.detail, /has just written/);
+  const { body } = await upgraded.post('/admin/deployments', upload(tooNewFor(release, 'new')));
+  assert.match(
+    body.detail,
+    hasHeartbeat(release) ? new RegExp(`pid ${old.process.pid}`) : /has just written/,
+  );
   load.abandon();
-  await old.process.kill();
+  await old.process.kill(hasHeartbeat(release) ? 'SIGTERM' : 'SIGKILL');
   await eventually(
-    async () => (await upgraded.post('/admin/deployments', upload(latest('new')))).status === 201,
+    async () => (await upgraded.post('/admin/deployments', upload(tooNewFor(release, 'new')))).status === 201,
   );
 }

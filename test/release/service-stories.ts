@@ -1,7 +1,7 @@
 /** What 0.2.0 was the first to store: contracts, runs, services, user tasks with settings, buffers, calendars and principals. */
 import assert from 'node:assert/strict';
 import { eventually } from '../support/eventually.ts';
-import { CENTURY, type Client, type Json, type Story } from './story.ts';
+import { CENTURY, yearlyFromSoon, type Client, type Json, type Story } from './story.ts';
 
 const done = { done: true };
 const pull = (name: string, task: string) => ({
@@ -212,12 +212,7 @@ services:
       every: =schedule
       continue: true
       steps: [{ set: { rang: true } }]`,
-    begin: async (client) => {
-      // Once a year, first within two minutes: after the fixture is written, and before it is read.
-      const at = new Date(Date.now() + 120_000);
-      const schedule = `${at.getUTCMinutes()} ${at.getUTCHours()} ${at.getUTCDate()} ${at.getUTCMonth() + 1} * Etc/UTC`;
-      return { id: await client.start({ schedule }) };
-    },
+    begin: async (client) => ({ id: await client.start({ schedule: yearlyFromSoon() }) }),
     finish: async (client, { id }) => {
       await eventually(async () => (await client.instance(id)).variables.rang);
       await client.work();

@@ -1,6 +1,8 @@
 import { camundaStories } from './camunda-stories.ts';
 import { eventStories } from './event-stories.ts';
+import { jobStories } from './job-stories.ts';
 import { modelStories } from './model-stories.ts';
+import { operatorStories } from './operator-stories.ts';
 import { serviceStories } from './service-stories.ts';
 import { SOON, type Story } from './story.ts';
 import { taskStories } from './task-stories.ts';
@@ -15,4 +17,6 @@ export const stories = [
   ...eventStories,
   ...taskStories,
   ...serviceStories,
+  ...jobStories,
+  ...operatorStories,
 ].sort((one, other) => Number(isTimed(one)) - Number(isTimed(other)));

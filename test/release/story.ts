@@ -36,6 +36,12 @@ export const SOON = `PT${SOON_SECONDS}S`;
 /** The longest lock and retention that the settings allow. */
 export const CENTURY = 'P36500D';
 
+/** This cron expression matches once a year, first within two minutes: after the fixture is written, and before it is read. */
+export function yearlyFromSoon(): string {
+  const at = new Date(Date.now() + 120_000);
+  return `${at.getUTCMinutes()} ${at.getUTCHours()} ${at.getUTCDate()} ${at.getUTCMonth() + 1} * Etc/UTC`;
+}
+
 export function packageOf({ name, steps, files }: Omit<Story, 'finish' | 'variables'>, version = '1.0.0') {
   return {
     'package.yaml': `labels: { tenant: acme, module: ${name}, version: '${version}' }\n`,

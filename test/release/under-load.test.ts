@@ -5,6 +5,7 @@ import { it } from 'node:test';
 import { promisify } from 'node:util';
 import { packageVersion } from '../../base/package-version.ts';
 import { openPgDatabase } from '../../engine/store/driver/pg-database.ts';
+import { NEWEST_FORMAT } from '../../engine/store/driver/session-settings.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { sutraCommand } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
@@ -52,7 +53,7 @@ async function upgrade(t, release) {
     row.slice(1),
   );
   const oldRow = [release.version, String(release.format)];
-  assert.deepEqual(listed, [oldRow, oldRow, [packageVersion(), '3']]);
+  assert.deepEqual(listed, [oldRow, oldRow, [packageVersion(), String(NEWEST_FORMAT)]]);
   assert.ok(status.includes(`(pid ${upgraded.process.pid})`), status);
   await assert.rejects(db(env, 'migrate', '--raise-format'), /OLD_REPLICA_RUNNING/);
   for (const replica of old) {
@@ -63,7 +64,7 @@ async function upgrade(t, release) {
   }
   await goOn();
   await assert.rejects(old[0].process.start(), /MIGRATION_UNKNOWN/);
-  assert.match(await db(env, 'migrate', '--raise-format'), /^format +3$/m);
+  assert.match(await db(env, 'migrate', '--raise-format'), new RegExp(`^format +${NEWEST_FORMAT}$`, 'm'));
   await goOn();
 
   await upgraded.process.kill();
