@@ -1,0 +1,50 @@
+/**
+ * These test files of each release run against today's build. They cover the SDK, the client and the native API, and take
+ * about two minutes together. A subject is taken from the first release that had it.
+ */
+export const SAMPLES: Readonly<Record<string, readonly string[]>> = {
+  '0.1.0': [
+    'worker/worker',
+    'channels/pull/lock-calls',
+    'intake/main-path',
+    'intake/correlation',
+    'intake/starts',
+    'intake/instance-commands',
+    'e2e/registered',
+  ],
+  '0.2.0': [
+    'worker/client',
+    'worker/contract-tasks',
+    'contracts/receipts',
+    'runs/replay',
+    'api/user-tasks/forms',
+  ],
+  '0.3.0': [
+    'worker/client',
+    'testing/test-engine',
+    'tasks/own-terms',
+    'api/tenants/same-keys',
+    'intake/history',
+    'intake/incidents',
+    'server/mount',
+  ],
+};
+
+interface Difference {
+  readonly version: string;
+  readonly test: string;
+  /** The test must fail with this error, so that the entry excuses nothing else. */
+  readonly error: RegExp;
+  /** This says why no program of the release is broken. */
+  readonly reason: string;
+}
+
+export const ACCEPTED_DIFFERENCES: readonly Difference[] = [
+  {
+    version: '0.2.0',
+    test: 'upgrades a step to a version that its input fits, and to no other',
+    error: /\+ +'retry policy'/,
+    reason:
+      'Since 0.3.0, the list of what differs between two versions also names the retry policy and the replay safety. An answer may gain such values.',
+  },
+];
