@@ -4,12 +4,11 @@ import { test } from 'node:test';
 import { Client, Worker } from '../../worker/index.ts';
 import { Stage } from '../contracts/stage.ts';
 import { postgresqlOnly } from '../support/database.ts';
-import { EngineProcess, freePort } from '../support/engine-process.ts';
-import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
 import { allEnded } from '../support/fault-audit.ts';
 import { killCount } from '../support/kill-count.ts';
 import { programArguments } from '../support/program.ts';
+import { startKillStage } from './kill-stage.ts';
 
 const remote = (id) => ({ call: '$a', id, input: {}, output: id });
 const local = (id, n) => ({ call: 'registered:count', id, input: { n }, output: id });
@@ -20,20 +19,11 @@ const markOf = ({ id, attempts }) => `${id} ${attempts}`;
 
 for (const target of postgresqlOnly()) {
   test(`every step is taken once under kills on ${target.name}`, { timeout: 480_000 }, async (t) => {
-    const store = await target.create();
-    const env = { ...store.env, SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: 'PT2S' };
-    const program = programArguments(new URL('./chain-program.ts', import.meta.url));
-    const engine = new EngineProcess(await freePort(), env, program);
-    const api = new TestEngine(engine, null);
-    const database = await store.open();
-    const workers = [];
     let isSending = true;
-    t.after(async () => {
-      isSending = false;
-      await Promise.all([...workers.map((each) => each.stop()), engine.kill(), database.close()]);
-      await store.drop();
-    });
-    await engine.start();
+    t.after(() => (isSending = false));
+    const env = { SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: 'PT2S' };
+    const program = programArguments(new URL('./chain-program.ts', import.meta.url));
+    const { engine, api, database, clients } = await startKillStage(t, target, env, program);
     const stage = await Stage.deploy(api, { a: null }, STEPS);
 
     const acknowledged = [];
@@ -47,7 +37,7 @@ for (const target of postgresqlOnly()) {
       channels: { [stage.channel('a')]: markOf },
       log: () => {},
     });
-    workers.push(worker);
+    clients.push(worker);
     worker.on('completed', ({ task }) => acknowledged.push(task));
     worker.on('registered', () => (registrations += 1));
     await worker.start();

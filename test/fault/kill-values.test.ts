@@ -5,10 +5,9 @@ import { Client, Worker } from '../../worker/index.ts';
 import { Stage } from '../contracts/stage.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { keysEnv } from '../support/encryption.ts';
-import { EngineProcess, freePort } from '../support/engine-process.ts';
-import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
 import { killCount } from '../support/kill-count.ts';
+import { startKillStage } from './kill-stage.ts';
 
 const input = { order: '=order' };
 const STEPS = [
@@ -23,29 +22,16 @@ const orderOf = (n, isChanged) => ({ n, lines: Array(300).fill({ note: `${n} ü 
 
 for (const target of postgresqlOnly()) {
   test(`every task has its whole body under kills on ${target.name}`, { timeout: 480_000 }, async (t) => {
-    const store = await target.create();
-    const engine = new EngineProcess(await freePort(), {
-      ...store.env,
+    let isSending = true;
+    t.after(() => (isSending = false));
+    const { engine, api, database, clients } = await startKillStage(t, target, {
       ...keysEnv('k1'),
       SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: 'PT2S',
       SUTRA_INSTANCE_RETENTION: 'PT0S',
       SUTRA_INSTANCE_RETENTION_SWEEP_INTERVAL: 'PT1S',
     });
-    const database = await store.open();
     const count = async (table) => (await database.knex(table).count())[0].count;
-    const workers = [];
-    let isSending = true;
-    t.after(async () => {
-      isSending = false;
-      await Promise.all([...workers.map((each) => each.stop()), engine.kill(), database.close()]);
-      await store.drop();
-    });
-    await engine.start();
-    const stage = await Stage.deploy(
-      new TestEngine(engine, null),
-      { note: null, streamed: null, polled: null },
-      STEPS,
-    );
+    const stage = await Stage.deploy(api, { note: null, streamed: null, polled: null }, STEPS);
 
     const [seen, wrong] = [new Set(), []];
     const handler = ({ elementId, body }) => {
@@ -59,8 +45,8 @@ for (const target of postgresqlOnly()) {
     const startWorker = (name, transport) => {
       const channels = { [stage.channel(name)]: handler };
       const times = { maxBackoff: 'PT0.1S', pollTimeout: 'PT2S' };
-      workers.push(new Worker({ baseUrl: engine.url, transport, channels, log: () => {}, ...times }));
-      return workers.at(-1).start();
+      clients.push(new Worker({ baseUrl: engine.url, transport, channels, log: () => {}, ...times }));
+      return clients.at(-1).start();
     };
     await Promise.all([startWorker('streamed', 'stream'), startWorker('polled', 'poll')]);
 

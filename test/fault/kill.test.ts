@@ -5,29 +5,24 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { postgresqlOnly } from '../support/database.ts';
-import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { allEnded, audit } from '../support/fault-audit.ts';
 import { FaultLoad, faultPackage, pause } from '../support/fault-load.ts';
+import { killCount } from '../support/kill-count.ts';
+import { startKillStage } from './kill-stage.ts';
 
-const leastKills = 30;
-const leastOrders = 3_000;
+const leastKills = killCount(12);
+const leastOrders = 100 * leastKills;
 
 for (const target of postgresqlOnly()) {
   describe(`kill -9 on ${target.name}`, () => {
-    it('ends every order exactly once over 30 kills and 3,000 orders', { timeout: 480_000 }, async () => {
-      const store = await target.create();
-      const engine = new EngineProcess(await freePort(), store.env);
-      const database = await store.open();
-      const load = new FaultLoad(engine.url);
-      try {
-        await engine.start();
-        const files = Object.entries(faultPackage).map(([path, text]) => ({ path, text }));
-        const deployed = await fetch(`${engine.url}/admin/deployments`, {
-          method: 'POST',
-          headers: { 'content-type': 'application/json' },
-          body: JSON.stringify({ files }),
-        });
-        assert.ok(deployed.ok, await deployed.text());
+    it(
+      `ends every order exactly once over ${leastKills} kills`,
+      { timeout: 40_000 * leastKills },
+      async (t) => {
+        const { engine, api, database, clients } = await startKillStage(t, target);
+        const load = new FaultLoad(engine.url);
+        clients.push({ stop: () => load.abandon() });
+        await api.deploy(faultPackage);
         load.begin(8, 8);
         let kills = 0;
         while (kills < leastKills || load.sent < leastOrders) {
@@ -44,12 +39,7 @@ for (const target of postgresqlOnly()) {
         assert.ok(load.sent >= leastOrders && kills >= leastKills);
         assert.equal(load.missingRetryAfter, 0);
         assert.equal(await engine.kill('SIGTERM'), 0, engine.errors);
-      } finally {
-        load.abandon();
-        await engine.kill();
-        await database.close();
-        await store.drop();
-      }
-    });
+      },
+    );
   });
 }

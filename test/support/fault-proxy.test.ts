@@ -18,6 +18,8 @@ const FETCH = '/sutra/external-tasks/fetch-and-lock';
 const ANSWER = JSON.stringify({ status: 'COMPLETED', outcome: 'ACCEPTED' });
 /** After so long without a byte a client says that there is no answer. */
 const SILENCE_MS = 500;
+/** No test waits this long, so the server never answers a call that it holds for this time. */
+const NEVER_MS = 3_600_000;
 
 interface Seen {
   /** As the client has it: what came, without what only this connection is about, and what became of it. */
@@ -51,10 +53,10 @@ function newPath(call: 'complete' | 'progress' = 'complete', holdMs = 0): string
  * Everything that comes over one connection until it ends or stays silent. A silence before `isDue` may be that of a busy
  * machine, and is given more time.
  */
-function raw(url: string, path: string, isDue = (_answer: string) => true): Promise<string> {
+function raw(url: string, path: string, isDue: (answer: string) => boolean): Promise<string> {
   return new Promise((resolve) => {
     const body = '{}';
-    const giveUpAt = performance.now() + 20 * SILENCE_MS;
+    const giveUpAt = performance.now() + 60_000;
     let got = '';
     let end = 'nothing more';
     const socket = connect(Number(new URL(url).port), '127.0.0.1');
@@ -107,8 +109,9 @@ const LENGTH = `content-length: ${String(ANSWER.length)}\r\n`;
 const looks: Readonly<Record<FaultName, readonly [look: RegExp, served: readonly boolean[]]>> = {
   'drop-before': [/^<(?:end|ECONNRESET)>$/, [false, false]],
   'drop-after': [/^<(?:end|ECONNRESET)>$/, [true, true]],
-  'delay-before': [/^<nothing more>$/, [false, false]],
-  'delay-after': [/^<nothing more>$/, [true, true]],
+  // A test of its own checks that these come late.
+  'delay-before': [/ACCEPTED"\}<nothing more>$/, [true, true]],
+  'delay-after': [/ACCEPTED"\}<nothing more>$/, [true, true]],
   'half-open-before': [/^<nothing more>$/, [false, false]],
   'half-open-after': [/^<nothing more>$/, [true, true]],
   deaf: [/^<nothing more>$/, [false, false]],
@@ -117,8 +120,9 @@ const looks: Readonly<Record<FaultName, readonly [look: RegExp, served: readonly
   'reset-after-headers': [/^HTTP\/1\.1 200 OK\r\n(?:[^{]*)\r\n\r\n<ECONNRESET>$/, [true, true]],
   'truncated-length': [/content-length: 43\r\n\r\n\{"status":"COMPLETED"<end>$/, [true, true]],
   'truncated-chunks': [/chunked\r\n\r\n15\r\n\{"status":"COMPLETED"\r\n<end>$/, [true, true]],
-  'slow-headers': [/^<nothing more>$/, [true, true]],
-  'slow-body': [/^HTTP\/1\.1 200 OK\r\n[^{]*\r\n\r\n<nothing more>$/, [true, true]],
+  // These send a byte each second, so a busy machine may see the first few.
+  'slow-headers': [/^[^\r]*<nothing more>$/, [true, true]],
+  'slow-body': [/^HTTP\/1\.1 200 OK\r\n[^{]*\r\n\r\n[^}]*<nothing more>$/, [true, true]],
   'html-500': [/^HTTP\/1\.1 500 [^]*text\/html[^]*<h1>[^]*<nothing more>$/, [false, true]],
   'empty-502': [/^HTTP\/1\.1 502 Bad Gateway\r\ncontent-length: 0\r\n\r\n<nothing more>$/, [false, true]],
   'unauthorized-401': [/^HTTP\/1\.1 401 [^]*token expired"\}<nothing more>$/, [false, false]],
@@ -225,6 +229,7 @@ describe('the fault proxy', { concurrency: true }, () => {
         .catch(() => {})
         .finally(() => (isHeld = false));
       await eventually(() => proxy.struckCount('complete') === 1);
+      if (name === 'silent-after') await eventually(() => served.has(path));
       await proxy.calm();
       // Longer than the server takes: what it answers after the end does not get through either.
       assert.equal(await post(proxy, newPath('complete', 400)), ANSWER, 'the others are passed on');
@@ -238,7 +243,7 @@ describe('the fault proxy', { concurrency: true }, () => {
   it('resets at the end of the fault what the server has not answered, and tells the server', async () => {
     const proxy = await newProxy();
     proxy.strike('drop-after', ['complete']);
-    const path = newPath('complete', 20_000);
+    const path = newPath('complete', NEVER_MS);
     const failure = assert.rejects(post(proxy, path));
     await eventually(() => served.has(path));
     await proxy.calm();
@@ -255,6 +260,7 @@ describe('the fault proxy', { concurrency: true }, () => {
     const bytes = Buffer.alloc(32_000_000, 'x');
     socket.write(`POST ${newPath()} HTTP/1.1\r\nhost: h\r\ncontent-length: ${String(bytes.length)}\r\n\r\n`);
     socket.write(bytes, () => (isWritten = true));
+    await eventually(() => proxy.struckCount('fetch') > 0);
     await new Promise((resolve) => setTimeout(resolve, SILENCE_MS));
     assert.equal(isWritten, false, 'the request is still on its way');
     assert.equal(proxy.struckCount('fetch'), 1);
@@ -266,15 +272,15 @@ describe('the fault proxy', { concurrency: true }, () => {
   it('refuses connections, drops those that are open, and comes back at the same port', async () => {
     const proxy = await newProxy();
     const { url } = proxy;
-    const path = newPath('complete', 5_000);
+    const path = newPath('complete', NEVER_MS);
     const open = assert.rejects(post(proxy, path));
     await eventually(() => served.has(path));
     proxy.strike('refused');
     await open;
-    assert.equal(await raw(url, newPath()), '<ECONNREFUSED>');
+    assert.equal(await raw(url, newPath(), () => false), '<ECONNREFUSED>');
     await proxy.calm();
     assert.equal(proxy.url, url);
-    assert.match(await raw(url, newPath()), /^HTTP\/1\.1 200 /);
+    assert.match((await seen(proxy)).answer, /^HTTP\/1\.1 200 /);
   });
 
   for (const name of ['delay-before', 'delay-after'] as const) {
@@ -288,8 +294,8 @@ describe('the fault proxy', { concurrency: true }, () => {
   }
 
   it('tells the server when a caller has gone', async () => {
-    const path = newPath('complete', 5_000);
-    await raw((await newProxy()).url, path);
+    const path = newPath('complete', NEVER_MS);
+    await raw((await newProxy()).url, path, () => served.has(path));
     await eventually(() => disconnected.has(path));
   });
 
@@ -303,9 +309,12 @@ describe('the fault proxy', { concurrency: true }, () => {
     await post(proxy, FETCH);
     assert.equal(proxy.hasPolledSince(startedAt), true);
     assert.equal(proxy.hasPolledSince(performance.now()), false);
-    const polling = post(proxy, `${FETCH}?hold=300`);
+    const caller = new AbortController();
+    const request = { method: 'POST', body: '{}', signal: caller.signal };
+    const polling = assert.rejects(fetch(`${proxy.url}${FETCH}?hold=${NEVER_MS}`, request));
     await eventually(() => proxy.passedCount('fetch') === 2);
     assert.equal(proxy.hasPolledSince(performance.now()), true, 'one that is under way');
+    caller.abort();
     await polling;
     await eventually(() => !proxy.hasPolledSince(performance.now()));
   });

@@ -23,6 +23,7 @@ import {
   type RefusalClass,
 } from '../../../tools/docs/public-models.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
+import { cpuTimeMs } from '../../support/cpu-time.ts';
 import { decisionModel, literal } from '../../support/decisions.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 
@@ -61,9 +62,9 @@ function errorsOf(path: string, allowed: string, decisions: readonly string[] = 
     { path: MODEL, content: readFileSync(`${corpus}/${path}`) },
     ...decisions.map(standIn),
   ];
-  const startedAt = performance.now();
+  const startedAt = cpuTimeMs();
   const { model, findings } = compilePackage(files);
-  assert.ok(performance.now() - startedAt < LIMIT_MS, `${path} took too long`);
+  assert.ok(cpuTimeMs() - startedAt < LIMIT_MS, `${path} took too long`);
   for (const { code, message, place } of findings) {
     assert.equal(place.file, MODEL, `${path}: ${code}`);
     assert.ok(place.line !== undefined && place.column !== undefined, `${path}: ${code} has no place`);

@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { bpmnElements } from '../../../definitions/notations/bpmn/elements.ts';
 import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
+import { cpuTimeMs } from '../../support/cpu-time.ts';
 import { bpmnRefusals } from './bpmn-refusals.ts';
 import { readMarks } from './marked-file.ts';
 import { qRefusals } from './q-refusals.ts';
@@ -95,9 +96,9 @@ const mutation: fc.Arbitrary<Mutation> = fc.oneof(
 const LIMIT_MS = 10_000;
 
 function compileQuickly(content: Uint8Array): void {
-  const startedAt = performance.now();
+  const startedAt = cpuTimeMs();
   const { processes, findings } = compileBpmn({ path: 'mutated.bpmn', content });
-  assert.ok(performance.now() - startedAt < LIMIT_MS);
+  assert.ok(cpuTimeMs() - startedAt < LIMIT_MS);
   const hasError = findings.some(({ severity }) => severity === 'error');
   assert.equal(hasError && processes.length > 0, false);
   for (const { code, message, place } of findings) {

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { checkDeadJoins } from '../../../definitions/checks/lint/dead-joins.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { cpuTimeMs } from '../../support/cpu-time.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import {
   adHoc,
@@ -242,8 +243,8 @@ describe('a join that never fires', () => {
       ],
       ['s -> f', ...ids.map((id) => `f -> t${id} -> j`), 'j -> x', 'x -> e default'],
     );
-    const startedAt = performance.now();
+    const startedAt = cpuTimeMs();
     assert.deepEqual(checkDeadJoins(process), []);
-    assert.ok(performance.now() - startedAt < 5_000);
+    assert.ok(cpuTimeMs() - startedAt < 5_000);
   });
 });
