@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { isError } from './as-error.ts';
 
 /** The version in `package.json`, which lies beside `base/` in the sources and above `dist/` once built. */
 export function packageVersion(): string {
@@ -14,7 +15,7 @@ export function packageVersion(): string {
         return parsed.version;
       }
     } catch (error) {
-      if (error instanceof Error && 'code' in error && error.code === 'ENOENT') continue;
+      if (isError(error) && 'code' in error && error.code === 'ENOENT') continue;
       throw error;
     }
   }

@@ -4,6 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { isError } from '../base/as-error.ts';
 import { isSettingKey } from './schema.ts';
 import { readSettingsFile } from './yaml-file.ts';
 
@@ -41,7 +42,7 @@ function isForEngine(file: string): boolean {
   try {
     content = readFileSync(file);
   } catch (error) {
-    return !(error instanceof Error && 'code' in error && error.code === 'EISDIR');
+    return !(isError(error) && 'code' in error && error.code === 'EISDIR');
   }
   const { settings, faults } = readSettingsFile(content, file);
   const keys = settings.map(({ key }) => key);

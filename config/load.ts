@@ -9,6 +9,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { isError } from '../base/as-error.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { Finding, Place } from '../base/engine-error.ts';
 import { nearest } from '../base/nearest.ts';
@@ -172,7 +173,7 @@ class Loader {
     try {
       content = readFileSync(file);
     } catch (error) {
-      const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error';
+      const code = isError(error) && 'code' in error ? String(error.code) : 'unknown error';
       if (named !== undefined || code !== 'ENOENT') {
         this.#fault(
           'SUTRA.CONFIG.FILE_UNREADABLE',

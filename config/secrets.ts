@@ -6,6 +6,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isError } from '../base/as-error.ts';
 import { decodeFileText } from '../base/file-text.ts';
 import { quoteText } from '../base/quote-text.ts';
 
@@ -67,7 +68,7 @@ function fromFile(secretsDir: string, name: string): SecretResult {
   try {
     content = readFileSync(path);
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error';
+    const code = isError(error) && 'code' in error ? String(error.code) : 'unknown error';
     return refuse(`${path} cannot be read (${code})`);
   }
   if (content.byteLength > MAX_SECRET_BYTES) {

@@ -14,7 +14,7 @@
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { asError } from '../base/as-error.ts';
+import { asError, isError } from '../base/as-error.ts';
 import { growingDelayMs } from '../base/backoff.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { LockedTask } from '../channels/pull/dispatch/claim-plan.ts';
@@ -280,7 +280,7 @@ function codeOf(error: unknown): string {
 /** Never throws: a failure that could not be reported would use no retry. */
 function messageOf(error: unknown): string {
   try {
-    return String(error instanceof Error ? error.message : error);
+    return String(isError(error) ? error.message : error);
   } catch {
     return 'the function threw a value that has no text';
   }

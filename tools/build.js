@@ -30,6 +30,7 @@ if (!process.argv.includes('--if-stale') || isStale()) {
   const { status } = spawnSync(process.execPath, tsc, { stdio: 'inherit' });
   if (status !== 0) process.exit(status ?? 1);
   await import('./bundle.js');
+  await import('./pack-databases.js');
   await import('./bundle-console.js');
   await import('./pack-worker.js');
   writeFileSync(STAMP, '');

@@ -8,23 +8,15 @@
  *
  * The build writes no source maps: the package does not contain the sources that they would point at.
  */
-import {
-  copyFileSync,
-  existsSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { posix, relative, resolve, sep } from 'node:path';
 import { build } from 'esbuild';
+import { bundleCommonJs } from './bundle-commonjs.js';
 import { writeLicences } from './licences.js';
 
 const outdir = 'dist/bin';
 const PGLITE = 'node_modules/@electric-sql/pglite';
-const manifestOf = (folder) => JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
-const { dependencies, peerDependencies } = manifestOf('.');
+const { dependencies, peerDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
 
 // Names of chunks change with what is in them.
 for (const folder of [outdir, 'dist/sutra-worker']) rmSync(folder, { recursive: true, force: true });
@@ -46,14 +38,10 @@ const sdkBeside = {
   },
 };
 
-const { metafile } = await build({
-  entryPoints: {
-    sutra: 'dist/cli/sutra.js',
-    index: 'dist/server/index.js',
-    testing: 'dist/server/testing/index.js',
-    // The thread of the embedded database is started by its file name, beside whoever starts it.
-    'embedded-worker': 'dist/engine/store/embedded/embedded-worker.js',
-  },
+const TESTING_PARTS = 'dist/testing-parts.js';
+await bundleCommonJs(TESTING_PARTS);
+
+const options = {
   bundle: true,
   splitting: true,
   external: Object.keys({ ...dependencies, ...peerDependencies }),
@@ -69,22 +57,21 @@ const { metafile } = await build({
   chunkNames: 'chunk-[hash]',
   metafile: true,
   logLevel: 'warning',
+};
+const engine = await build({
+  ...options,
+  entryPoints: {
+    sutra: 'dist/cli/sutra.js',
+    index: 'dist/server/index.js',
+    testing: 'dist/server/testing/index.js',
+    'testing-parts': TESTING_PARTS,
+  },
+  inject: ['tools/real-timers.js'],
 });
-writeLicences(outdir, metafile);
+// The thread of the embedded database has globals of its own. It is started by its file name, beside the engine.
+const thread = await build({ ...options, entryPoints: ['dist/engine/store/embedded/embedded-worker.js'] });
+writeLicences(outdir, { inputs: { ...engine.metafile.inputs, ...thread.metafile.inputs } });
 
 // PGlite looks for these beside its code.
 for (const name of ['pglite.wasm', 'pglite.data', 'initdb.wasm'])
   copyFileSync(`${PGLITE}/dist/${name}`, `${outdir}/${name}`);
-
-// A first start then only unpacks the database. See engine/store/embedded/initial-database.ts.
-const database = `embedded-database-${manifestOf(PGLITE).version}.tar.gz`;
-for (const name of readdirSync('dist'))
-  if (name.startsWith('embedded-database-') && name !== database) rmSync(`dist/${name}`);
-if (!existsSync(`dist/${database}`)) {
-  const { PGlite } = await import('@electric-sql/pglite');
-  const initialised = await PGlite.create();
-  const tar = await initialised.dumpDataDir('gzip');
-  writeFileSync(`dist/${database}.new`, new Uint8Array(await tar.arrayBuffer()));
-  renameSync(`dist/${database}.new`, `dist/${database}`);
-  await initialised.close();
-}

@@ -2,7 +2,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 
 const outdir = 'dist/sutra-worker';
-const { version, license, engines, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
+const { version, license, engines, imports, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
 
 cpSync('dist/worker', outdir, { recursive: true });
 cpSync('LICENSE', `${outdir}/LICENSE`);
@@ -15,7 +15,18 @@ const manifest = {
   license,
   type: 'module',
   engines,
-  exports: { '.': { types: './index.d.ts', default: './index.js' }, './package.json': './package.json' },
+  main: './index.cjs',
+  types: './index.d.ts',
+  imports,
+  exports: {
+    '.': {
+      'module-sync': './index.js',
+      require: './index.cjs',
+      types: './index.d.ts',
+      default: './index.js',
+    },
+    './package.json': './package.json',
+  },
   // For streams on Node 20, which has no WebSocket.
   dependencies: { ws: dependencies.ws },
 };

@@ -196,9 +196,14 @@ shareClasses({
 /** Never throws: whatever was thrown may throw again when it is looked at. */
 export function messageOf(error: unknown): string {
   try {
-    if (error instanceof Error) return error.message === '' ? error.name : error.message;
+    if (isError(error)) return error.message === '' ? error.name : error.message;
     return String(error);
   } catch {
     return 'something that is no error and has no text was thrown';
   }
+}
+
+/** Unlike `instanceof`, this also recognises the errors of the runtime's own modules inside a sandbox such as Jest's. */
+export function isError(thrown: unknown): thrown is Error {
+  return thrown instanceof Error || Object.prototype.toString.call(thrown) === '[object Error]';
 }

@@ -1,6 +1,7 @@
 /** Unpacks the body of a request. Source: RFC 9110 §8.4.1. */
 import { promisify } from 'node:util';
 import { brotliDecompress, gunzip, inflate } from 'node:zlib';
+import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
@@ -36,7 +37,7 @@ export async function unpack(packed: Buffer, header: string, maxBytes: number): 
   try {
     return await decode(packed, { maxOutputLength: maxBytes });
   } catch (error) {
-    if (error instanceof RangeError)
+    if (asError(error).name === 'RangeError')
       throw new EngineError(
         'SUTRA.HTTP.BODY_TOO_LARGE',
         `the unpacked body exceeds the cap of ${maxBytes} bytes`,

@@ -7,6 +7,7 @@
  */
 import { readFile, readdir, realpath, stat } from 'node:fs/promises';
 import { basename, join, resolve, sep } from 'node:path';
+import { isError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { prepareXsd } from '../data/xsd/libxml.ts';
@@ -117,7 +118,7 @@ async function describeFiles(dir: string, path: string, depth: number, parts: st
 }
 
 function reasonOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : 'unreadable';
+  return isError(error) && 'code' in error ? String(error.code) : 'unreadable';
 }
 
 function tooLarge(reason: string): EngineError {

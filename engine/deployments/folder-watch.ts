@@ -13,7 +13,7 @@
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asError } from '../../base/as-error.ts';
+import { asError, isError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { Poll } from '../../base/poll.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
@@ -198,5 +198,5 @@ async function isItselfPackage(dir: string, folders: readonly string[]): Promise
 }
 
 function reasonOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : 'unknown';
+  return isError(error) && 'code' in error ? String(error.code) : 'unknown';
 }

@@ -1,6 +1,7 @@
 /** The engine's log: one JSON object a line, on standard error. */
 import type { Writable } from 'node:stream';
 import pino from 'pino';
+import { isError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from './observe.ts';
 
@@ -77,7 +78,7 @@ export function withLevel(log: Log, level: keyof Log | 'silent' = 'info'): Log {
 export function presentable(fields: LogFields): Record<string, unknown> {
   const shown: [string, unknown][] = Object.entries(fields).map(([name, value]) => {
     if (SECRET_FIELDS.has(name.toLowerCase().replaceAll(/[-_]/g, ''))) return [name, '[hidden]'];
-    return [name, value instanceof Error ? describeError(value, MAX_CAUSES) : value];
+    return [name, isError(value) ? describeError(value, MAX_CAUSES) : value];
   });
   return Object.fromEntries(shown);
 }
@@ -87,7 +88,6 @@ function describeError(error: Error, causesLeft: number): Record<string, unknown
   const described: Record<string, unknown> = { name: error.name, message: error.message };
   if ('code' in error && typeof error.code === 'string') described['code'] = error.code;
   if (!(error instanceof EngineError)) described['stack'] = error.stack;
-  if (error.cause instanceof Error && causesLeft > 0)
-    described['cause'] = describeError(error.cause, causesLeft - 1);
+  if (isError(error.cause) && causesLeft > 0) described['cause'] = describeError(error.cause, causesLeft - 1);
   return described;
 }

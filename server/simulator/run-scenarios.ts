@@ -9,9 +9,9 @@ import { loadSettings } from '../../config/load.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { Scenario } from '../../definitions/package/scenarios/scenario.ts';
-import { openEmbeddedDatabase, type EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
+import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
+import { openScratchDatabase } from '../../engine/store/embedded/scratch-database.ts';
 import { emptyDatabase } from '../../engine/store/maintenance/empty-database.ts';
-import { migrate } from '../../engine/store/migrate.ts';
 import { judge, subjectOf } from './judge.ts';
 import type { Mismatch } from './mismatch.ts';
 import { ScenarioRun } from './scenario-run.ts';
@@ -50,7 +50,7 @@ export interface ScenarioResult {
 /** Results in the order of the scenarios, each as soon as it is there. */
 export async function* runScenarios(options: RunScenariosOptions): AsyncGenerator<ScenarioResult> {
   const settings = options.settings ?? defaultSettings();
-  const database = options.database ?? (await openScenarioDatabase());
+  const database = options.database ?? (await openScratchDatabase());
   try {
     for (const scenario of options.scenarios) {
       const startedAt = performance.now();
@@ -60,18 +60,6 @@ export async function* runScenarios(options: RunScenariosOptions): AsyncGenerato
     }
   } finally {
     if (options.database === undefined) await database.close();
-  }
-}
-
-/** An empty one in memory; opening it takes a second or two. */
-export async function openScenarioDatabase(): Promise<EmbeddedDatabase> {
-  const database = await openEmbeddedDatabase({ directory: null });
-  try {
-    await migrate(database);
-    return database;
-  } catch (error) {
-    await database.close();
-    throw error;
   }
 }
 

@@ -11,7 +11,8 @@ import type { Settings } from '../../config/settings.ts';
 import type { PackageFile } from '../../definitions/model/package-model.ts';
 import type { InboundPort } from '../../engine/ports/transport.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
-import { silentLog, silentMeter } from '../../engine/telemetry/observe.ts';
+import { createLog, withLevel } from '../../engine/telemetry/log.ts';
+import { silentLog, silentMeter, type Log } from '../../engine/telemetry/observe.ts';
 import { assembleParts, type Parts } from '../assemble.ts';
 import type { RegisteredFunction } from '../registered-function.ts';
 import { scriptedBrokers } from './scripted-brokers.ts';
@@ -40,6 +41,16 @@ const access: PackageAccess = {
   destinationRefusal: () => null,
 };
 
+/** The caller of a request that meets one of these only gets SUTRA.INTERNAL, so the cause must be printed. */
+const INTERNAL_ERRORS: readonly string[] = ['http.internal-error', 'turn-failed'];
+
+const internalErrorLog: Log = {
+  ...silentLog,
+  error: (event, fields) => {
+    if (INTERNAL_ERRORS.includes(event)) createLog(process.stderr).error(event, fields);
+  },
+};
+
 /** Held requests are let go by the scenario's own clock; this one is real, and beyond any run. */
 const HOLD_MS = 86_400_000;
 
@@ -58,7 +69,7 @@ export class ScenarioEngine {
       secrets: secretSource({}),
       functions,
       database,
-      log: silentLog,
+      log: withLevel(internalErrorLog, settings.log.level),
       tracer: null,
       isReady: () => true,
       simulation: {

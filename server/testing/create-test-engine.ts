@@ -8,8 +8,8 @@ import { folderNameOf, readPackageFolder } from '../../definitions/package/folde
 import { findingCodes } from '../../definitions/package/lint/finding-codes.ts';
 import { formatFindings } from '../../definitions/package/lint/format.ts';
 import { DEFAULT_START } from '../../definitions/package/scenarios/read-scenario.ts';
+import { openScratchDatabase } from '../../engine/store/embedded/scratch-database.ts';
 import type { Client, Handlers, PackageTypes, TypedClient, WorkerOptions } from '../../worker/index.ts';
-import { openScenarioDatabase } from '../simulator/run-scenarios.ts';
 import { RunningTestEngine } from './running-test-engine.ts';
 import type { TestEngine, TestEngineOptions } from './test-engine.ts';
 
@@ -55,14 +55,18 @@ export async function createTestEngine(options: TestEngineOptions<object>): Prom
   const atMs = instantOf(at);
   // This folder has no sutra.yaml: a test must not depend on where it is run.
   const { settings } = loadSettings({ env: { ...env, ...FIXED_ENV }, cwd: import.meta.dirname });
-  const engine = new RunningTestEngine(options, settings, await openScenarioDatabase());
+  const database = await openScratchDatabase();
+  let engine: RunningTestEngine | undefined;
   try {
+    engine = new RunningTestEngine(options, settings, database);
     await engine.start(atMs);
     for (const folder of folders) await deploy(engine, folder);
     await engine.advance('PT0S');
     return engine;
   } catch (error) {
-    await engine.stop();
+    // An error of the stop would hide why the start failed.
+    await engine?.stop().catch(() => {});
+    await database.close();
     throw error;
   }
 }

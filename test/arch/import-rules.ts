@@ -266,7 +266,8 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/api/console': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api/rest': { ours: protocol, packages: ['ws', 'yaml', 'zod', 'node:'] },
   'server/api': { ours: [...api, 'server/api'], packages: ['node:'] },
-  worker: { ours: [], packages: [] },
+  // The SDK runs without any package. Only a bundle for Node takes `ws` in.
+  worker: { ours: [], packages: ['#ws'] },
   server: { ours: [...api, 'server/api', 'worker/http/whole-json.ts'], packages: ['node:'] },
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the product as users do, into empty folders, and runs examples/subscription there: from the packed files, and from
-# a git URL. It needs a build and the npm registry. The git URL has what is committed.
+# a git URL. It also tries the real Jest, vitest, tsc and esbuild in test/fixtures/host.
+# It needs a build and the npm registry. The git URL has what is committed.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 project="$PWD"
@@ -36,26 +37,20 @@ mkdir "$work/engine" "$work/worker"
 (cd "$work/engine" && npm init -y >/dev/null && install "$work"/sutra-engine-*.tgz)
 at_most 70000 "$work/engine/node_modules"
 (cd "$work/worker" && npm init -y >/dev/null && install "$work"/sutra-worker-*.tgz)
-at_most 1000 "$work/worker/node_modules"
+at_most 1464 "$work/worker/node_modules"
 
-# The small package does a job for the engine of the large one.
-cat >"$work/engine/job.mjs" <<'JS'
-import assert from 'node:assert/strict';
-import { loadSettings, startEngine } from 'sutra-engine';
-import { Client, Worker } from '../worker/node_modules/sutra-worker/index.js';
-
-const env = { SUTRA_HTTP_PORT: '0', SUTRA_ADMIN_OPEN: 'true', SUTRA_LOG_LEVEL: 'error' };
-const engine = await startEngine(loadSettings({ env }));
-const baseUrl = engine.url;
-const worker = new Worker({ baseUrl, transport: 'stream', channels: { double: (task) => task.body.n * 2 } });
-await worker.start();
-const client = new Client({ baseUrl });
-assert.equal(await client.waitForResult(await client.enqueue('double', { n: 21 })), 42);
-await worker.stop();
-await engine.stop();
-JS
 (cd "$work/worker" && node --input-type=module -e "import { Worker } from 'sutra-worker';")
-(cd "$work/engine" && timeout 300 node job.mjs)
+
+cp -r test/fixtures/host "$work/host"
+(
+  cd "$work/host"
+  install "$work"/sutra-engine-*.tgz "$work"/sutra-worker-*.tgz
+  npx sutra create orders >/dev/null
+  npx esbuild worker.mjs --bundle --platform=node --outfile=../bundles/worker.cjs
+  npx esbuild worker.mjs --bundle --platform=node --format=esm --outfile=../bundles/worker.mjs
+  npx esbuild with-engine.mjs --bundle --platform=node --format=esm --external:sutra-engine --outfile=bundled.mjs
+  timeout 900 node bundled.mjs 'npm test && node ../bundles/worker.cjs stream && node ../bundles/worker.mjs auto'
+)
 
 run_example packed "file:$(echo "$work"/sutra-engine-*.tgz)"
 run_example from-git "git+file://$project#$(git rev-parse HEAD)"

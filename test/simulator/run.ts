@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readScenarios } from '../../definitions/package/scenarios/read-scenario.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
+import { openScratchDatabase } from '../../engine/store/embedded/scratch-database.ts';
 import {
-  openScenarioDatabase,
   runScenarios,
   type RunScenariosOptions,
   type ScenarioResult,
@@ -41,7 +41,7 @@ export async function runAll(
     folderName: 'test--main--1.0.0',
     model,
     ...limits,
-    database: await (database ??= openScenarioDatabase()),
+    database: await (database ??= openScratchDatabase()),
   };
   for await (const result of runScenarios(options)) results.set(result.name, result);
   return results;

@@ -10,7 +10,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { openEmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { lockDirectory } from '../../engine/store/embedded/directory-lock.ts';
-import { checksumOf, migrate, migrations } from '../../engine/store/migrate.ts';
+import { dumpMigratedDatabase } from '../../engine/store/embedded/scratch-database.ts';
+import { checksumOf, migrations } from '../../engine/store/migrate.ts';
 
 const cacheDirectory = fileURLToPath(new URL('../../.cache/test-database/', import.meta.url));
 /** Another test process may be making it on a slow machine. */
@@ -57,23 +58,13 @@ async function findOrMake(): Promise<Migrated> {
   await mkdir(cacheDirectory, { recursive: true });
   const lock = await lockDirectory(cacheDirectory, { lost: () => {}, patienceMs: BUILD_PATIENCE_MS });
   try {
-    if (!existsSync(directory)) await makeSnapshot(made.snapshotFile).then(() => unpack(made));
+    if (!existsSync(directory)) {
+      await writeFile(made.snapshotFile, await dumpMigratedDatabase());
+      await unpack(made);
+    }
     return made;
   } finally {
     await lock.release();
-  }
-}
-
-async function makeSnapshot(file: string): Promise<void> {
-  const database = await openEmbeddedDatabase({ directory: null });
-  try {
-    await migrate(database);
-    // No test makes a database: without their templates the snapshot is a third smaller, and sooner loaded.
-    await database.knex.raw('UPDATE pg_database SET datistemplate = false');
-    for (const name of ['template0', 'template1']) await database.knex.raw(`DROP DATABASE ${name}`);
-    await writeFile(file, await database.dump());
-  } finally {
-    await database.close();
   }
 }
 

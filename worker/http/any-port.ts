@@ -2,7 +2,7 @@
  * What Node's `fetch` cannot do: it refuses the ports that browsers block, such as 6000 and 10080, and takes no certificates.
  * Those requests go through `node:http`, which is looked up at run time so that the SDK imports nothing.
  */
-import { messageOf } from '../errors.ts';
+import { messageOf, isError } from '../errors.ts';
 
 interface NodeResponse extends AsyncIterable<Uint8Array> {
   readonly statusCode: number;
@@ -41,8 +41,7 @@ export function fetchAnyPort(send: typeof fetch): typeof fetch {
     try {
       return await send(input, init);
     } catch (error) {
-      const isBlocked =
-        error instanceof Error && error.cause instanceof Error && error.cause.message === 'bad port';
+      const isBlocked = isError(error) && isError(error.cause) && error.cause.message === 'bad port';
       if (!isBlocked || typeof input !== 'string' || process?.getBuiltinModule === undefined) throw error;
       return nodeFetch(new URL(input), init, {});
     }

@@ -7,7 +7,7 @@
  * H3 An answer is read up to `maxAnswerBytes`; a longer one is no answer.
  * H4 It never throws.
  */
-import { messageOf } from '../errors.ts';
+import { messageOf, isError } from '../errors.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
 import type { SendRequest } from './node-http.ts';
 
@@ -152,8 +152,8 @@ function sendBy(send: typeof fetch): SendRequest {
 /** A failed `fetch` says why in its cause only. */
 function reasonOf(error: unknown): string {
   try {
-    const { cause } = error instanceof Error ? error : {};
-    return cause instanceof Error ? `${messageOf(error)}: ${messageOf(cause)}` : messageOf(error);
+    const { cause } = isError(error) ? error : {};
+    return isError(cause) ? `${messageOf(error)}: ${messageOf(cause)}` : messageOf(error);
   } catch {
     return messageOf(error);
   }

@@ -18,7 +18,7 @@
  * P6 Room on a channel that the fetch under way did not ask for ends that fetch; it is made anew, and counts as no failure.
  */
 import { Backoff, type BackoffOptions } from '../backoff.ts';
-import { messageOf } from '../errors.ts';
+import { messageOf, isError } from '../errors.ts';
 import type { Wish } from '../slots.ts';
 import { sleep } from '../timing.ts';
 
@@ -98,7 +98,7 @@ export class PollLoop {
       try {
         await this.#step(signal);
       } catch (error) {
-        await this.#fail(error instanceof Error ? error : new Error(messageOf(error)), null, signal);
+        await this.#fail(isError(error) ? error : new Error(messageOf(error)), null, signal);
       }
     }
     this.#enter('stopped', Number.POSITIVE_INFINITY);

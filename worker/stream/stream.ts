@@ -7,7 +7,7 @@
  * M4 With `transport: 'auto'`, fetches go over HTTP too from a failed attempt to connect until the next registration.
  */
 import { Backoff } from '../backoff.ts';
-import { CallError, messageOf } from '../errors.ts';
+import { CallError, messageOf, isError } from '../errors.ts';
 import type { Authorizer } from '../http/auth.ts';
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';
@@ -133,7 +133,7 @@ export class Stream {
         if (cause instanceof CallError) throw cause;
         if (monotonicNow() - startedAt >= STEADY_MS) backoff.reset();
       } catch (error) {
-        this.#failed(error instanceof Error ? error : new Error(messageOf(error)));
+        this.#failed(isError(error) ? error : new Error(messageOf(error)));
       }
       await sleep(backoff.next(null), signal);
     }

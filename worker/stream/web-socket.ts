@@ -24,6 +24,20 @@ interface Runtime {
 /** As much as the answer to a fetch over HTTP may have. */
 const MAX_FRAME_BYTES = 256 * 1024 * 1024;
 
+declare const require: (name: string) => SocketClass;
+
+/**
+ * A bundler sees this call and includes `ws`, so that the bundle needs no node_modules. The name `#ws` is defined only for
+ * Node, which keeps the package out of bundles for other runtimes. An unbundled ES module has no `require`.
+ */
+function bundledWs(): SocketClass | undefined {
+  try {
+    return require('#ws');
+  } catch {
+    return undefined;
+  }
+}
+
 /** @throws Error when the runtime has no WebSocket and `ws` is not installed */
 export function openWebSocket(
   url: string,
@@ -36,7 +50,7 @@ export function openWebSocket(
   let Ws: SocketClass | undefined;
   let cause: unknown;
   try {
-    Ws = process?.getBuiltinModule?.('node:module').createRequire(import.meta.url)('ws');
+    Ws = bundledWs() ?? process?.getBuiltinModule?.('node:module').createRequire(import.meta.url)('ws');
   } catch (error) {
     cause = error;
   }

@@ -7,29 +7,36 @@
  * V2 Parameters: string, number, bigint, boolean, null, `Date`, `Uint8Array`, and arrays of these. A `json` or
  *    `jsonb` parameter is JSON text: an object or a nested array is refused, because an array could mean
  *    either a PostgreSQL array or a JSON one. `undefined` is refused: it is a forgotten value, not a null.
+ * V3 No parser comes from `pg.types`. That table belongs to the whole program, and an application may change it.
  */
-import pg from 'pg';
+import { commonJs } from '../../../base/load-package.ts';
 
 type Parse = (text: string) => unknown;
 
 const oid = {
+  bool: 16,
+  int2: 21,
+  int4: 23,
+  oid: 26,
+  float4: 700,
+  float8: 701,
   json: 114,
   jsonb: 3802,
   bytea: 17,
   int8: 20,
-  date: 1082,
-  timestamp: 1114,
   timestamptz: 1184,
-  interval: 1186,
 } as const;
 
-/** Array types by the element's parser; those missing here are read as arrays of text. */
+/** An array of a type that is missing here stays the server's text. */
 const arrayOid = {
   bool: 1000,
   bytea: 1001,
   int2: 1005,
   int4: 1007,
   text: 1009,
+  varchar: 1015,
+  oid: 1028,
+  uuid: 2951,
   int8: 1016,
   float4: 1021,
   float8: 1022,
@@ -42,10 +49,12 @@ const arrayOid = {
   jsonb: 3807,
 } as const;
 
-/** The driver's own; its parser of text[] gives strings and nulls, nested as the array was. */
-const driverParser = (dataType: number): Parse => pg.types.getTypeParser(dataType, 'text') as Parse;
+const parseDate = commonJs('postgres-date') as Parse;
+/** This parser gives strings and nulls, nested as the array was. */
+const { parse: parseArray } = commonJs('postgres-array') as { readonly parse: Parse };
 
 const asText: Parse = (text) => text;
+const asBoolean: Parse = (text) => text === 't';
 const asJson: Parse = (text) => JSON.parse(text);
 
 function asInteger(text: string): number {
@@ -57,7 +66,7 @@ function asInteger(text: string): number {
 }
 
 function asInstant(text: string): Date {
-  const value: unknown = driverParser(oid.timestamptz)(text);
+  const value: unknown = parseDate(text);
   if (value instanceof Date && !Number.isNaN(value.getTime())) return value;
   throw new RangeError(`timestamptz ${text} is not an instant that a Date can hold`);
 }
@@ -84,18 +93,25 @@ function asArrayOf(parse: Parse): Parse {
     if (Array.isArray(element)) return element.map(convert);
     return typeof element === 'string' ? parse(element) : null;
   };
-  return (text) => convert(driverParser(arrayOid.text)(text));
+  return (text) => convert(parseArray(text));
 }
 
 const parsers = new Map<number, Parse>([
+  [oid.bool, asBoolean],
+  [oid.int2, Number],
+  [oid.int4, Number],
+  [oid.oid, Number],
+  [oid.float4, Number],
+  [oid.float8, Number],
   [oid.int8, asInteger],
   [oid.bytea, asBytes],
   [oid.json, asJson],
   [oid.jsonb, asJson],
-  [oid.date, asText],
-  [oid.timestamp, asText],
-  [oid.interval, asText],
-  [arrayOid.bool, asArrayOf((text) => text === 't')],
+  [arrayOid.bool, asArrayOf(asBoolean)],
+  [arrayOid.oid, asArrayOf(Number)],
+  [arrayOid.text, asArrayOf(asText)],
+  [arrayOid.varchar, asArrayOf(asText)],
+  [arrayOid.uuid, asArrayOf(asText)],
   [arrayOid.int2, asArrayOf(Number)],
   [arrayOid.int4, asArrayOf(Number)],
   [arrayOid.int8, asArrayOf(asInteger)],
@@ -113,10 +129,9 @@ const parsers = new Map<number, Parse>([
 
 /** The driver's `types` option. */
 export const resultTypes = {
-  getTypeParser(dataType: number, format?: string): Parse {
-    if (format === 'binary') return driverParser(dataType);
+  getTypeParser(dataType: number): Parse {
     if (dataType === oid.timestamptz) return asRepeatedInstant();
-    return parsers.get(dataType) ?? driverParser(dataType);
+    return parsers.get(dataType) ?? asText;
   },
 };
 

@@ -27,10 +27,10 @@ import type { Log } from '../../telemetry/observe.ts';
 import { resultTypes } from '../driver/database-values.ts';
 import type { Database } from '../driver/database.ts';
 import { KnexDatabase } from '../driver/knex-database.ts';
+import { initialDatabaseFile } from './built-databases.ts';
 import { lockDirectory } from './directory-lock.ts';
 import type { DirectoryLock } from './directory-lock.ts';
 import { EmbeddedHost } from './host.ts';
-import { initialDatabaseFile } from './initial-database.ts';
 import { EmbeddedListener } from './listener.ts';
 import { EmbeddedSocket } from './socket.ts';
 
@@ -91,6 +91,7 @@ export function embeddedDatabaseOver(
 ): Database {
   const listener = new EmbeddedListener();
   const knex = createKnex(openHost, listener);
+  disableReaping(knex);
   listener.useKnex(knex);
   return new KnexDatabase({
     kind: 'embedded',
@@ -141,6 +142,15 @@ function createKnex(openHost: () => Promise<EmbeddedHost>, listener: EmbeddedLis
       },
     },
   });
+}
+
+/**
+ * The pool looks for idle connections with the global `setInterval`, and has no option against it. The one session is never
+ * closed for being idle, and under fake timers that interval would keep a test's `runAllTimers` from ending.
+ */
+function disableReaping(knex: Knex): void {
+  const { pool } = knex.client as { readonly pool: object };
+  Object.assign(pool, { _startReaping: () => {} });
 }
 
 /** The locked directory and the thread on it, which it starts again when it died. */
@@ -236,7 +246,7 @@ class EmbeddedRuntime {
   }
 }
 
-function startHost(
+export function startHost(
   directory: string | null,
   snapshotFile: string | null,
   place: string,

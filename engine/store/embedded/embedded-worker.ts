@@ -7,13 +7,20 @@
  */
 import { existsSync } from 'node:fs';
 import { readFile, rename, rm } from 'node:fs/promises';
+import { inspect } from 'node:util';
 import { parentPort, workerData } from 'node:worker_threads';
+import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { PGlite } from '@electric-sql/pglite';
-import { asError } from '../../../base/as-error.ts';
+import { asError, isError } from '../../../base/as-error.ts';
 import type { EmbeddedWorkerData, FromWorker, ToWorker } from './protocol.ts';
 
 if (parentPort === null) throw new TypeError('embedded-worker runs in a worker thread');
 const port = parentPort;
+const realNow = Date.now;
+const realSetTimeout = setTimeout;
+const MAX_TIMER_MS = 2 ** 31 - 1;
+/** The files of a database in memory need no large cache in front of them, and a small one is set up sooner. */
+const IN_MEMORY_PARAMETERS = [...PGlite.defaultStartParams, '-c', 'shared_buffers=16MB'];
 
 function say(message: FromWorker, transfer: ArrayBuffer[] = []): void {
   port.postMessage(message, transfer);
@@ -35,12 +42,28 @@ async function open({ directory, snapshotFile }: EmbeddedWorkerData): Promise<PG
 }
 
 async function start(directory: string | null, snapshotFile: string | null): Promise<PGlite> {
+  let fatalLine = '';
   const database = new PGlite({
-    ...(directory === null ? {} : { dataDir: directory }),
-    ...(snapshotFile === null ? {} : { loadDataDir: new Blob([await readFile(snapshotFile)]) }),
+    ...(directory === null ? { startParams: IN_MEMORY_PARAMETERS } : { dataDir: directory }),
+    ...(snapshotFile === null ? {} : { loadDataDir: new Blob([await readSnapshot(snapshotFile)]) }),
+    onStderr: (line) => {
+      if (/\b(?:FATAL|PANIC):/.test(line)) fatalLine = line;
+      return false;
+    },
   });
-  await database.waitReady;
+  try {
+    await database.waitReady;
+  } catch (cause) {
+    // PGlite's own error only says that the start failed. The reason is in PostgreSQL's log.
+    throw new Error(`${isError(cause) ? cause.message : inspect(cause)} ${fatalLine}`.trim(), { cause });
+  }
   return database;
+}
+
+async function readSnapshot(file: string): Promise<Uint8Array<ArrayBuffer>> {
+  const bytes = await readFile(file);
+  if (file.endsWith('.br')) return brotliDecompressSync(bytes);
+  return file.endsWith('.gz') ? gunzipSync(bytes) : bytes;
 }
 
 /** The session outlives the driver's connection: leave no transaction, statement or setting of the last. */
@@ -66,6 +89,15 @@ async function execute(database: PGlite, request: Uint8Array): Promise<Uint8Arra
   return answer;
 }
 
+/** The database has no other clock than this thread's, and nothing else here reads it. */
+function setClock(nowMs: number | null): void {
+  Date.now = () => nowMs ?? realNow();
+  // After the clock has gone back, an alarm of PostgreSQL can be years ahead. Node would warn, and ring it every millisecond.
+  Object.assign(globalThis, {
+    setTimeout: (ring: () => void, ms = 0) => realSetTimeout(ring, Math.min(ms, MAX_TIMER_MS)),
+  });
+}
+
 async function handle(database: PGlite, message: ToWorker): Promise<void> {
   switch (message.kind) {
     case 'connect':
@@ -84,8 +116,7 @@ async function handle(database: PGlite, message: ToWorker): Promise<void> {
       return;
     }
     case 'clock':
-      // The database has no other clock than this thread's, and nothing else here reads it.
-      Date.now = () => message.nowMs;
+      setClock(message.nowMs);
       say({ kind: 'clockSet' });
       return;
     case 'close':

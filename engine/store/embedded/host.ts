@@ -8,7 +8,7 @@
  *    answer that cannot come.
  * H3 After `close` the thread is gone, and nothing of it keeps the process alive.
  */
-import { Worker } from 'node:worker_threads';
+import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { plannerSettings, requiredSettings } from '../driver/session-settings.ts';
 import type { EmbeddedWorkerData, FromWorker, ToWorker } from './protocol.ts';
 
@@ -17,13 +17,21 @@ import type { EmbeddedWorkerData, FromWorker, ToWorker } from './protocol.ts';
  * TypeScript loader to the main thread only, so there the thread first registers it for itself.
  */
 function startWorker(data: EmbeddedWorkerData): Worker {
-  const options = { workerData: data, name: 'sutra-embedded-database' };
+  const options = { workerData: data, name: 'sutra-embedded-database', ...withoutHostFlags() };
   if (!import.meta.url.endsWith('.ts'))
     return new Worker(new URL('./embedded-worker.js', import.meta.url), options);
   const file = JSON.stringify(new URL('./embedded-worker.ts', import.meta.url).href);
   const loader = JSON.stringify(import.meta.resolve('tsx/esm/api'));
   const bootstrap = `import(${loader}).then(({ register }) => { register(); return import(${file}); })`;
   return new Worker(bootstrap, { ...options, eval: true });
+}
+
+/**
+ * A thread inherits Node's flags, which are meant for the host program: `--input-type` forbids a file as the entry, and
+ * `--import` would run the host's set-up a second time. Only Yarn's Plug'n'Play needs its flags, to find our files.
+ */
+function withoutHostFlags(): WorkerOptions {
+  return 'pnp' in process.versions ? { execArgv: [] } : { execArgv: [], env: {} };
 }
 
 interface Waiter {
@@ -99,8 +107,8 @@ export class EmbeddedHost {
     return message.bytes;
   }
 
-  /** Stops the database's clock at an instant; `now()` is that from the next statement on. */
-  async setClock(nowMs: number): Promise<void> {
+  /** Stops the database's clock at an instant; `now()` is that from the next statement on. Null lets it run again. */
+  async setClock(nowMs: number | null): Promise<void> {
     const set = this.#expect('clockSet');
     this.#post({ kind: 'clock', nowMs });
     await set;

@@ -13,8 +13,8 @@ export type ToWorker =
   /** Whole messages of PostgreSQL's frontend protocol. */
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array<ArrayBuffer> }
   | { readonly kind: 'dump' }
-  /** From here on the database's clock stands at this instant. */
-  | { readonly kind: 'clock'; readonly nowMs: number }
+  /** From here on the database's clock stands at this instant. Null gives it the real time again. */
+  | { readonly kind: 'clock'; readonly nowMs: number | null }
   | { readonly kind: 'close' };
 
 export type FromWorker =

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { EmbeddedDatabase } from '../../../engine/store/embedded/database.ts';
+import { openScratchDatabase } from '../../../engine/store/embedded/scratch-database.ts';
 import { emptyDatabase } from '../../../engine/store/maintenance/empty-database.ts';
 import { migrate } from '../../../engine/store/migrate.ts';
-import { openScenarioDatabase } from '../../../server/simulator/run-scenarios.ts';
 
 const CLOCKS = {
   name: 'test_clocks',
@@ -14,7 +14,7 @@ const CLOCKS = {
 describe('an embedded database for scenarios', () => {
   let database: EmbeddedDatabase;
   before(async () => {
-    database = await openScenarioDatabase();
+    database = await openScratchDatabase();
   });
   after(() => database.close());
 
