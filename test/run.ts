@@ -1,18 +1,22 @@
 /**
  * The test command: `npm test -- [part of a path...] [options]`. Its last line is `N passed, N failed`, and it fails when
- * anything failed, was left out or did not run at all. With SUTRA_TEST_DATABASE_URL, database tests run on that server too.
+ * anything failed, was skipped or did not run at all. With SUTRA_TEST_DATABASE_URL, database tests run on that server too.
+ * Without a path, it runs the files that fit into its budget (support/selection.ts).
  *
+ *   --all                     every file
+ *   --rest                    only the files that the budget leaves out
+ *   --record-costs            runs nothing, and writes the costs that earlier runs measured into costs.tsv
  *   --tier fast|db|slow       only that tier (support/tiers.ts); `fast` also makes a tenth of the property runs, without the corpus
  *   --embedded a,b|none       only paths that contain one of these run on the embedded database; the rest on the server alone
  *   --source                  runs the TypeScript sources instead of a compiled copy
- *   --require postgresql,...  fails unless these parts ran (support/evidence.ts)
+ *   --require postgresql,...  fails unless these parts, or `all`, ran (support/evidence.ts); runs with the same SUTRA_TEST_EVIDENCE file count together
  *   --concurrency 3           test processes at a time; by default one more than there are processors, and at most 8
  *   --timeout PT10M           for one test
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve, sep } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import { hasPython } from './python/python.ts';
 import { hasReleases } from './release/release-build.ts';
 import { hasServer, readArguments } from './support/arguments.ts';
@@ -20,15 +24,18 @@ import type { Arguments } from './support/arguments.ts';
 import { hasBrowser } from './support/browser.ts';
 import { runCompiled } from './support/compiled-copy.ts';
 import { hasCorpus } from './support/corpus.ts';
+import { estimateSeconds, logCosts, readCosts, rewriteRecord } from './support/costs.ts';
+import { hasCurl } from './support/curl.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
 import { groupsOf } from './support/groups.ts';
 import type { Group } from './support/groups.ts';
 import { hasBroker } from './support/own-brokers.ts';
 import { hasKcat } from './support/own-kafka.ts';
 import { canMountDisks, hasNginx, hasPgBouncer, hasServerPrograms } from './support/own-servers.ts';
-import { isCompiled, moduleOf } from './support/program.ts';
+import { isCompiled } from './support/program.ts';
 import { runFiles } from './support/run-files.ts';
-import type { FilesResult } from './support/run-files.ts';
+import type { Failure, FilesResult } from './support/run-files.ts';
+import { DEFAULT_BUDGET, FAST_BUDGET, selectFiles } from './support/selection.ts';
 import { tierFinder } from './support/tiers.ts';
 
 const TEST_DIR = fileURLToPath(new URL('.', import.meta.url));
@@ -37,17 +44,31 @@ const ROOT_DIR = resolve(TEST_DIR, '..');
 const IDLE_TIMEOUT_MS = 90_000;
 /** While no group of files ends, a line this often shows that the run is alive. */
 const PROGRESS_INTERVAL_MS = 15_000;
-const COSTLIEST_SHOWN = 20;
+const COSTLIEST_SHOWN = 10;
 
 const tierOf = tierFinder(ROOT_DIR);
+let recordedCosts = readCosts();
+const secondsOf = (file: string): number => estimateSeconds(recordedCosts, file, tierOf(file));
 
-function findFiles({ patterns, tier }: Arguments): string[] {
+function findFiles({ patterns }: Arguments): string[] {
   return readdirSync(TEST_DIR, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts'))
     .map((path) => relative(ROOT_DIR, join(TEST_DIR, path)).split(sep).join('/'))
     .filter((path) => patterns.length === 0 || patterns.some((pattern) => path.includes(pattern)))
-    .filter((path) => tier === null || tierOf(path) === tier)
     .sort();
+}
+
+function chooseFiles(found: readonly string[], options: Arguments): string[] {
+  const { tier, extent } = options;
+  const files = found.filter((file) => tier === null || tierOf(file) === tier);
+  if (extent === 'all') return files;
+  const candidates = files.map((file) => ({
+    file,
+    seconds: secondsOf(file),
+    hasNeeds: needsOf(file, options).length > 0,
+  }));
+  const chosen = selectFiles(candidates, tier === 'fast' ? FAST_BUDGET : DEFAULT_BUDGET);
+  return files.filter((file) => chosen.has(file) === (extent === 'budget'));
 }
 
 async function runAll(
@@ -64,14 +85,18 @@ async function runAll(
     files,
     tierOf,
     (file) => options.embedded?.some((part) => file.includes(part)) ?? true,
+    secondsOf,
   );
   const active = new Map<Group, string>();
   const startedAt = performance.now();
   let passedCount = 0;
+  let begunCount = 0;
   const progress = setInterval(() => {
     const names = [...active.values()];
     const elapsed = seconds(performance.now() - startedAt);
-    console.log(`...     ${passedCount} passed after ${elapsed}; running ${names.join(', ')}`);
+    console.log(
+      `...     file ${begunCount} of ${files.length}, ${passedCount} passed after ${elapsed}; running ${names.join(', ')}`,
+    );
   }, PROGRESS_INTERVAL_MS);
   console.log(
     `running ${files.length} files in ${groups.length} groups, up to ${options.concurrency} at a time`,
@@ -85,17 +110,22 @@ async function runAll(
         SUTRA_TEST_SERVER_ONLY: String(!group.isEmbedded),
         SUTRA_TEST_FEWER_RUNS: String(options.tier === 'fast'),
       },
-      onFile: (file) => active.set(group, file),
+      onFile: (file) => {
+        begunCount += 1;
+        active.set(group, file);
+      },
       onPass: () => (passedCount += 1),
       testTimeoutMs: options.testTimeoutMs,
       idleTimeoutMs: IDLE_TIMEOUT_MS,
       signal: interrupt.signal,
-      mayBeEmpty: (file) => lacksWhatItNeeds(file, options),
-      onFailure: ({ file, test, reason }) => console.log(`\nFAILED ${file}: ${test}\n${indent(reason)}\n`),
+      mayBeEmpty: (file) => needsOf(file, options).some((isMet) => !isMet()),
+      onFailure: (failure) => printFailure(failure, group, options),
     });
     active.delete(group);
     progress.refresh();
     results.push(result);
+    if (isCompiled && options.tier !== 'fast')
+      logCosts(passedCosts(result), hasServer ? 'server' : 'embedded');
     printResult(result, `[${results.length}/${groups.length}] ${nameOf(group)}`);
   };
   const running = new Map<Promise<unknown>, number>();
@@ -113,25 +143,67 @@ async function runAll(
   return results;
 }
 
-/** A file of which nothing may run here, because it asks for a program or for data that is not there. */
-function lacksWhatItNeeds(file: string, { tier }: Arguments): boolean {
-  const source = readFileSync(moduleOf(pathToFileURL(join(ROOT_DIR, file))), 'utf8');
+/** Returns a check for each server, program or data set that the file asks for. Without one of them, it may have no tests. */
+function needsOf(file: string, { tier }: Arguments): (() => boolean)[] {
+  const source = readFileSync(join(ROOT_DIR, file), 'utf8');
   const guards = {
     'postgresqlOnly(': hasServer,
     'if (hasCorpus)': hasCorpus && tier !== 'fast',
     'if (hasReleases': hasReleases,
     'if (hasPython)': hasPython,
     hasBrowser,
+    hasCurl,
     hasNginx,
     hasPgBouncer,
     hasServerPrograms,
     'hasBroker(': hasBroker('nats'),
     hasKcat,
   };
-  return (
-    Object.entries(guards).some(([text, isThere]) => !isThere && source.includes(text)) ||
-    (source.includes('canMountDisks') && !canMountDisks())
+  const needs = Object.entries(guards)
+    .filter(([text]) => source.includes(text))
+    .map(
+      ([, isThere]) =>
+        () =>
+          isThere,
+    );
+  return source.includes('canMountDisks') ? [...needs, canMountDisks] : needs;
+}
+
+/** A file that failed may have ended early or waited for a timeout, so its cost says nothing. */
+function passedCosts({ costs, failures }: FilesResult): FilesResult['costs'] {
+  return costs.filter(({ file }) => !failures.some((failure) => failure.file.includes(file)));
+}
+
+function printFailure({ file, test, reason }: Failure, { isEmbedded }: Group, options: Arguments): void {
+  const words = ['npm test --', file];
+  const seed = process.env['SUTRA_TEST_SEED'];
+  if (seed !== undefined) words.unshift(`SUTRA_TEST_SEED=${seed}`);
+  if (!isEmbedded) words.push('--embedded none');
+  if (options.isFromSource) words.push('--source');
+  const condition = hasServer ? ', with SUTRA_TEST_DATABASE_URL set' : '';
+  console.log(
+    `\nFAILED ${file}: ${test}\n${indent(reason)}\n  to repeat it${condition}: ${words.join(' ')}\n`,
   );
+}
+
+function printLeftOut(leftOut: readonly string[], { tier }: Arguments): void {
+  const folders = leftOut.map((file) => file.split('/')[1]);
+  const counts = [...new Set(folders)].map(
+    (folder) => `${folder} ${folders.filter((each) => each === folder).length}`,
+  );
+  console.log(`\nleft out for their cost: ${leftOut.length} files (${counts.join(', ')})`);
+  const more = tier === 'fast' ? '`npm test` runs more' : '`npm test -- --rest` runs those';
+  console.log(`${more}, \`npm test -- test/api\` a whole folder, and \`npm run test:all\` everything`);
+}
+
+function recordCosts(options: Arguments): void {
+  rewriteRecord();
+  recordedCosts = readCosts();
+  const found = findFiles(options);
+  const chosen = chooseFiles(found, options);
+  const sum = chosen.reduce((total, file) => total + secondsOf(file), 0);
+  console.log(`test/costs.tsv has ${recordedCosts.size} of ${found.length} files`);
+  console.log(`the budget takes ${chosen.length} files, which cost about ${Math.round(sum)} s`);
 }
 
 function printResult(result: FilesResult, name: string): void {
@@ -201,14 +273,16 @@ function printSummary(
 
 async function main(): Promise<void> {
   const options = readArguments();
-  const files = findFiles(options);
+  if (options.recordsCosts) return recordCosts(options);
+  const found = findFiles(options);
+  const files = chooseFiles(found, options);
   if (!isCompiled && !options.isFromSource && files.length > 0) {
     const needsBuild = files.some((file) => tierOf(file) === 'slow');
     process.exitCode = await runCompiled(process.argv.slice(2), needsBuild);
     return;
   }
   const dir = mkdtempSync(join(tmpdir(), 'sutra-test-'));
-  const evidenceFile = join(dir, 'evidence');
+  const evidenceFile = process.env[EVIDENCE_VARIABLE] ?? join(dir, 'evidence');
   try {
     const results = await runAll(files, options, evidenceFile);
     const written = readFileSync(evidenceFile, { encoding: 'utf8', flag: 'a+' }).split('\n');
@@ -223,6 +297,8 @@ async function main(): Promise<void> {
       ...(ranCount < files.length ? [`${files.length - ranCount} files did not run`] : []),
     ];
     printSummary(results, ran, failures, options);
+    const leftOut = found.filter((file) => !files.includes(file));
+    if (options.extent === 'budget') printLeftOut(leftOut, options);
     const passedCount = results.reduce((sum, result) => sum + result.passedCount, 0);
     console.log(`\n${passedCount} passed, ${failures.length} failed`);
     process.exitCode = failures.length === 0 && passedCount > 0 ? 0 : 1;

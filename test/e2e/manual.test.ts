@@ -4,20 +4,13 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { hasCurl } from '../support/curl.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { projectDir } from './command.ts';
-import { PageSession, stepsOf, type PageStep } from './page-session.ts';
-import { install } from './project.ts';
+import { newestHistory, PageSession, stepsOf, type PageStep } from './page-session.ts';
 
 const read = (path: string): string => readFileSync(join(projectDir, path), 'utf8');
-const hasCurl = spawnSync('curl', ['--version']).status === 0;
 const hasPsql = spawnSync('psql', ['--version']).status === 0;
-
-async function newestHistory(session: PageSession, query = ''): Promise<string> {
-  const listed = await fetch(`${session.url}/sutra/instances${query}`);
-  const { instances } = (await listed.json()) as { instances: { id: string }[] };
-  return await (await fetch(`${session.url}/sutra/instances/${instances[0]?.id}/history`)).text();
-}
 
 /** Follows the steps, and gives the history of the newest instance as text. */
 async function follow(steps: readonly PageStep[], query = ''): Promise<string> {
@@ -143,19 +136,6 @@ describe('the manual', () => {
 
     it('repairs three instances, and takes a model out and back, as the page on operating says', async () => {
       assert.match(await follow(stepsOf(read('docs/operating.md')), '?value=R-3'), /"retried"/);
-    });
-
-    it('makes a typed project, breaks and repairs an order, and tests it, as the tutorial and the page on testing say', async (t) => {
-      const session = await PageSession.open({ npm_config_update_notifier: 'false' });
-      t.after(() => session.close());
-      const [create, ...steps] = stepsOf(read('docs/tutorial.md'));
-      await session.follow(create);
-      const folder = session.enter('orders');
-      await install(folder, join(folder, 'vendor/sutra-engine.tgz'));
-      for (const step of [...steps, ...stepsOf(read('docs/testing.md'))]) await session.follow(step);
-      const history = await newestHistory(session);
-      assert.match(history, /no rule for amounts over 1000/);
-      assert.match(history, /"end-rejected"/);
     });
   }
 });

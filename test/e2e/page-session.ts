@@ -174,3 +174,9 @@ export class PageSession {
     return run;
   }
 }
+
+export async function newestHistory(session: PageSession, query = ''): Promise<string> {
+  const listed = await fetch(`${session.url}/sutra/instances${query}`);
+  const { instances } = (await listed.json()) as { instances: { id: string }[] };
+  return await (await fetch(`${session.url}/sutra/instances/${instances[0]?.id}/history`)).text();
+}

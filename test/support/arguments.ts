@@ -9,9 +9,12 @@ import { tiers } from './tiers.ts';
 import type { Tier } from './tiers.ts';
 
 export interface Arguments {
-  /** Parts of paths; none: all files. */
+  /** Parts of paths; the files that they match run whatever they cost. */
   readonly patterns: readonly string[];
   readonly tier: Tier | null;
+  /** `budget` runs the files that selection.ts chooses, and `rest` runs the others. */
+  readonly extent: 'budget' | 'rest' | 'all';
+  readonly recordsCosts: boolean;
   /** Parts of the paths that run on the embedded database as well as on the server; null: all. */
   readonly embedded: readonly string[] | null;
   readonly isFromSource: boolean;
@@ -30,6 +33,9 @@ export function readArguments(): Arguments {
     allowPositionals: true,
     options: {
       tier: { type: 'string' },
+      all: { type: 'boolean', default: false },
+      rest: { type: 'boolean', default: false },
+      'record-costs': { type: 'boolean', default: false },
       embedded: { type: 'string' },
       source: { type: 'boolean', default: false },
       // The default; accepted for scripts that name it.
@@ -50,10 +56,15 @@ export function readArguments(): Arguments {
     );
   }
   if (values.source && values.compiled) throw new RangeError('--source and --compiled exclude each other');
-  const required = values.require.split(',').filter((part) => part !== '');
+  const isUnlimited = values.all || positionals.length > 0 || tier === 'db' || tier === 'slow';
+  if (values.rest && isUnlimited)
+    throw new RangeError('--rest cannot be combined with --all, a path, or the tiers db and slow');
+  const limitedExtent = values.rest ? 'rest' : 'budget';
+  const required: readonly string[] =
+    values.require === 'all' ? evidenceParts : values.require.split(',').filter((part) => part !== '');
   const unknown = required.find((part) => !evidenceParts.some((known) => known === part));
   if (unknown !== undefined) {
-    throw new RangeError(`--require takes ${evidenceParts.join(', ')}; not ${unknown}`);
+    throw new RangeError(`--require takes all, or some of ${evidenceParts.join(', ')}; not ${unknown}`);
   }
   const concurrency = Number(values.concurrency);
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 64) {
@@ -66,6 +77,8 @@ export function readArguments(): Arguments {
   return {
     patterns: positionals.map((pattern) => pattern.split(sep).join('/').replace(/^\.\//, '')),
     tier,
+    extent: isUnlimited ? 'all' : limitedExtent,
+    recordsCosts: values['record-costs'],
     embedded: values.embedded?.split(',').filter((part) => part !== 'none') ?? null,
     isFromSource: values.source || Object.keys(process.env).some((name) => REWRITING.test(name)),
     required: evidenceParts.filter((part) => required.includes(part)),

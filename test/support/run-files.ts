@@ -37,7 +37,7 @@ export interface FilesResult {
   readonly durationMs: number;
   /** The processor's time of the process and what it started; 0 when it did not end in an orderly way. */
   readonly cpuMs: number;
-  /** Of each file whose tests ended, without the time to load it. */
+  /** Each file in which a test passed has a cost, which leaves out the time to load it. */
   readonly costs: readonly FileCost[];
   /** The end of what the files printed; shown when one failed. */
   readonly output: string;
@@ -132,7 +132,7 @@ class FilesRun {
       failures: this.#failures,
       durationMs: performance.now() - this.#startedAt,
       cpuMs: this.#cpuMs,
-      costs: this.#costs,
+      costs: this.#costs.filter(({ file }) => this.#passedCounts.has(file)),
       output: this.#output,
     };
   }
