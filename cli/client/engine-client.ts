@@ -1,11 +1,11 @@
 /**
  * Speaks to a running engine over HTTP.
  *
- * C1 A key goes only to /admin routes and to changes of operations until the engine asks for it elsewhere. No credential is in a message.
+ * C1 Every request has the key, because the audit log would record a try without it as a refusal. No credential is in a message.
  * C2 Each answer is one of: a JSON object; a `Refusal` with the engine's own code and detail; or an error that says that
  *    no engine answered. Nothing else leaves here.
  * C3 Only a request that the engine has certainly not taken is sent again by itself: one it had no capacity for, or
- *    refused for want of the key.
+ *    refused for a wrong admin key.
  * C4 No redirect is followed: it would carry the command, and the key, to an address that nobody named.
  */
 import { EngineError } from '../../base/engine-error.ts';
@@ -71,14 +71,12 @@ export class EngineClient {
   #key: string | Authorizer | undefined;
   #prefix: string;
   #nowMs = Date.now();
-  #isAuthRequired: boolean;
 
   constructor({ url, key, adminKey, headers = {}, fetch, sleep = pause }: EngineClientOptions) {
     this.#url = url;
     this.#prefix = url.pathname.replace(/\/$/, '');
     this.#adminKey = adminKey;
     this.#key = typeof key === 'object' ? new Authorizer(key, fetch) : key;
-    this.#isAuthRequired = typeof key === 'object';
     this.#headers = headers;
     this.#fetch = fetch;
     this.#sleep = sleep;
@@ -115,15 +113,14 @@ export class EngineClient {
 
   async #request(request: Request): Promise<Row> {
     for (let sends = 1; ; sends += 1) {
-      const isSignedIn = this.#isAuthRequired || needsAdminKey(request);
-      const response = await this.#send(request, isSignedIn ? await this.#credential() : undefined);
+      const response = await this.#send(request, await this.#credential());
       if (await this.#isPrefixUnknown(response)) {
         this.#prefix = '';
         return this.#request(request);
       }
       const answer = await this.#read(response);
       if (response.ok) return answer;
-      if (this.#adapts(answer['code'], isSignedIn)) return this.#request(request);
+      if (this.#adapts(answer['code'])) return this.#request(request);
       if (response.status !== 429 || sends === MAX_SENDS) throw this.#refusal(response.status, answer);
       await this.#sleep(
         Math.min(parseRetryAfter(response.headers.get('retry-after'), this.#nowMs) ?? 1000, MAX_WAIT_MS),
@@ -144,11 +141,7 @@ export class EngineClient {
   }
 
   /** True: the refusal shows which credential the engine wants, and the request is worth sending again. */
-  #adapts(code: unknown, isSignedIn: boolean): boolean {
-    if (code === 'SUTRA.AUTH.UNAUTHENTICATED' && !isSignedIn && this.#key !== undefined) {
-      this.#isAuthRequired = true;
-      return true;
-    }
+  #adapts(code: unknown): boolean {
     if (code !== 'SUTRA.ADMIN.KEY_INVALID' || (this.#adminKey ?? this.#key) === this.#key) return false;
     this.#key = this.#adminKey;
     return true;
@@ -226,10 +219,6 @@ export class EngineClient {
     const code: CliCode = 'SUTRA.CLI.ENGINE_UNREACHABLE';
     return new EngineError(code, `no engine answers at ${this.#url.origin}: ${reasonOf(cause)}`, { cause });
   }
-}
-
-function needsAdminKey({ method, path }: Request): boolean {
-  return path.startsWith('/admin/') || (method === 'POST' && path.startsWith('/sutra/operations'));
 }
 
 function reasonOf(cause: unknown): string {

@@ -59,14 +59,14 @@ describe('the client of an engine', () => {
       },
     });
 
-  it('shows the key to admin routes alone (C1)', async () => {
+  it('sends the key with its first request, to any route (C1)', async () => {
     await client('opensesame').get('/sutra/instances', { status: 'failed', tenant: undefined });
     await client('opensesame').post('/admin/instances/x/retry');
     await client().delete('/admin/deliveries/x');
     assert.deepEqual(
       seen.map(({ method, url: path, headers }) => [method, path, headers.authorization]),
       [
-        ['GET', '/sutra/instances?status=failed', undefined],
+        ['GET', '/sutra/instances?status=failed', 'Bearer opensesame'],
         ['POST', '/admin/instances/x/retry', 'Bearer opensesame'],
         ['DELETE', '/admin/deliveries/x', undefined],
       ],
