@@ -99,6 +99,15 @@ for (const target of anyDatabase()) {
         [['team', '"audit"']],
       );
 
+      const [early, due, late] = [2029, 2030, 2031].map((year) => `${year}-01-01T00:00:00Z`);
+      await client.updateUserTask({ userTaskKey, changeset: { dueDate: due } });
+      for (const [dueDate, count] of [
+        [{ $lt: late, $lte: early }, 0],
+        [{ $gt: early, $gte: late }, 0],
+        [{ $lt: late, $lte: due, $gt: early, $gte: due }, 1],
+      ])
+        assert.equal((await search({ processInstanceKey, dueDate })).length, count, JSON.stringify(dueDate));
+
       await client.completeUserTask({ userTaskKey, variables: { isFine: true } });
       assert.deepEqual(await search({ processInstanceKey }), []);
       assert.equal((await refusalOf(client.completeUserTask({ userTaskKey }))).status, 404);

@@ -209,9 +209,15 @@ async function readFilter(services: Services, scope: Scope, filter: RequestBody)
     isAssigned: operators('assignee', ['$eq', '$exists']).optionalBoolean('$exists'),
     candidateUser: equal('candidateUser'),
     candidateGroups: listed(equal('candidateGroup')),
-    dueBefore: boundOf(due, '$lt', 0) ?? boundOf(due, '$lte', 1),
-    dueAfter: boundOf(due, '$gt', 0) ?? boundOf(due, '$gte', -1),
+    dueBefore: tightest(Math.min, boundOf(due, '$lt', 0), boundOf(due, '$lte', 1)),
+    dueAfter: tightest(Math.max, boundOf(due, '$gt', 0), boundOf(due, '$gte', -1)),
   };
+}
+
+/** A request may give both bounds of one side, and each must hold. */
+function tightest(choose: (...times: number[]) => number, ...bounds: readonly (Date | null)[]): Date | null {
+  const times = bounds.flatMap((bound) => bound?.getTime() ?? []);
+  return times.length === 0 ? null : new Date(choose(...times));
 }
 
 /** Due dates are whole milliseconds, so a bound that includes its time is one further. */
