@@ -21,6 +21,13 @@ export function isCharset(label: string): boolean {
   return /^[\w.:-]+$/.test(label) && isInLibrary(label.toLowerCase());
 }
 
+/** Whether the charset can write the character. An unknown charset can write none. */
+export function charsetHas(charset: string, character: string): boolean {
+  // The library reads an unassigned byte as U+FFFD, so that character would seem to survive.
+  if (character === '\ufffd' || !isInLibrary(charset)) return false;
+  return iconv().decode(iconv().encode(character, charset), charset) === character;
+}
+
 /** In lower case. Null: it names none. */
 export function namedCharset(contentType: string | null | undefined): string | null {
   if (contentType?.includes(';') !== true) return null;

@@ -20,6 +20,7 @@ import { isOfNewerRelease } from '../deployments/stored-edition.ts';
 import type { Parking } from '../ports/transport.ts';
 import { hasIdledTooLong, isRepeatable } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
+import { valueRefusal } from '../store/driver/refused-value.ts';
 import { knownFormat } from '../store/format/format.ts';
 import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
 import { isWriteConflict } from '../store/instances/writes.ts';
@@ -218,6 +219,12 @@ async function failed(
     return answers;
   }
   if (isUnreachable || isOfNewerRelease(error)) return turns.map(() => ({ kind: 'refused', error }));
+  // The database would refuse the same value again, so the sender must not be told to repeat it.
+  const refusal = valueRefusal(error);
+  if (refusal !== null) {
+    options.log.warn('turn-refused', { error: refusal.message });
+    return [{ kind: 'refused', error: refusal }];
+  }
   options.log.error('turn-failed', {
     error: errorText(error),
     stack: error instanceof Error ? error.stack : undefined,

@@ -4,6 +4,8 @@ import type { PayloadCipher } from './payload-cipher.ts';
 export interface StatementRunner {
   /** For the payloads among the values and the rows. */
   readonly cipher: PayloadCipher;
+  /** The database's encoding, as PostgreSQL names it. Without one, UTF8 is assumed. */
+  readonly encoding?: string | undefined;
   run<Row>(
     statement: { readonly name: string; readonly text: string },
     values: readonly unknown[],

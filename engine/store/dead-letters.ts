@@ -8,6 +8,7 @@
  */
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { returningIds, returningNothing } from './driver/returning.ts';
+import { storableText } from './driver/storable-text.ts';
 
 export const DEAD_LETTER_KINDS = ['message', 'signal', 'timer', 'job'] as const;
 export type DeadLetterKind = (typeof DEAD_LETTER_KINDS)[number];
@@ -112,7 +113,7 @@ export function insertDeadLetters(
     letters.map((letter) => letter.contentType),
     letters.map((letter) => runner.cipher.seal(letter.body, letter.tenant)),
     letters.map((letter) => letter.code),
-    letters.map((letter) => runner.cipher.seal(letter.message, letter.tenant)),
+    letters.map((letter) => runner.cipher.seal(storableText(runner, letter.message), letter.tenant)),
     maxCount,
   ]);
 }
@@ -201,5 +202,5 @@ export async function refuseDeadLetter(
   { id, tenant }: Pick<DeadLetterWrite, 'id' | 'tenant'>,
   { code, message }: { readonly code: string; readonly message: string },
 ): Promise<void> {
-  await runner.run(REFUSE_DEAD_LETTER, [id, code, runner.cipher.seal(message, tenant)]);
+  await runner.run(REFUSE_DEAD_LETTER, [id, code, runner.cipher.seal(storableText(runner, message), tenant)]);
 }

@@ -79,7 +79,7 @@ export function checkSuitable({ database, encoding, serverVersion }: Installatio
   if (encoding === 'UTF8') return;
   const problem = `the database ${database} has the encoding ${encoding}, and the engine needs UTF8`;
   log.error('database.encoding', {
-    notice: `${problem}: a request with a character that the encoding lacks fails. Dump it and restore it into a UTF8 database`,
+    notice: `${problem}: a request with a character that the encoding lacks is refused. Dump it and restore it into a UTF8 database`,
   });
 }
 

@@ -196,6 +196,7 @@ export async function migrate(
   try {
     const status = await readMigrationStatus(database, known);
     checkSuitable(status, log);
+    if (status.encoding !== 'UTF8') database.encoding = status.encoding;
     const applied =
       status.pending.length === 0 ? [] : await new MigrationRun(database, known, log).run(lockWaitMs);
     await checkPrivileges(database, tablesOf(known));

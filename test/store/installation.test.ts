@@ -93,7 +93,7 @@ for (const target of postgresqlOnly()) {
   describe('a database that is not UTF8', () => {
     withStore();
 
-    it('is used, and the start says what it cannot store', async () => {
+    it('is used, refuses for good what it cannot store, and records every failure', async () => {
       const latin = `${url}_latin`;
       const name = new URL(latin).pathname.slice(1);
       await sql(url, `CREATE DATABASE ${name} ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0`);
@@ -101,7 +101,30 @@ for (const target of postgresqlOnly()) {
         const lines = await withEngine(latin, async (engine, logged) => {
           await engine.deploy(simpleOrder());
           assert.equal((await engine.post('/channels/orders', { city: 'Köln' })).status, 202);
-          assert.deepEqual((await engine.fetchTask('work')).body, { payload: { city: 'Köln' } });
+          const task = await engine.fetchTask('work');
+          assert.deepEqual(task.body, { payload: { city: 'Köln' } });
+          const path = `/sutra/external-tasks/${task.id}`;
+          for (const { status, body } of [
+            await engine.post('/channels/orders', { city: 'Łódź' }),
+            await engine.post(`/sutra/instances/${task.instanceId}/variables`, {
+              variables: { city: 'Łódź' },
+            }),
+            await engine.post(`${path}/progress`, { workerId: 'worker-1', progress: 'Łódź' }),
+            await engine.post('/sutra/runs', { name: 'Łódź' }),
+            await engine.get('/sutra/instances?key=Łódź'),
+          ])
+            assert.deepEqual(
+              [status, body.code, body.attributes?.retryable],
+              [422, 'SUTRA.STORE.VALUE_REFUSED', false],
+            );
+          const failure = {
+            workerId: 'worker-1',
+            errorMessage: 'Köln said “no”',
+            errorDetails: '\0',
+            retries: 0,
+          };
+          assert.equal((await engine.post(`${path}/failure`, failure)).status, 200);
+          assert.equal((await engine.get(path)).body.lastError, 'Köln said ?no?');
           return logged;
         });
         assert.match(lines.join(), /error database\.encoding/);

@@ -44,6 +44,8 @@ export interface TransactionOptions {
 
 export interface Database extends StatementRunner {
   readonly kind: 'postgresql' | 'embedded';
+  /** `migrate` sets it when it has read the installation. */
+  encoding?: string | undefined;
   /** How many transactions can be under way at once: the pool's size, or 1 when embedded. */
   readonly poolSize: number;
   /** For operators' filtered lists and migrations only; hot statements are text. */

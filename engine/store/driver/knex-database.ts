@@ -81,6 +81,7 @@ export class KnexDatabase implements Database {
   readonly knex: Knex;
   readonly listen: Listen;
   cipher = noCipher;
+  encoding: string | undefined;
   readonly #parts: KnexDatabaseParts;
   readonly #pool: KnexClient;
   #statementCount = 0;
@@ -157,6 +158,7 @@ export class KnexDatabase implements Database {
       hasLongPauses,
       client,
       cipher,
+      encoding: this.encoding,
       count: () => (this.#statementCount += 1),
       dispose: (why) => dispose(client, why),
     });

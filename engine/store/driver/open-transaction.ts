@@ -44,6 +44,7 @@ export interface TransactionHost {
   readonly hasLongPauses: boolean;
   readonly client: PooledClient;
   readonly cipher: PayloadCipher;
+  readonly encoding: string | undefined;
   /** Called for each statement that is sent. */
   readonly count: () => void;
   /** The connection must not be lent again. */
@@ -53,6 +54,7 @@ export interface TransactionHost {
 export class OpenTransaction implements Transaction {
   isCommitted = false;
   readonly cipher: PayloadCipher;
+  readonly encoding: string | undefined;
   readonly #host: TransactionHost;
   /** Collects statements, and has not left yet. */
   #trip: Pipeline | null = null;
@@ -67,6 +69,7 @@ export class OpenTransaction implements Transaction {
   constructor(host: TransactionHost) {
     this.#host = host;
     this.cipher = host.cipher;
+    this.encoding = host.encoding;
     this.#idleLimitMs = (host.client.idleLimitMs ?? Infinity) * (host.hasLongPauses ? LONG_PAUSE_FACTOR : 1);
   }
 

@@ -9,8 +9,10 @@ const REASONS: Readonly<Record<string, string>> = {
   '22009': 'a date is outside the years 1 to 9999',
   '22015': 'a duration is out of range',
   '22021': 'a string has a NUL character',
-  '22P05': 'a string has a NUL character or half of a surrogate pair',
+  '22P05':
+    "a string has a NUL character, half of a surrogate pair, or a character that the database's encoding lacks",
   '54000': 'a name or key is too long for its index',
+  '54001': 'a value is nested too deeply',
 };
 
 /** The coded error for a statement that PostgreSQL refused because of a value in it. Null: `error` is something else. */

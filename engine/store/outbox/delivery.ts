@@ -17,6 +17,7 @@
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Delivery } from '../../ports/transport.ts';
+import { storableText } from '../driver/storable-text.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
 
@@ -136,9 +137,9 @@ export interface Reschedule extends FailedAttempt {
 /** Longer errors are cut, with a mark: a failure that cannot be recorded would be worse. */
 const MAX_ERROR_CHARACTERS = 2000;
 
-function storableError(error: string): string {
+function storableError(runner: StatementRunner, error: string): string {
   // PostgreSQL text cannot hold NUL.
-  const text = redactSecrets(error).replaceAll('\u0000', '\ufffd');
+  const text = storableText(runner, redactSecrets(error).replaceAll('\u0000', '\ufffd'));
   if (text.length <= MAX_ERROR_CHARACTERS) return text;
   return `${text.slice(0, MAX_ERROR_CHARACTERS)} [${String(text.length - MAX_ERROR_CHARACTERS)} more characters cut]`;
 }
@@ -166,7 +167,9 @@ export async function rescheduleDeliveries(
     reschedules.map((reschedule) => reschedule.id),
     reschedules.map((reschedule) => reschedule.attempt),
     reschedules.map((reschedule) => reschedule.delayMs),
-    reschedules.map((reschedule) => runner.cipher.seal(storableError(reschedule.error), reschedule.id)),
+    reschedules.map((reschedule) =>
+      runner.cipher.seal(storableError(runner, reschedule.error), reschedule.id),
+    ),
   ]);
   return rows.length;
 }
@@ -209,7 +212,7 @@ export async function poisonDeliveries(
   const rows = await runner.run<{ subject_id: string }>(POISON_DELIVERIES, [
     poisonings.map((poisoning) => poisoning.id),
     poisonings.map((poisoning) => poisoning.attempt),
-    poisonings.map((poisoning) => runner.cipher.seal(storableError(poisoning.error), poisoning.id)),
+    poisonings.map((poisoning) => runner.cipher.seal(storableError(runner, poisoning.error), poisoning.id)),
     poisonings.map((poisoning) => poisoning.code),
     poisonings.map((poisoning) => poisoning.incidentId),
   ]);

@@ -11,6 +11,7 @@ import { newId } from '../../../base/new-id.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { RowParameters } from '../driver/row-parameters.ts';
+import { storableText } from '../driver/storable-text.ts';
 import { guardKey } from '../instances/writes.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import type { Attempt } from './receipts.ts';
@@ -151,9 +152,24 @@ export async function endAttempts(
   ends: readonly { readonly next: TaskChange | 'done' | null; readonly attempt: Attempt | null }[],
 ): Promise<ReadonlySet<string>> {
   const changes = ends.flatMap(({ next, attempt }) =>
-    next === null || next === 'done' ? [] : { endedAt: attempt?.endedAt, ...next },
+    next === null || next === 'done'
+      ? []
+      : {
+          endedAt: attempt?.endedAt,
+          ...next,
+          message: storableText(runner, next.message),
+          details: storableText(runner, next.details),
+        },
   );
-  const kept = ends.flatMap(({ attempt }) => attempt ?? []);
+  const kept = ends.flatMap(({ attempt }) =>
+    attempt === null
+      ? []
+      : {
+          ...attempt,
+          error: storableText(runner, attempt.error),
+          errorCode: storableText(runner, attempt.errorCode),
+        },
+  );
   const attempts = ATTEMPTS.values('many', kept, runner.cipher);
   const rows = await (changes.length === 0
     ? runner.run<{ id: string }>(INSERT_ATTEMPTS, attempts)
