@@ -19,6 +19,8 @@ export class Shape {
   readonly #types: ReadonlySet<unknown>;
   readonly #properties = new Map<string, Shape>();
   #items: Shape | undefined;
+  /** All shapes of the root schema, by their first schema. The shapes below this one share the map. */
+  #known = new Map<Schema | undefined, Shape[]>();
 
   /** @param names their order, where that of an object's keys will not do: it puts numbers first */
   constructor(root: unknown, schemas: readonly unknown[] = [root], names?: readonly string[]) {
@@ -44,7 +46,7 @@ export class Shape {
   }
 
   get items(): Shape {
-    return (this.#items ??= new Shape(this.#root, this.#under('items')));
+    return (this.#items ??= this.#shapeOf(this.#under('items')));
   }
 
   property(name: string): Shape {
@@ -53,7 +55,21 @@ export class Shape {
       this.#under('properties')
         .filter(isSchema)
         .map((each) => each[name]);
-    return getOrAdd(this.#properties, name, () => new Shape(this.#root, schemas()));
+    return getOrAdd(this.#properties, name, () => this.#shapeOf(schemas()));
+  }
+
+  /** Equal schemas share one shape. A recursive schema would otherwise keep one for each path that a sender chooses. */
+  #shapeOf(schemas: readonly unknown[]): Shape {
+    const shape = new Shape(this.#root, schemas);
+    const parts = [...shape.#parts];
+    const similar = getOrAdd(this.#known, parts[0], () => []);
+    const equal = similar.find(
+      (other) => other.#parts.size === parts.length && parts.every((part) => other.#parts.has(part)),
+    );
+    if (equal !== undefined) return equal;
+    shape.#known = this.#known;
+    similar.push(shape);
+    return shape;
   }
 
   #under(keyword: string): unknown[] {

@@ -199,7 +199,7 @@ export async function readOperation(
   id: string,
 ): Promise<OperationRow | null> {
   const builder = operationsInScope(database, scope).where('id', id);
-  const [row] = open(database.cipher, await runComposed<OperationRow>(database, 'read_operation', builder));
+  const [row] = open(database.cipher, await runComposed<OperationRow>(database, builder));
   return row ?? null;
 }
 

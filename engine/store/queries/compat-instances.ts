@@ -70,13 +70,13 @@ export function listLiveInstances(
   for (const { by, direction } of page.orders) builder.orderBy(LIVE_INSTANCE_ORDERS[by], direction);
   // Ids are drawn in time order; and a page needs an order that is one.
   if (!page.orders.some(({ by }) => by === 'instanceId')) builder.orderBy('instance.id');
-  return runComposed<LiveInstance>(database, 'list_live_instances', builder);
+  return runComposed<LiveInstance>(database, builder);
 }
 
 /** COUNT_LIVE_INSTANCES. Uses the indexes of the list. */
 export async function countLiveInstances(database: Database, filter: LiveInstanceFilter): Promise<number> {
   const builder = live(database, filter).count({ count: '*' });
-  const [row] = await runComposed<{ count: number }>(database, 'count_live_instances', builder);
+  const [row] = await runComposed<{ count: number }>(database, builder);
   return row?.count ?? 0;
 }
 

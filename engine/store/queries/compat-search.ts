@@ -197,7 +197,7 @@ function tableOf<Row>(
       for (const { column, isDescending } of keys)
         builder.orderByRaw(`${shown(column)} ${isDescending ? 'DESC NULLS LAST' : 'ASC'}`);
       if (search.after !== undefined) builder.whereRaw(...afterSql(keys, search.after));
-      const rows = await runComposed<Row>(database, name, builder.offset(offset).limit(limit));
+      const rows = await runComposed<Row>(database, builder.offset(offset).limit(limit));
       return open?.(database.cipher, rows) ?? rows;
     },
     count: async (database, search, limit) => {
@@ -206,7 +206,7 @@ function tableOf<Row>(
       const builder = knex
         .from((limit === null ? rows : rows.limit(limit)).as('found'))
         .count({ count: '*' });
-      return (await runComposed<{ count: number }>(database, `${name}_count`, builder))[0]?.count ?? 0;
+      return (await runComposed<{ count: number }>(database, builder))[0]?.count ?? 0;
     },
   };
 }

@@ -90,14 +90,14 @@ export async function listCompatTasks(
   }
   // Ids are drawn in time order; and a page needs an order that is one.
   if (!page.orders.some(({ by }) => by === 'id')) builder.orderBy('id');
-  const rows = await runComposed<CompatTask>(database, 'list_compat_tasks', builder);
+  const rows = await runComposed<CompatTask>(database, builder);
   return opening<CompatTask>((task) => task.id, ['lastError'])(database.cipher, rows);
 }
 
 /** COUNT_COMPAT_TASKS. Uses the indexes of the list. */
 export async function countCompatTasks(database: Database, filter: CompatTaskFilter): Promise<number> {
   const builder = tasks(database, filter).count({ count: '*' });
-  const [row] = await runComposed<{ count: number }>(database, 'count_compat_tasks', builder);
+  const [row] = await runComposed<{ count: number }>(database, builder);
   return row?.count ?? 0;
 }
 
@@ -107,7 +107,7 @@ export async function listCompatTopics(
   filter: CompatTaskFilter,
 ): Promise<readonly string[]> {
   const builder = tasks(database, filter).distinct('channel').orderBy('channel');
-  const rows = await runComposed<{ channel: string }>(database, 'list_compat_topics', builder);
+  const rows = await runComposed<{ channel: string }>(database, builder);
   return rows.map(({ channel }) => channel);
 }
 

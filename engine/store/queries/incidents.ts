@@ -116,11 +116,7 @@ export async function summarizeOpenIncidents(
     .groupBy(columns)
     .orderBy([{ column: 'count', order: 'desc' }, ...columns])
     .limit(MAX_GROUPS + 1);
-  const rows = await runComposed<IncidentGroup & Pick<IncidentSummary, 'incidentCount'>>(
-    database,
-    'summarize_incidents',
-    builder,
-  );
+  const rows = await runComposed<IncidentGroup & Pick<IncidentSummary, 'incidentCount'>>(database, builder);
   return {
     groups: rows
       .slice(0, MAX_GROUPS)

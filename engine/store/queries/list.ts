@@ -1,11 +1,11 @@
 /**
- * Filtered lists for operators: composed with knex, run as named statements like every other.
+ * Filtered lists for operators: their statements are composed with knex.
  *
  * O1 A page is `limit` rows after the cursor in the list's order; the cursor names the last row seen, so
  *    rows that come or go between pages never shift the others.
- * O2 The statement's name says which filters it has: the same name is always the same text.
+ * O2 A composed statement has no name, so PostgreSQL does not keep it. Callers choose the filters, and each combination
+ *    that stayed prepared would take about 170 kB on each connection.
  */
-import { createHash } from 'node:crypto';
 import type { Knex } from 'knex';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -38,7 +38,7 @@ export async function readPage<Row>(
   query: ListQuery<Row>,
   keyOf: (row: Row) => readonly string[],
 ): Promise<Page<Row>> {
-  const found = await runComposed<Row>(database, query.list, query.builder.limit(query.page.limit + 1));
+  const found = await runComposed<Row>(database, query.builder.limit(query.page.limit + 1));
   const rows = found.slice(0, query.page.limit);
   query.open?.(database.cipher, rows);
   const last = rows.at(-1);
@@ -89,15 +89,12 @@ export function whereEqual<Field extends string>(
   }
 }
 
-/** `name` is what the statement's name begins with (O2). */
 export async function runComposed<Row>(
   database: StatementRunner,
-  name: string,
   builder: Knex.QueryBuilder,
 ): Promise<readonly Row[]> {
   const { sql, bindings } = builder.toSQL().toNative();
-  const digest = createHash('sha256').update(sql).digest('hex').slice(0, 16);
-  return database.run<Row>({ name: `${name}_${digest}`, text: sql }, bindings);
+  return database.run<Row>({ name: '', text: sql }, bindings);
 }
 
 export function encodeCursor(list: string, key: readonly string[]): string {

@@ -45,7 +45,7 @@ export async function isRowInScope(
   scope: Scope,
 ): Promise<boolean> {
   const builder = rowsInScope(database, table, scope).select('id').where('id', id);
-  return (await runComposed(database, 'is_row_in_scope', builder)).length > 0;
+  return (await runComposed(database, builder)).length > 0;
 }
 
 /**

@@ -126,11 +126,7 @@ function listKeyedIds(
 ): Promise<readonly { id: string }[]> {
   const { knex } = database;
   const keyed = knex.from(knex.raw(`(${IDS_BY_KEY} OFFSET 0) AS keyed`, [key, key])).distinct('id');
-  return runComposed(
-    database,
-    'list_keyed_ids',
-    keyed.where('id', '<', before).orderBy('id', 'desc').limit(limit),
-  );
+  return runComposed(database, keyed.where('id', '<', before).orderBy('id', 'desc').limit(limit));
 }
 
 /** LIST_INDEXED_INSTANCES, newest first. Uses the primary key. */
@@ -150,7 +146,7 @@ export async function listIndexedInstances(
   const builder = candidatesIn(database, filter).whereRaw('id = ANY (?::uuid[])', [ids]);
   const last = ids[limit - 1];
   return {
-    rows: await runComposed<Candidate>(database, 'list_indexed_instances', builder),
+    rows: await runComposed<Candidate>(database, builder),
     nextCursor: last === undefined ? null : cursorAfter(last),
   };
 }
@@ -187,7 +183,7 @@ export async function listScannedInstances(
     .where('id', '>=', from)
     .limit(limit);
   if (deploymentIds !== null) builder.whereRaw('deployment_id = ANY (?::text[])', [[...deploymentIds]]);
-  const rows = await runComposed<Candidate>(database, 'list_scanned_instances', builder);
+  const rows = await runComposed<Candidate>(database, builder);
   const last = rows[limit - 1];
   if (last !== undefined) return { rows, nextCursor: cursorAfter(last.instanceId) };
   return end === undefined

@@ -31,7 +31,7 @@ async function countBy<Row extends object>(
     .from(rows.limit(MAX_COUNTED_ROWS).as('counted'))
     .select(knex.raw(`${keys}, ${columns}, count(*) AS "rowCount"`))
     .groupByRaw(keys);
-  const groups = await runComposed<Row & { rowCount: number }>(database, name, builder);
+  const groups = await runComposed<Row & { rowCount: number }>(database, builder);
   const sorted = groups.toSorted((one, other) => (JSON.stringify(one) < JSON.stringify(other) ? -1 : 1));
   return {
     rows: sorted.map(({ rowCount: _, ...row }) => row as Row),
@@ -211,8 +211,7 @@ export interface Throughput {
 
 export async function readClock(database: Database): Promise<Date> {
   const { knex } = database;
-  return onlyRow(await runComposed<{ now: Date }>(database, 'read_clock', knex.select(knex.raw('now()'))))
-    .now;
+  return onlyRow(await runComposed<{ now: Date }>(database, knex.select(knex.raw('now()')))).now;
 }
 
 /** An id is drawn by a replica's clock, which may be behind the database's. */

@@ -52,11 +52,7 @@ export async function sampleInstances(
     .select('id', { deploymentId: 'deployment_id' }, knex.raw('count(*) OVER () AS total'))
     .orderByRaw('uuid_hash(id)')
     .limit(size);
-  const instances = await runComposed<Sample['instances'][number] & { total: number }>(
-    database,
-    'sample_instances',
-    builder,
-  );
+  const instances = await runComposed<Sample['instances'][number] & { total: number }>(database, builder);
   const instanceCount = instances[0]?.total ?? 0;
   return { instances, instanceCount, isCut: instanceCount >= MAX_COUNTED_ROWS };
 }

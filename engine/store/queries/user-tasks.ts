@@ -185,9 +185,7 @@ export async function countUserTasks(
 ): Promise<number> {
   const found = matching(database, access, filter).select('id');
   const builder = database.knex.from((limit === null ? found : found.limit(limit)).as('found')).count();
-  const [row] = await planned(database, (runner) =>
-    runComposed<{ count: number }>(runner, 'count_user_tasks', builder),
-  );
+  const [row] = await planned(database, (runner) => runComposed<{ count: number }>(runner, builder));
   return row?.count ?? 0;
 }
 

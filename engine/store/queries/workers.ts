@@ -131,6 +131,6 @@ export async function readWorker(database: Database, id: string): Promise<Worker
   const builder = database.knex.fromRaw(
     database.knex.raw(`(${REGISTERED} WHERE w.id = ?::uuid) AS worker`, [id]),
   );
-  const [row] = await runComposed<WorkerSummary>(database, 'read_worker', builder);
+  const [row] = await runComposed<WorkerSummary>(database, builder);
   return row ?? null;
 }
