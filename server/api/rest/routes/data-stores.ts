@@ -5,7 +5,7 @@ import { encodeValue, parseWithValues } from '../../../../definitions/data/value
 import type { Value } from '../../../../definitions/data/values/value.ts';
 import { MAX_ALIAS_LENGTH } from '../../../../engine/core/data/aliases.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
-import type { Scope } from '../../../../engine/ports/scope.ts';
+import { type Scope, theOnly } from '../../../../engine/ports/scope.ts';
 import type { RecordName } from '../../../../engine/store/instances/data-records.ts';
 import {
   listDataRecords,
@@ -26,7 +26,7 @@ import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts
 const RECORD_PATH = '/admin/data-stores/{store}/records/{key}';
 
 const tenantParameter = {
-  tenant: q.requiredText('Whose store it is: the tenant of the packages.'),
+  tenant: q.text('Whose store it is: the tenant of the packages. A caller with one tenant can leave it out.'),
 };
 const storeParams = { store: nameOf('a data store', MAX_ALIAS_LENGTH) };
 const recordParams = { ...storeParams, key: nameOf('the key of a record', MAX_ALIAS_LENGTH) };
@@ -58,8 +58,8 @@ export const dataStoreRoutes: readonly RestRoute[] = [
       'SUTRA.TENANT.NOT_FOUND',
       'SUTRA.RECORD.IN_OWN_TABLE',
     ],
-    handle: async ({ params: { store }, query: { tenant, limit, cursor }, scope }, services) => {
-      requireOwnStore(services, scope, tenant, store);
+    handle: async ({ params: { store }, query: { tenant: given, limit, cursor }, scope }, services) => {
+      const tenant = tenantOfStore(services, scope, given, store);
       const page = await listDataRecords(services.database, { tenant, store }, { limit, cursor });
       return jsonAnswer(200, { records: page.rows, nextCursor: page.nextCursor });
     },
@@ -83,8 +83,8 @@ export const dataStoreRoutes: readonly RestRoute[] = [
       'SUTRA.RECORD.IN_OWN_TABLE',
     ],
     handle: async ({ params, query, scope, caller }, services) => {
-      requireOwnStore(services, scope, query.tenant, params.store);
-      const name = { ...query, ...params };
+      const tenant = tenantOfStore(services, scope, query.tenant, params.store);
+      const name = { tenant, ...params };
       const record = await readDataRecord(services.database, name);
       if (record === null) throw recordNotFound(name);
       const sensitive = sensitiveDataOfModule(services, caller.scope('admin'), name.tenant, null);
@@ -107,9 +107,9 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('As it is now.', 'DataRecord') },
     codes: ['SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND', 'SUTRA.RECORD.IN_OWN_TABLE'],
     handle: async ({ params, query, body, scope }, services) => {
-      requireOwnStore(services, scope, query.tenant, params.store);
+      const tenant = tenantOfStore(services, scope, query.tenant, params.store);
       return recordAnswer(
-        await putDataRecord(services.database, { ...query, ...params }, encodeValue(body.value)),
+        await putDataRecord(services.database, { tenant, ...params }, encodeValue(body.value)),
       );
     },
   }),
@@ -132,8 +132,8 @@ export const dataStoreRoutes: readonly RestRoute[] = [
       'SUTRA.RECORD.IN_OWN_TABLE',
     ],
     handle: async ({ params, query, scope }, services) => {
-      requireOwnStore(services, scope, query.tenant, params.store);
-      const name = { ...query, ...params };
+      const tenant = tenantOfStore(services, scope, query.tenant, params.store);
+      const name = { tenant, ...params };
       if (!(await removeDataRecord(services.database, name))) throw recordNotFound(name);
       return jsonAnswer(200, name);
     },
@@ -141,10 +141,16 @@ export const dataStoreRoutes: readonly RestRoute[] = [
 ];
 
 /** A store of `datastores.yaml` has no records in the engine's table, and a write there would reach no process. */
-function requireOwnStore({ deployments }: Services, scope: Scope, tenant: string, store: string): void {
+function tenantOfStore({ deployments }: Services, scope: Scope, given: string | null, store: string): string {
+  const tenant = given ?? theOnly(scope, 'tenant');
+  if (tenant === null)
+    throw new EngineError('SUTRA.HTTP.QUERY_INVALID', 'query parameter "tenant" is missing', {
+      attributes: { parameter: 'tenant' },
+    });
   requireWholeTenant(scope, tenant);
   const models = deployments.live().flatMap(({ model }) => (model.identity.tenant === tenant ? model : []));
-  if (!models.some(({ stores }) => stores?.some(({ name, isUsed }) => name === store && isUsed))) return;
+  if (!models.some(({ stores }) => stores?.some(({ name, isUsed }) => name === store && isUsed)))
+    return tenant;
   throw new EngineError(
     'SUTRA.RECORD.IN_OWN_TABLE',
     `a package keeps the data store ${store} in its table data_store: use SQL`,
