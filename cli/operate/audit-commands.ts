@@ -1,6 +1,7 @@
 /** `sutra audit verify` and `sutra audit export`. */
 import { once } from 'node:events';
 import type { Command } from 'commander';
+import * as lists from '../../base/operate/list-filters.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { numberOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import {
@@ -11,7 +12,7 @@ import {
   runAgainstEngine,
   type OperateOptions,
 } from './command.ts';
-import { addFilters, auditFilters, queryOf } from './filters.ts';
+import { addFilters, queryOf, filtersOf } from './filters.ts';
 import { auditList, readPages } from './pages.ts';
 
 type Options = OperateOptions & Readonly<Record<string, unknown>> & { readonly anchor?: string };
@@ -41,14 +42,14 @@ export function auditCommands(): readonly Command[] {
       .description('Find changed, inserted and missing entries. Exit code 1 if there is one.')
       .option('--anchor <anchor>', 'what an earlier check printed: it must still be in the chain')
       .action(running(verify)),
-    addFilters(operateCommand('audit export').name('export'), auditFilters)
+    addFilters(operateCommand('audit export').name('export'), filtersOf(lists.auditEntries))
       .description('Print the entries as JSON lines, oldest first.')
       .action(running(exportEntries)),
   ];
 }
 
 async function exportEntries(client: EngineClient, options: Options): Promise<void> {
-  const query = { ...queryOf(auditFilters, options), order: 'oldest' };
+  const query = { ...queryOf(filtersOf(lists.auditEntries), options), order: 'oldest' };
   for await (const rows of readPages(client, auditList, query)) {
     const lines = rows.map((row) => `${JSON.stringify(row)}\n`).join('');
     if (!process.stdout.write(lines)) await once(process.stdout, 'drain');

@@ -1,5 +1,6 @@
 /** Retrying, requeueing, replaying, cancelling and discarding: of what is named by its ids, or of all that a filter finds. */
 import { Argument, InvalidArgumentError, type Command } from 'commander';
+import * as lists from '../../base/operate/list-filters.ts';
 import {
   deadLetterColumns,
   deliveryColumns,
@@ -11,13 +12,10 @@ import {
 import { count, operateCommand, uuids } from './command.ts';
 import {
   addFilters,
-  deadLetterFilters,
   failedInstanceFilters,
-  messageFilters,
   OPEN_STATUSES,
   openInstanceFilters,
-  poisonedDeliveryFilters,
-  terminalTaskFilters,
+  filtersOf,
 } from './filters.ts';
 import { deadLetterList, deliveryList, instanceList, messageList, taskList } from './pages.ts';
 import {
@@ -70,7 +68,7 @@ const retryTask: ChangeCommand = {
     state: { state: 'failed' },
     // Its effect may have happened, and a filter that was meant for an outage would repeat it.
     isMeant: (task, options) => effectOf(task) !== 'once' || options['includeOnce'] === true,
-    filters: terminalTaskFilters,
+    filters: filtersOf(lists.tasks, 'state', 'locked'),
     columns: taskColumns,
   },
 };
@@ -83,14 +81,14 @@ const requeueDelivery: ChangeCommand = {
   found: {
     route: deliveryList,
     state: { state: 'poisoned' },
-    filters: poisonedDeliveryFilters,
+    filters: filtersOf(lists.deliveries, 'state'),
     columns: deliveryColumns,
   },
 };
 const foundDeadLetters: ChangeCommand['found'] = {
   route: deadLetterList,
   state: {},
-  filters: deadLetterFilters,
+  filters: filtersOf(lists.deadLetters),
   columns: deadLetterColumns,
 };
 const replay: ChangeCommand = {
@@ -115,7 +113,12 @@ const discardMessage: ChangeCommand = {
   noun: 'message',
   idField: 'messageId',
   send: (client, id) => client.delete(`/admin/buffered-messages/${id}`),
-  found: { route: messageList, state: {}, filters: messageFilters, columns: messageColumns },
+  found: {
+    route: messageList,
+    state: {},
+    filters: filtersOf(lists.bufferedMessages),
+    columns: messageColumns,
+  },
 };
 const cancel: ChangeCommand = {
   name: 'instance cancel',

@@ -1,5 +1,6 @@
 /** The verb `list` of each noun, and `sutra audit`: what there is, as a table or as JSON. */
 import { Option, type Command } from 'commander';
+import * as lists from '../../base/operate/list-filters.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { numberOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import { auditCommands } from './audit-commands.ts';
@@ -32,25 +33,7 @@ import {
   terminalWidth,
   type OperateOptions,
 } from './command.ts';
-import {
-  addFilters,
-  auditFilters,
-  contractFilters,
-  deadLetterFilters,
-  deliveryFilters,
-  incidentFilters,
-  instanceFilters,
-  messageFilters,
-  operationFilters,
-  queryOf,
-  runFilters,
-  scheduleFilters,
-  releaseFilters,
-  taskFilters,
-  workerFilters,
-  userTaskFilters,
-  type Filter,
-} from './filters.ts';
+import { addFilters, instanceFilters, queryOf, userTaskFilters, type Filter, filtersOf } from './filters.ts';
 import {
   auditList,
   deadLetterList,
@@ -90,7 +73,7 @@ const principals: ListCommand = {
   columns: principalColumns,
 };
 
-const lists: readonly ListCommand[] = [
+const commands: readonly ListCommand[] = [
   {
     name: 'instance list',
     description: 'List process instances, newest first.',
@@ -102,14 +85,14 @@ const lists: readonly ListCommand[] = [
     name: 'operation list',
     description: 'List operations on sets of instances, newest first.',
     route: { path: '/sutra/operations', field: 'operations' },
-    filters: operationFilters,
+    filters: filtersOf(lists.operations),
     columns: operationColumns,
   },
   {
     name: 'task list',
     description: 'List external tasks, oldest first.',
     route: taskList,
-    filters: taskFilters,
+    filters: filtersOf(lists.tasks),
     columns: taskColumns,
   },
   {
@@ -123,7 +106,7 @@ const lists: readonly ListCommand[] = [
     name: 'incident list',
     description: 'List what waits for a person, oldest first.',
     route: incidentList,
-    filters: incidentFilters,
+    filters: filtersOf(lists.incidents),
     columns: incidentColumns,
     summary: { route: incidentSummary, columns: incidentGroupColumns },
     hint: [
@@ -138,42 +121,42 @@ const lists: readonly ListCommand[] = [
     name: 'delivery list',
     description: 'List deliveries that have not left, oldest first.',
     route: deliveryList,
-    filters: deliveryFilters,
+    filters: filtersOf(lists.deliveries),
     columns: deliveryColumns,
   },
   {
     name: 'dead-letter list',
     description: 'List what could not be processed at all, oldest first.',
     route: deadLetterList,
-    filters: deadLetterFilters,
+    filters: filtersOf(lists.deadLetters),
     columns: deadLetterColumns,
   },
   {
     name: 'message list',
     description: 'List buffered messages, oldest first.',
     route: messageList,
-    filters: messageFilters,
+    filters: filtersOf(lists.bufferedMessages),
     columns: messageColumns,
   },
   {
     name: 'run list',
     description: 'List runs, newest first.',
     route: { path: '/sutra/runs', field: 'runs' },
-    filters: runFilters,
+    filters: filtersOf(lists.runs),
     columns: runColumns,
   },
   {
     name: 'schedule list',
     description: 'List schedules, with their next time and the outcome of their last one.',
     route: { path: '/sutra/schedules', field: 'schedules' },
-    filters: scheduleFilters,
+    filters: filtersOf(lists.schedules),
     columns: scheduleColumns,
   },
   {
     name: 'contract list',
     description: 'List the contracts that are published or deployed.',
     route: { path: '/sutra/contracts', field: 'contracts' },
-    filters: contractFilters,
+    filters: filtersOf(lists.contracts),
     columns: contractColumns,
   },
   principals,
@@ -181,7 +164,7 @@ const lists: readonly ListCommand[] = [
     name: 'audit',
     description: 'List who changed what, newest first.',
     route: auditList,
-    filters: auditFilters,
+    filters: filtersOf(lists.auditEntries),
     columns: auditColumns,
     verbs: auditCommands,
   },
@@ -189,14 +172,14 @@ const lists: readonly ListCommand[] = [
     name: 'release list',
     description: 'List the releases of workers, newest first.',
     route: releaseList,
-    filters: releaseFilters,
+    filters: filtersOf(lists.releases),
     columns: releaseColumns,
   },
   {
     name: 'worker list',
     description: 'List registered workers, and the others that have fetched within a minute.',
     route: workerList,
-    filters: workerFilters,
+    filters: filtersOf(lists.workers),
     columns: workerColumns,
   },
 ];
@@ -211,7 +194,7 @@ interface ListOptions extends OperateOptions, Readonly<Record<string, unknown>> 
 }
 
 export function listCommands(): readonly Command[] {
-  return lists.map((list) => {
+  return commands.map((list) => {
     const command = addFilters(operateCommand(list.name).description(list.description), list.filters)
       .option('--limit <number>', 'so many rows at most', count, DEFAULT_LIMIT)
       .addOption(new Option('--all', 'all rows, however many').conflicts('limit'))

@@ -1,10 +1,11 @@
 /** `sutra release admit|withdraw` and `sutra worker revoke`. */
 import type { Command } from 'commander';
+import * as lists from '../../base/operate/list-filters.ts';
 import { shown } from '../client/row.ts';
 import { changeCommand } from './change-commands.ts';
 import { workerColumns } from './columns.ts';
 import { operateCommand, print, printJson, runAgainstEngine, type OperateOptions } from './command.ts';
-import { activeWorkerFilters } from './filters.ts';
+import { filtersOf } from './filters.ts';
 import { workerList } from './pages.ts';
 
 interface AdmitOptions extends OperateOptions {
@@ -33,7 +34,7 @@ export function releaseCommands(): readonly Command[] {
       found: {
         route: workerList,
         state: { kind: 'registered', status: 'active' },
-        filters: activeWorkerFilters,
+        filters: filtersOf(lists.workers, 'kind', 'status', 'present'),
         columns: workerColumns,
       },
     }),

@@ -1,10 +1,12 @@
 /** Tables, and the API's paged lists as tables. */
 import type { ComponentChildren } from 'preact';
+import type { ListFilters } from '../../base/operate/list-filters.ts';
 import { withQuery, type Query } from '../api/client.ts';
 import type { Page } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
 import { linkWith, query } from '../shell/location.ts';
 import { Empty } from './layout.tsx';
+import { FilterBar, filterInAddress } from './list-filters.tsx';
 import { Loaded } from './loaded.tsx';
 
 /** `number` and `actions` are aligned to the right. An `actions` column has no visible title. */
@@ -50,10 +52,25 @@ export function Table<Row extends object>(props: TableProps<Row> & { rows: reado
   );
 }
 
-/** `field` is the list in the response. The cursor is in the address. */
-export function PagedTable<Row extends object>(
-  props: TableProps<Row> & { url: string; field: string; filter?: Query },
-) {
+/** `field` is the list in the response. */
+type PagedProps<Row> = TableProps<Row> & { url: string; field: string; filter?: Query };
+
+/** A paged table with a field for each filter of its list, apart from those that the page sets itself in `filter`. */
+export function FilteredTable<Row extends object>({
+  list,
+  filter = {},
+  ...props
+}: PagedProps<Row> & { list: ListFilters }) {
+  return (
+    <>
+      <FilterBar list={list} except={Object.keys(filter)} />
+      <PagedTable {...props} filter={{ ...filterInAddress(list), ...filter }} />
+    </>
+  );
+}
+
+/** The cursor is in the address. */
+export function PagedTable<Row extends object>(props: PagedProps<Row>) {
   const { cursor } = query();
   const page = useApi<Page<string, Row>>(withQuery(props.url, { ...props.filter, cursor }));
   return (

@@ -1,8 +1,10 @@
+import * as lists from '../../base/operate/list-filters.ts';
 /** Who asked for which change, and how it ended. */
 import type { Variables } from '../api/responses.ts';
 import { Field, Filters } from '../components/fields.tsx';
 import { formatInstant } from '../components/format.ts';
 import { Card, Page } from '../components/layout.tsx';
+import { filterInAddress, MoreFilters } from '../components/list-filters.tsx';
 import { PagedTable } from '../components/table.tsx';
 import { Status, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
@@ -35,11 +37,12 @@ export function Audit() {
         <Filters>
           <Field key={`actor ${actor ?? ''}`} label="Actor" name="actor" initial={actor} />
           <Field key={`target ${target ?? ''}`} label="Target contains" name="target" initial={target} />
+          <MoreFilters list={lists.auditEntries} except={['actor', 'target']} />
         </Filters>
         <PagedTable<AuditEntry>
           url="/admin/audit"
           field="entries"
-          filter={{ actor, target }}
+          filter={filterInAddress(lists.auditEntries)}
           empty="No entry matches."
           columns={[
             [

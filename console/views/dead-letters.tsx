@@ -1,3 +1,4 @@
+import * as lists from '../../base/operate/list-filters.ts';
 /** Inputs that the engine refused permanently: look at one, correct it, and replay or discard it. */
 import { path, post, request } from '../api/client.ts';
 import { formatJson, hasWithheldPart } from '../api/json.ts';
@@ -7,7 +8,7 @@ import { Action } from '../components/action.tsx';
 import { jsonOf, TextArea, type FormValues } from '../components/fields.tsx';
 import { Card, Facts, Notice, Page } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
-import { PagedTable } from '../components/table.tsx';
+import { FilteredTable } from '../components/table.tsx';
 import { Body, ownerOf, Time, TwoLines } from '../components/values.tsx';
 import { navigate } from '../shell/location.ts';
 
@@ -27,8 +28,9 @@ export function DeadLetters() {
       summary="Messages, signals and timers that the engine refused, kept so that you can replay them."
     >
       <Card>
-        <PagedTable<DeadLetter>
+        <FilteredTable<DeadLetter>
           url="/admin/dead-letters"
+          list={lists.deadLetters}
           field="deadLetters"
           empty="No dead letters."
           columns={[

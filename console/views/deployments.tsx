@@ -1,3 +1,4 @@
+import * as lists from '../../base/operate/list-filters.ts';
 /** Deployed packages: their processes, channels and findings. */
 import { path, request, withQuery } from '../api/client.ts';
 import type { Deployment, DeploymentDetail, Finding } from '../api/responses.ts';
@@ -7,7 +8,7 @@ import { Action } from '../components/action.tsx';
 import { formatCount } from '../components/format.ts';
 import { Card, Facts, Notice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
-import { PagedTable, Table } from '../components/table.tsx';
+import { Table, FilteredTable } from '../components/table.tsx';
 import { ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
 
@@ -22,8 +23,9 @@ export function Deployments() {
   return (
     <Page title="Deployments" actions={<Tabs name="state" label="State" tabs={STATES} />}>
       <Card>
-        <PagedTable<Deployment>
+        <FilteredTable<Deployment>
           url="/sutra/deployments"
+          list={lists.deployments}
           field="deployments"
           filter={{ state: query()['state'] }}
           empty={

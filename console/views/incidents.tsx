@@ -1,3 +1,4 @@
+import * as lists from '../../base/operate/list-filters.ts';
 /** Open incidents: grouped by cause, and one by one. */
 import { path, withQuery } from '../api/client.ts';
 import type {
@@ -11,7 +12,7 @@ import { useApi } from '../api/use-api.ts';
 import { plural } from '../components/format.ts';
 import { Card, CutNotice, Empty, Page } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
-import { PagedTable, Table } from '../components/table.tsx';
+import { Table, FilteredTable } from '../components/table.tsx';
 import { Count, ElementName, ownerOf, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
 import { RetryAll } from './retry-all.tsx';
@@ -50,8 +51,9 @@ export function Incidents() {
         <Loaded of={summary}>{({ groups }) => <CauseTable groups={groups} processes={processes} />}</Loaded>
       </Card>
       <Card title="Oldest first">
-        <PagedTable<Incident>
+        <FilteredTable<Incident>
           url="/sutra/incidents"
+          list={lists.incidents}
           field="incidents"
           filter={filter}
           empty="No open incident."

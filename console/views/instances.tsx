@@ -1,5 +1,6 @@
 /** Searching for instances. */
 import { useEffect } from 'preact/hooks';
+import * as lists from '../../base/operate/list-filters.ts';
 import { get, path, type Query } from '../api/client.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
 import type { Instance, ProcessList } from '../api/responses.ts';
@@ -7,6 +8,7 @@ import { useApi } from '../api/use-api.ts';
 import { Field, Filters, Select } from '../components/fields.tsx';
 import { formatDuration, shortId } from '../components/format.ts';
 import { Card, Page } from '../components/layout.tsx';
+import { filterInAddress, instantOf, MoreFilters } from '../components/list-filters.tsx';
 import { SearchableTable, SearchFields } from '../components/searched-table.tsx';
 import { InstanceLink, ownerOf, ProcessName, Status, Time, TwoLines } from '../components/values.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
@@ -19,6 +21,16 @@ export const STATUSES = [
   ['completed', 'Completed'],
   ['terminated', 'Terminated'],
 ] as const;
+
+const OWN_FILTERS = [
+  'value',
+  'variable',
+  'status',
+  'processId',
+  'elementId',
+  'createdAfter',
+  'createdBefore',
+];
 
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
@@ -67,6 +79,7 @@ export function Instances() {
             initial={from}
           />
           <Field key={`to ${to ?? ''}`} label="Started before" name="to" type="datetime-local" initial={to} />
+          <MoreFilters list={lists.instances} except={OWN_FILTERS} />
         </Filters>
         <InstanceTable filter={filter} />
       </Card>
@@ -74,10 +87,8 @@ export function Instances() {
   );
 }
 
-function filterOf(address: ReturnType<typeof query>): Query {
-  const { key, value, variable, status, processId, elementId, deploymentId, from, to } = address;
-  const created = { createdAfter: instantOf(from), createdBefore: instantOf(to) };
-  return { key, value, variable, status, processId, elementId, deploymentId, ...created };
+function filterOf({ from, to }: ReturnType<typeof query>): Query {
+  return { ...filterInAddress(lists.instances), createdAfter: instantOf(from), createdBefore: instantOf(to) };
 }
 
 /** A UUID that is no instance's id may still be a key or a value. */
@@ -85,12 +96,6 @@ async function openIfId({ value: text = '', variable }: ReturnType<typeof query>
   if (variable !== undefined || !UUID.test(text)) return;
   const instance = await get(path`/sutra/instances/${text}`).catch(() => null);
   if (instance !== null && query()['value'] === text) navigate(path`/console/instances/${text}`, true);
-}
-
-/** The engine refuses a string that is no time, and says why. */
-function instantOf(localTime: string | undefined): string | undefined {
-  const ms = Date.parse(localTime ?? '');
-  return Number.isNaN(ms) ? localTime : new Date(ms).toISOString();
 }
 
 export function durationOf({ createdAt, endedAt }: Instance): string {

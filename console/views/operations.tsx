@@ -1,3 +1,4 @@
+import * as lists from '../../base/operate/list-filters.ts';
 /** Operations on sets of instances: the list, and one with its progress, its failures and its controls. */
 import { path, post } from '../api/client.ts';
 import { useCan } from '../api/session.ts';
@@ -6,7 +7,7 @@ import { Action, CommandForm } from '../components/action.tsx';
 import { formatCount, plural, shortId } from '../components/format.ts';
 import { Card, Facts, Notice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
-import { PagedTable, Table } from '../components/table.tsx';
+import { PagedTable, Table, FilteredTable } from '../components/table.tsx';
 import { Count, InstanceLink, Status, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
 
@@ -64,8 +65,9 @@ export function Operations() {
       summary="Changes to many instances at once. Begin one from a list of instances, or from an incident's cause."
     >
       <Card>
-        <PagedTable<Operation>
+        <FilteredTable<Operation>
           url="/sutra/operations"
+          list={lists.operations}
           field="operations"
           empty="No operation in the last 7 days."
           columns={[

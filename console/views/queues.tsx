@@ -1,3 +1,4 @@
+import * as lists from '../../base/operate/list-filters.ts';
 /** The tasks that wait for workers, by channel: who holds them, and why they do not move. */
 import { path } from '../api/client.ts';
 import type { Queue, QueueList, Service, Task, Throughput } from '../api/responses.ts';
@@ -6,7 +7,7 @@ import { Meter, Sparkline } from '../components/charts.tsx';
 import { formatCount, formatDuration, sum } from '../components/format.ts';
 import { Card, CutNotice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
-import { PagedTable, Table } from '../components/table.tsx';
+import { Table, FilteredTable } from '../components/table.tsx';
 import { Count, ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
 import { GateStatus, useServices } from './services.tsx';
@@ -152,8 +153,9 @@ export function QueuePage({ id: channel }: { id: string }) {
       actions={<Tabs name="show" label="Tasks" tabs={SHOWN} />}
     >
       <Card>
-        <PagedTable<Task>
+        <FilteredTable<Task>
           url="/sutra/external-tasks"
+          list={lists.tasks}
           field="tasks"
           filter={{ channel, locked: show === 'locked' || null, state: show === 'failed' ? show : null }}
           empty="No task here."

@@ -1,3 +1,4 @@
+import * as lists from '../../base/operate/list-filters.ts';
 /** Runs: work that a program enqueues step by step, without a model. */
 import { path, post, withQuery } from '../api/client.ts';
 import type { Attempt, Owned } from '../api/responses.ts';
@@ -7,7 +8,7 @@ import { Action, DetailsButton } from '../components/action.tsx';
 import { shortId } from '../components/format.ts';
 import { Card, Facts, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
-import { PagedTable } from '../components/table.tsx';
+import { PagedTable, FilteredTable } from '../components/table.tsx';
 import { Json, ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
 import { Attempts } from './attempts.tsx';
@@ -57,8 +58,9 @@ export function Runs() {
       actions={<Tabs name="status" label="State" tabs={STATES} />}
     >
       <Card>
-        <PagedTable<Run>
+        <FilteredTable<Run>
           url="/sutra/runs"
+          list={lists.runs}
           field="runs"
           filter={{ status: query()['status'] }}
           empty="No run matches."

@@ -1,3 +1,4 @@
+import * as lists from '../../base/operate/list-filters.ts';
 /** Who holds which task, and the workers that have registered or asked for tasks. */
 import { path, post } from '../api/client.ts';
 import type { Page as ListPage, Task } from '../api/responses.ts';
@@ -8,7 +9,7 @@ import { Meter } from '../components/charts.tsx';
 import { plural } from '../components/format.ts';
 import { Card, Page } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
-import { PagedTable, Table } from '../components/table.tsx';
+import { Table, FilteredTable } from '../components/table.tsx';
 import { ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
 import { OwnerLink, TaskActions } from './task.tsx';
 
@@ -31,8 +32,9 @@ export function Workers() {
     <Page title="Workers">
       <Locks />
       <Card title="Known workers">
-        <PagedTable<Worker>
+        <FilteredTable<Worker>
           url="/sutra/workers"
+          list={lists.workers}
           field="workers"
           empty="No worker has asked for tasks lately."
           columns={[

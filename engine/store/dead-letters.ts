@@ -1,3 +1,4 @@
+import * as lists from '../../base/operate/list-filters.ts';
 /**
  * Dead letters: what nobody could process, kept for a person.
  *
@@ -10,7 +11,7 @@ import type { StatementRunner } from '../ports/statement-runner.ts';
 import { returningIds, returningNothing } from './driver/returning.ts';
 import { storableText } from './driver/storable-text.ts';
 
-export const DEAD_LETTER_KINDS = ['message', 'signal', 'timer', 'job'] as const;
+export const DEAD_LETTER_KINDS = lists.deadLetters.kind.type;
 export type DeadLetterKind = (typeof DEAD_LETTER_KINDS)[number];
 
 export interface DeadLetterWrite {

@@ -73,6 +73,8 @@ for (const target of anyDatabase()) {
 
     function pathOf({ path, concerns }) {
       const ids = { instance: instanceId, camunda7Instance: instanceId, deployment: `dep-${'0'.repeat(24)}` };
+      // A query of a known instance would wait for a worker.
+      if (path.includes('/queries/')) ids.instance = unknownId;
       const given = {
         id: ids[concerns.guarded?.id] ?? unknownId,
         tokenId: 1,
@@ -135,6 +137,22 @@ for (const target of anyDatabase()) {
           await assertProblem(route, { query }, 400, /QUERY_INVALID$/);
       for (const route of taking('cursor').filter(({ path }) => !path.includes('{')))
         await assertProblem(route, { query: 'cursor=abc' }, 400, /CURSOR_INVALID$/);
+    });
+
+    it('takes all filters of its list together', async () => {
+      const samples = { uuid: unknownId, 'date-time': '2026-03-01T10:00:00Z', boolean: 'true', integer: '1' };
+      for (const route of taking('limit').filter(({ path }) => !path.includes('{'))) {
+        const filters = Object.entries(jsonSchemaOf(route.query).properties).filter(
+          ([name]) => name !== 'cursor',
+        );
+        for (const given of [filters, filters.filter(([name]) => name !== 'value' && name !== 'variable')]) {
+          const query = given.map(
+            ([name, form]) => `${name}=${form.enum?.[0] ?? samples[form.format ?? form.type] ?? 'a'}`,
+          );
+          const { status, text } = await send(route, { query: query.join('&') });
+          assert.equal(status, 200, `${nameOf(route)}: ${text}`);
+        }
+      }
     });
 
     it('refuses a body with a duplicate key, an unknown field or too many bytes', async () => {

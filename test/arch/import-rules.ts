@@ -272,7 +272,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },
   console: {
-    ours: [],
+    ours: ['base/operate/list-filters.ts'],
     packages: ['preact', 'bpmn-js', 'diagram-js', '@bpmn-io/form-js-viewer', 'decimal.js'],
     importedBy: [],
   },

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { EngineError } from '../../base/engine-error.ts';
+import * as lists from '../../base/operate/list-filters.ts';
 import { Refusal } from '../../cli/client/engine-client.ts';
 import {
   changeEach,
@@ -15,7 +16,7 @@ import {
   hasFilter,
   instanceFilters,
   queryOf,
-  taskFilters,
+  filtersOf,
 } from '../../cli/operate/filters.ts';
 import { formatMigrations } from '../../cli/operate/views/migrate-view.ts';
 
@@ -232,7 +233,7 @@ describe('filters', () => {
       aliasName: 'orderId',
       aliasValue: 'a=b',
     });
-    assert.deepEqual(queryOf(taskFilters, { unlocked: true, instance: 'i' }), {
+    assert.deepEqual(queryOf(filtersOf(lists.tasks), { unlocked: true, instance: 'i' }), {
       instanceId: 'i',
       locked: 'false',
     });

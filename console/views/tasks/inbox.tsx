@@ -1,3 +1,4 @@
+import * as lists from '../../../base/operate/list-filters.ts';
 /** The open user tasks. */
 import { path, type Query } from '../../api/client.ts';
 import type { UserTask } from '../../api/responses.ts';
@@ -5,6 +6,7 @@ import { useCan, useName } from '../../api/session.ts';
 import { useApi } from '../../api/use-api.ts';
 import { Filters } from '../../components/fields.tsx';
 import { Card, Page, Tabs } from '../../components/layout.tsx';
+import { filterInAddress, MoreFilters } from '../../components/list-filters.tsx';
 import { SearchableTable, SearchFields } from '../../components/searched-table.tsx';
 import { Table, type Column } from '../../components/table.tsx';
 import { ownerOf, Status, Time, TwoLines } from '../../components/values.tsx';
@@ -45,7 +47,7 @@ export function Inbox() {
     unassigned: ['Unassigned', { assigned: false }],
     ...(canSeeAll ? { all: ['All', {}] } : {}),
   };
-  const { show = '', order, instanceId, value: text, variable } = query();
+  const { show = '', order, instanceId } = query();
   return (
     <Page
       title="My tasks"
@@ -69,13 +71,16 @@ export function Inbox() {
       <Card>
         <Filters>
           <SearchFields />
+          <MoreFilters
+            list={lists.userTasks}
+            except={['value', 'variable', 'instanceId', 'assignee', 'assigned', 'mine']}
+          />
         </Filters>
         <TaskTable
           filter={{
+            ...filterInAddress(lists.userTasks),
             ...(instanceId === undefined ? filters[show]?.[1] : { instanceId }),
             order,
-            value: text,
-            variable,
           }}
         />
       </Card>

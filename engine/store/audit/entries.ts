@@ -1,7 +1,9 @@
+import * as lists from '../../../base/operate/list-filters.ts';
 /** The audit log: one row for each request that is recorded. */
 import type { Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database, Statement } from '../driver/database.ts';
+import { bound, whereFiltered, type FilterOf } from '../queries/filters.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from '../queries/list.ts';
 
 type Detail = Readonly<Record<string, unknown>>;
@@ -73,19 +75,9 @@ export async function closeAuditEntry(
   await runner.run(CLOSE_AUDIT_ENTRY, [id, ...valuesOf(outcome)]);
 }
 
-/** Null: not filtered by. */
-export interface AuditFilter {
-  /** A name or an id. */
-  readonly actor: string | null;
-  readonly action: string | null;
-  /** Text that occurs in the target or the detail, such as an id. */
-  readonly target: string | null;
-  readonly tenant: string | null;
-  readonly after: Date | null;
-  readonly before: Date | null;
-  /** `oldest` reverses the order. */
-  readonly order: string | null;
-}
+export type AuditFilter = FilterOf<typeof lists.auditEntries> & {
+  readonly order: 'newest' | 'oldest' | null;
+};
 
 const MILLISECONDS_PART = /^\d{1,14}$/;
 
@@ -97,7 +89,7 @@ const COLUMNS = `id, at,
 export async function listAuditEntries(
   database: Database,
   scope: Scope,
-  { actor, action, target, tenant, after, before, order }: AuditFilter,
+  { order, ...filter }: AuditFilter,
   page: PageRequest,
 ): Promise<Page<AuditEntry>> {
   const { knex } = database;
@@ -114,13 +106,14 @@ export async function listAuditEntries(
       [JSON.stringify(scope)],
     );
   }
-  if (actor !== null) builder.whereRaw('?::text IN (actor_name, actor_id::text)', [actor]);
-  if (action !== null) builder.where('action', action);
-  if (target !== null) builder.whereRaw("strpos(target || ' ' || detail::text, ?::text) > 0", [target]);
-  if (tenant !== null) builder.whereRaw('?::text = ANY (tenants || tenant)', [tenant]);
-  if (scope !== null && target !== null) builder.whereNull('tenants');
-  if (after !== null) builder.where('at', '>', after);
-  if (before !== null) builder.where('at', '<', before);
+  whereFiltered(builder, filter, lists.auditEntries, {
+    actor: bound('?::text IN (actor_name, actor_id::text)'),
+    target: bound("strpos(target || ' ' || detail::text, ?::text) > 0"),
+    tenant: bound('?::text = ANY (tenants || tenant)'),
+    after: bound('at > ?'),
+    before: bound('at < ?'),
+  });
+  if (scope !== null && typeof filter.target === 'string') builder.whereNull('tenants');
   if (page.cursor !== null) {
     const [atMs = '', id = ''] = decodeCursor(list, page.cursor, [MILLISECONDS_PART, UUID_PART]);
     builder.whereRaw(`(at, id) ${beyond} (?::timestamptz, ?::uuid)`, [new Date(Number(atMs)), id]);

@@ -1,14 +1,16 @@
 /** The rows of operations on sets: how one begins, is taken for a step, is steered, read and purged. */
 import type { Knex } from 'knex';
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { ScopeEntry, Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningFirst, returningNothing, returningOne } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { whereFiltered, type FilterOf } from '../queries/filters.ts';
 import { readPageById, runComposed, type Page, type PageRequest } from '../queries/list.ts';
 import { inScopeSql } from '../queries/scope.ts';
 
-export const OPERATION_STATES = ['running', 'paused', 'cancelled', 'done'] as const;
+export const OPERATION_STATES = lists.operations.state.type;
 export type OperationState = (typeof OPERATION_STATES)[number];
 
 /** Whose grants an operation uses. Both are null while authentication is off. */
@@ -207,10 +209,9 @@ export async function readOperation(
 export function listOperations(
   database: Database,
   scope: Scope,
-  state: OperationState | null,
+  filter: FilterOf<typeof lists.operations>,
   page: PageRequest,
 ): Promise<Page<OperationRow>> {
-  const builder = operationsInScope(database, scope);
-  if (state !== null) builder.where('state', state);
+  const builder = whereFiltered(operationsInScope(database, scope), filter, lists.operations);
   return readPageById(database, { list: 'list_operations', builder, page, open }, 'desc');
 }

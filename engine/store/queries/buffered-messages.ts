@@ -1,16 +1,12 @@
+import * as lists from '../../../base/operate/list-filters.ts';
 /** Buffered messages as operators list them: without body and headers, which are the sender's data. */
 import type { Database } from '../driver/database.ts';
 import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
-import { readPageById, whereEqual, type Page, type PageRequest } from './list.ts';
+import { bound, whereFiltered, type FilterOf } from './filters.ts';
+import { readPageById, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-/** Null: not filtered by. */
-export interface BufferedMessageFilter extends Scoped {
-  readonly tenant: string | null;
-  readonly module: string | null;
-  readonly channel: string | null;
-  readonly correlationKey: string | null;
-}
+export type BufferedMessageFilter = Scoped & FilterOf<typeof lists.bufferedMessages>;
 
 export interface BufferedMessageSummary {
   readonly id: string;
@@ -40,8 +36,9 @@ export async function listBufferedMessages(
   const builder = rowsInScope(database, 'buffered_message', filter.scope)
     .select(database.knex.raw(SUMMARY_COLUMNS))
     .whereRaw('expires_at > now()');
-  whereEqual(builder, filter, ['tenant', 'module', 'channel']);
-  if (filter.correlationKey !== null) builder.whereRaw('? = ANY(correlation_keys)', [filter.correlationKey]);
+  whereFiltered(builder, filter, lists.bufferedMessages, {
+    correlationKey: bound('? = ANY(correlation_keys)'),
+  });
   const query = { list: 'list_buffered_messages', builder, page };
   const { rows, nextCursor } = await readPageById<WithHead<BufferedMessageSummary>>(database, query, 'asc');
   return { rows: rows.map((row) => withOpenSize(database.cipher, 'bodyBytes', row)), nextCursor };

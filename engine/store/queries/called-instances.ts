@@ -47,3 +47,15 @@ const BOTH = `(
 export function instancesAndCalls(database: Database, scope: Scope): Knex.QueryBuilder {
   return rowsInScope(database, 'instance', scope).from(database.knex.raw(BOTH));
 }
+
+/** The condition that a row belongs to one of the instances. Its first half can use an index. @param callId SQL for the row's call */
+export function inInstancesSql(
+  callId: string,
+  instances: readonly InstanceRef[],
+): [text: string, ...bindings: string[][]] {
+  return [
+    `instance_id = ANY (?::uuid[]) AND instance_id || ' ' || ${callId} = ANY (?::text[])`,
+    instances.map((each) => each.instanceId),
+    instances.map((each) => `${each.instanceId} ${each.callId}`),
+  ];
+}

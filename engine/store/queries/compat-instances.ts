@@ -10,6 +10,7 @@ import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
 import { returningIds } from '../driver/returning.ts';
 import { instancesAndCalls } from './called-instances.ts';
+import { bound, either, whereFiltered, type Conditions } from './filters.ts';
 import { openInstanceRow, selectInstanceRow, type InstanceRow, type InstanceSummary } from './instances.ts';
 import { runComposed } from './list.ts';
 import type { Scoped } from './scope.ts';
@@ -92,48 +93,51 @@ const isKeyOfRoot = (alias: string): string => `(
     SELECT FROM called_instance AS c WHERE c.business_key = ${alias}.value AND c.instance_id = ${alias}.instance_id OFFSET 0)
   OR ${alias}.value = (SELECT r.business_key FROM instance AS r WHERE r.id = ${alias}.instance_id))`;
 
+/** The query goes from the inside out. With a join, a planner that expects few keys reads all instances or all aliases. */
+const rootsWithKey = (comparison: string): string => `
+  SELECT a.instance_id
+  FROM (SELECT DISTINCT d.tenant, d.module FROM deployment AS d WHERE d.state IN ('active', 'draining')) AS m
+  CROSS JOIN LATERAL (
+    SELECT alias.instance_id
+    FROM alias
+    WHERE alias.tenant = m.tenant AND alias.module = m.module
+      AND alias.name = '${BUSINESS_KEY_ALIAS}' AND alias.value ${comparison} AND ${isKeyOfRoot('alias')}
+    OFFSET 0
+  ) AS a`;
+
+const HAS_BUSINESS_KEY = `instance.id = ANY (ARRAY(${rootsWithKey('= ?::text')}
+  UNION ALL
+  SELECT id FROM called_instance WHERE business_key = ?::text))`;
+
+const CONDITIONS: Conditions<LiveInstanceFilter> = {
+  ids: bound('instance.id = ANY (?::uuid[])'),
+  tenants: bound('instance.tenant = ANY (?::text[])'),
+  processIds: bound('instance.process_id = ANY (?::text[])'),
+  notProcessIds: bound('instance.process_id <> ALL (?::text[])'),
+  deploymentIds: bound('instance.deployment_id = ANY (?::text[])'),
+  parentId: bound('instance.parent_id = ?::uuid'),
+  childId: bound(
+    'instance.id = (SELECT parent_id FROM called_instance WHERE id = ?::uuid AND ended_at IS NULL)',
+  ),
+  isRoot: either('instance.parent_id IS NULL', 'true'),
+  isLeaf: either(
+    'NOT EXISTS (SELECT FROM called_instance AS c WHERE c.parent_id = instance.id AND c.ended_at IS NULL)',
+    'true',
+  ),
+  businessKey: (key) => [HAS_BUSINESS_KEY, key, key],
+  hasIncident: either(HAS_INCIDENT, `NOT ${HAS_INCIDENT}`),
+};
+
 function live(database: Database, filter: LiveInstanceFilter): Knex.QueryBuilder {
   const builder = instancesAndCalls(database, filter.scope).whereNull('instance.ended_at');
-  // One parameter for any number of values: the statement is the same.
-  const any = (sql: string, values: readonly string[] | null = null): void => {
-    if (values !== null) builder.whereRaw(sql, [[...values]]);
-  };
-  any('instance.id = ANY (?::uuid[])', filter.ids);
-  any('instance.tenant = ANY (?::text[])', filter.tenants);
-  any('instance.process_id = ANY (?::text[])', filter.processIds);
-  any('instance.process_id <> ALL (?::text[])', filter.notProcessIds);
-  any('instance.deployment_id = ANY (?::text[])', filter.deploymentIds);
-  const { businessKey = null, hasIncident = null, parentId = null, childId = null } = filter;
-  if (parentId !== null) builder.whereRaw('instance.parent_id = ?::uuid', [parentId]);
-  if (childId !== null)
-    builder.whereRaw(
-      'instance.id = (SELECT parent_id FROM called_instance WHERE id = ?::uuid AND ended_at IS NULL)',
-      [childId],
-    );
-  if (filter.isRoot === true) builder.whereNull('instance.parent_id');
-  if (filter.isLeaf === true)
-    builder.whereRaw(
-      'NOT EXISTS (SELECT FROM called_instance AS c WHERE c.parent_id = instance.id AND c.ended_at IS NULL)',
-    );
-  if (businessKey !== null) {
-    // As an array and from the inside out: joined, a planner that expects few keys reads all instances or all aliases.
-    const sql = `instance.id = ANY (ARRAY(
-      SELECT a.instance_id
-      FROM (SELECT DISTINCT d.tenant, d.module FROM deployment AS d WHERE d.state IN ('active', 'draining')) AS m
-      CROSS JOIN LATERAL (
-        SELECT alias.instance_id
-        FROM alias
-        WHERE alias.tenant = m.tenant AND alias.module = m.module
-          AND alias.name = '${BUSINESS_KEY_ALIAS}' AND alias.value = ?::text AND ${isKeyOfRoot('alias')}
-        OFFSET 0
-      ) AS a
-      UNION ALL
-      SELECT id FROM called_instance WHERE business_key = ?::text))`;
-    builder.whereRaw(sql, [businessKey, businessKey]);
-  }
-  if (hasIncident !== null) builder.whereRaw(hasIncident ? HAS_INCIDENT : `NOT ${HAS_INCIDENT}`);
-  return builder;
+  return whereFiltered(builder, filter, {}, CONDITIONS);
 }
+
+/** Selects the root's id and the call's id of each live instance that has one of the business keys. It takes the keys twice. */
+export const CALLS_BY_BUSINESS_KEYS = `
+SELECT instance_id, 0 FROM (${rootsWithKey('= ANY (?::text[])')}) AS root
+UNION ALL
+SELECT instance_id, call_id FROM called_instance WHERE business_key = ANY (?::text[])`;
 
 /**
  * Uses `instance_live` and the primary key of `instance_call`. Each part is limited by itself: whoever asks has no use

@@ -10,9 +10,11 @@ import type { Sent } from '../../ports/transport.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
-import { CALL_OF_KEY, type InstanceRef } from './called-instances.ts';
+import { CALL_OF_KEY, type InstanceRef, inInstancesSql } from './called-instances.ts';
+import { bound, either, whereFiltered, type Conditions } from './filters.ts';
 import { runComposed } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
+import { IS_LOCKED } from './tasks.ts';
 
 /** Absent or null: not filtered by. Of several fields a task must match each. An empty list is matched by nothing. */
 export interface CompatTaskFilter extends Scoped {
@@ -111,45 +113,26 @@ export async function listCompatTopics(
   return rows.map(({ channel }) => channel);
 }
 
+const CONDITIONS: Conditions<CompatTaskFilter> = {
+  ids: bound('id = ANY (?::uuid[])'),
+  instances: (instances) => inInstancesSql(CALL_OF_KEY, instances),
+  elementIds: bound('element_id = ANY (?::text[])'),
+  processIds: bound('process_id = ANY (?::text[])'),
+  tenants: bound('tenant = ANY (?::text[])'),
+  channel: bound('channel = ?::text COLLATE "C"'),
+  lockOwner: bound(`${WORKER_ID} = ?::text`),
+  deploymentId: bound('deployment_id = ?::text COLLATE "C"'),
+  minPriority: bound('priority >= ?::integer'),
+  maxPriority: bound('priority <= ?::integer'),
+  lockExpiresAfter: bound('lock_owner IS NOT NULL AND visible_at > ?::timestamptz'),
+  lockExpiresBefore: bound('lock_owner IS NOT NULL AND visible_at < ?::timestamptz'),
+  isLocked: IS_LOCKED,
+  hasRetries: either('retries > 0', 'retries = 0'),
+  isHeld: either('held', 'NOT held'),
+};
+
 function tasks(database: Database, filter: CompatTaskFilter): Knex.QueryBuilder {
-  const builder = rowsInScope(database, 'external_task', filter.scope);
-  // One parameter for any number of values: the statement is the same.
-  const any = (sql: string, values: readonly string[] | null = null): void => {
-    if (values !== null) builder.whereRaw(sql, [[...values]]);
-  };
-  const one = (sql: string, value: string | number | Date | null = null): void => {
-    if (value !== null) builder.whereRaw(sql, [value]);
-  };
-  const either = (value: boolean | null | undefined, whenTrue: string, whenFalse: string): void => {
-    if (typeof value === 'boolean') builder.whereRaw(value ? whenTrue : whenFalse);
-  };
-  any('id = ANY (?::uuid[])', filter.ids);
-  any(
-    'instance_id = ANY (?::uuid[])',
-    filter.instances?.map(({ instanceId }) => instanceId),
-  );
-  any(
-    `instance_id || ' ' || ${CALL_OF_KEY} = ANY (?::text[])`,
-    filter.instances?.map(({ instanceId, callId }) => `${instanceId} ${callId}`),
-  );
-  any('element_id = ANY (?::text[])', filter.elementIds);
-  any('process_id = ANY (?::text[])', filter.processIds);
-  any('tenant = ANY (?::text[])', filter.tenants);
-  one('channel = ?::text COLLATE "C"', filter.channel);
-  one(`${WORKER_ID} = ?::text`, filter.lockOwner);
-  one('deployment_id = ?::text COLLATE "C"', filter.deploymentId);
-  one('priority >= ?::integer', filter.minPriority);
-  one('priority <= ?::integer', filter.maxPriority);
-  one('lock_owner IS NOT NULL AND visible_at > ?::timestamptz', filter.lockExpiresAfter);
-  one('lock_owner IS NOT NULL AND visible_at < ?::timestamptz', filter.lockExpiresBefore);
-  either(
-    filter.isLocked,
-    'lock_owner IS NOT NULL AND visible_at > now()',
-    '(lock_owner IS NULL OR visible_at <= now())',
-  );
-  either(filter.hasRetries, 'retries > 0', 'retries = 0');
-  either(filter.isHeld, 'held', 'NOT held');
-  return builder;
+  return whereFiltered(rowsInScope(database, 'external_task', filter.scope), filter, {}, CONDITIONS);
 }
 
 export interface TaskErrors extends Pick<CompatTask, 'hasChosenRetries'> {

@@ -1,18 +1,13 @@
+import * as lists from '../../../base/operate/list-filters.ts';
 /** What operators read of dead letters: no body and no header in a list, which are whatever somebody has sent. */
 import type { DeadLetterWrite } from '../dead-letters.ts';
 import type { Database } from '../driver/database.ts';
 import { headOf, opening, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
-import { readPageById, whereCreated, whereEqual, type Created, type Page, type PageRequest } from './list.ts';
+import { CREATED, whereFiltered, type FilterOf } from './filters.ts';
+import { readPageById, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-/** Null: not filtered by. */
-export interface DeadLetterFilter extends Scoped, Created {
-  readonly kind: string | null;
-  readonly tenant: string | null;
-  readonly module: string | null;
-  readonly channel: string | null;
-  readonly code: string | null;
-}
+export type DeadLetterFilter = Scoped & FilterOf<typeof lists.deadLetters>;
 
 export interface DeadLetterSummary extends Omit<DeadLetterWrite, 'start' | 'headers' | 'body'> {
   readonly deploymentId: string | null;
@@ -43,8 +38,7 @@ export async function listDeadLetters(
 ): Promise<Page<DeadLetterSummary>> {
   const { knex } = database;
   const builder = rowsInScope(database, 'dead_letter', filter.scope).select(knex.raw(SUMMARY_COLUMNS));
-  whereEqual(builder, filter, ['kind', 'tenant', 'module', 'channel', 'code']);
-  whereCreated(builder, filter);
+  whereFiltered(builder, filter, lists.deadLetters, CREATED);
   const open = opening<DeadLetterSummary>((row) => row.tenant, ['message']);
   const query = { list: 'list_dead_letters', builder, page, open };
   const { rows, nextCursor } = await readPageById<WithHead<DeadLetterSummary>>(database, query, 'asc');

@@ -1,19 +1,15 @@
+import * as lists from '../../../base/operate/list-filters.ts';
 /** What operators read of deliveries on their way: never a body or a header, which may hold what is secret. */
 import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { readPageById, whereEqual, type Page, type PageRequest } from './list.ts';
+import { stateIs, whereFiltered, type FilterOf } from './filters.ts';
+import { readPageById, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-export const DELIVERY_STATES = ['open', 'poisoned'] as const;
+export const DELIVERY_STATES = lists.deliveries.state.type;
 
-/** Null: not filtered by. */
-export interface DeliveryFilter extends Scoped {
-  readonly state: string | null;
-  readonly channel: string | null;
-  readonly instanceId: string | null;
-  readonly elementId: string | null;
-}
+export type DeliveryFilter = Scoped & FilterOf<typeof lists.deliveries>;
 
 export interface DeliveryRow extends Sent {
   readonly transport: string;
@@ -40,10 +36,7 @@ export function listDeliveries(
   page: PageRequest,
 ): Promise<Page<DeliveryRow>> {
   const builder = rowsInScope(database, 'outbox', filter.scope).select(database.knex.raw(COLUMNS));
-  // As text of the statement, so that a plan for any values can use the partial index.
-  if (filter.state === 'poisoned') builder.whereRaw(`state = 'poisoned'`);
-  else if (filter.state !== null) builder.where('state', filter.state);
-  whereEqual(builder, filter, ['channel', 'instanceId', 'elementId']);
+  whereFiltered(builder, filter, lists.deliveries, { state: stateIs('state', 'poisoned') });
   const open = opening<DeliveryRow>((row) => row.id, ['lastError']);
   return readPageById(database, { list: 'list_deliveries', builder, page, open }, 'asc');
 }

@@ -1,18 +1,15 @@
+import * as lists from '../../../base/operate/list-filters.ts';
 /** What operators read of deployments, and the probe by which readiness asks the database. */
 import type { LiveDeploymentRow } from '../deployments.ts';
 import type { Database } from '../driver/database.ts';
 import { returningFirst, returningOne, returningRows } from '../driver/returning.ts';
-import { decodeCursor, DIGITS_PART, readPage, whereEqual, type Page, type PageRequest } from './list.ts';
+import { whereFiltered, type FilterOf } from './filters.ts';
+import { decodeCursor, DIGITS_PART, readPage, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-export const DEPLOYMENT_STATES = ['active', 'draining', 'retired'] as const;
+export const DEPLOYMENT_STATES = lists.deployments.state.type;
 
-/** Null: not filtered by. */
-export interface DeploymentFilter extends Scoped {
-  readonly state: string | null;
-  readonly tenant: string | null;
-  readonly module: string | null;
-}
+export type DeploymentFilter = Scoped & FilterOf<typeof lists.deployments>;
 
 export interface DeploymentRow extends Omit<LiveDeploymentRow, 'state'> {
   readonly state: (typeof DEPLOYMENT_STATES)[number];
@@ -44,7 +41,7 @@ export async function listDeployments(
   const builder = rowsInScope(database, 'deployment', filter.scope)
     .select(database.knex.raw(`${COLUMNS}, ${DEPLOYED_AT_MICROSECONDS}::text AS "sortKey"`))
     .orderByRaw('deployed_at DESC, id DESC');
-  whereEqual(builder, filter, ['state', 'tenant', 'module']);
+  whereFiltered(builder, filter, lists.deployments);
   if (page.cursor !== null) {
     const shape = [DIGITS_PART, DEPLOYMENT_ID_PART];
     const [at = '', id = ''] = decodeCursor('list_deployments', page.cursor, shape);

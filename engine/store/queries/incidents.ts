@@ -1,36 +1,15 @@
 /** What waits for a person: open incidents, oldest first, and how many there are of which sort. */
 import type { Knex } from 'knex';
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
-import {
-  afterCursor,
-  readPage,
-  runComposed,
-  whereCreated,
-  whereEqual,
-  type Created,
-  type Page,
-  type PageRequest,
-} from './list.ts';
+import { CREATED, whereFiltered, type FilterOf } from './filters.ts';
+import { afterCursor, readPage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-export const INCIDENT_KINDS = [
-  'instance-failed',
-  'task-terminal',
-  'delivery-poisoned',
-  'dead-letter',
-] as const;
+export const INCIDENT_KINDS = lists.incidents.kind.type;
 
-/** Null: not filtered by. */
-export interface IncidentFilter extends Scoped, Created {
-  readonly kind: string | null;
-  readonly tenant: string | null;
-  readonly module: string | null;
-  readonly instanceId: string | null;
-  readonly code: string | null;
-  readonly processId: string | null;
-  readonly elementId: string | null;
-}
+export type IncidentFilter = Scoped & FilterOf<typeof lists.incidents>;
 
 export interface IncidentRow {
   readonly id: string;
@@ -63,9 +42,7 @@ const openMessages = opening<IncidentRow>(
 /** `incident_open` is small whatever there was before, so that what it leads to is filtered, sorted and counted row by row. */
 function openIncidents(database: Database, filter: IncidentFilter): Knex.QueryBuilder {
   const builder = rowsInScope(database, 'incident', filter.scope).whereNull('resolved_at');
-  whereEqual(builder, filter, ['kind', 'tenant', 'module', 'instanceId', 'code', 'processId', 'elementId']);
-  whereCreated(builder, filter);
-  return builder;
+  return whereFiltered(builder, filter, lists.incidents, CREATED);
 }
 
 /**

@@ -1,34 +1,27 @@
 /** What operators read of instances: lists, one instance whole, its journal, its open work. */
 import type { Knex } from 'knex';
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
 import { openValue } from '../instances/values.ts';
 import type { DeliveryRow } from './deliveries.ts';
-import { readPageById, whereCreated, whereEqual, type Created, type Page, type PageRequest } from './list.ts';
+import {
+  bound,
+  CREATED,
+  stateIs,
+  whereFiltered,
+  type Conditions,
+  type Filter,
+  type FilterOf,
+} from './filters.ts';
+import { readPageById, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-export const INSTANCE_STATUSES = ['running', 'completed', 'terminated', 'failed'] as const;
+export const INSTANCE_STATUSES = lists.instances.status.type;
 export type InstanceRowStatus = (typeof INSTANCE_STATUSES)[number];
 
-/** Null: not filtered by. */
-export interface InstanceFilter extends Scoped, Created {
-  readonly status: string | null;
-  readonly processId: string | null;
-  readonly deploymentId: string | null;
-  readonly tenant: string | null;
-  readonly module: string | null;
-  readonly alias: { readonly name: string; readonly value: string } | null;
-  /** Of failed ones: with this code, at this element. */
-  readonly failureCode: string | null;
-  readonly failureElement: string | null;
-  /** Its business key, or the value of any of its aliases. */
-  readonly key?: string | null;
-  /** With a token at this element. */
-  readonly elementId?: string | null;
-  /** Only among these. */
-  readonly ids?: readonly string[] | null;
-}
+export type InstanceFilter = Scoped & FilterOf<typeof lists.instances> & Filter<{ ids: readonly string[] }>;
 
 export interface InstanceSummary {
   readonly id: string;
@@ -97,40 +90,35 @@ export function listInstances(
   return readPageById(database, { list: INSTANCE_LIST, builder, page, open: openSummaries }, 'desc');
 }
 
+const CONDITIONS: Conditions<InstanceFilter> = {
+  ...CREATED,
+  status: stateIs('instance.status', 'failed'),
+  failureCode: bound(`instance.status = 'failed' AND failure_code = ?`),
+  failureElement: bound(`instance.status = 'failed' AND failure_element = ?`),
+  ids: bound('instance.id = ANY(?::uuid[])'),
+  elementId: bound(
+    `instance.ended_at IS NULL AND ?::text = ANY(string_to_array(instance.active_elements, ' '))`,
+  ),
+  key: (key) => [`instance.id = ANY(ARRAY(${IDS_BY_KEY}))`, key, key],
+  aliasValue: (value, { aliasName: name, tenant, module }) => {
+    // The primary key of the aliases begins with the tenant and the module.
+    const given = Object.entries({ tenant, module, name, value }).filter(
+      ([, text]) => typeof text === 'string',
+    );
+    const equalities = given.map(([column]) => `${column} = ?`).join(' AND ');
+    return [
+      `instance.id IN (SELECT instance_id FROM alias WHERE ${equalities})`,
+      ...given.map(([, text]) => String(text)),
+    ];
+  },
+  aliasName: null,
+  // No statement may look into a payload, so the engine compares values itself.
+  variable: null,
+  value: null,
+};
+
 export function instancesMatching(database: Database, filter: InstanceFilter): Knex.QueryBuilder {
-  const builder = rowsInScope(database, 'instance', filter.scope);
-  // As text of the statement, so that a plan for any values can use the partial index.
-  const isOfFailed = filter.failureCode !== null || filter.failureElement !== null;
-  if (filter.status === 'failed' || isOfFailed) builder.whereRaw(`instance.status = 'failed'`);
-  if (filter.status !== null && filter.status !== 'failed') builder.where('instance.status', filter.status);
-  whereEqual(builder, filter, [
-    'failureCode',
-    'failureElement',
-    'processId',
-    'deploymentId',
-    'tenant',
-    'module',
-  ]);
-  whereCreated(builder, filter);
-  if (filter.ids) builder.whereRaw('instance.id = ANY(?::uuid[])', [[...filter.ids]]);
-  const { alias, key = null, elementId = null } = filter;
-  if (elementId !== null) {
-    const isAt = `?::text = ANY(string_to_array(instance.active_elements, ' '))`;
-    builder.whereRaw(`instance.ended_at IS NULL AND ${isAt}`, [elementId]);
-  }
-  if (key !== null) {
-    builder.whereRaw(`instance.id = ANY(ARRAY(${IDS_BY_KEY}))`, [key, key]);
-  }
-  if (alias !== null) {
-    builder.whereIn('instance.id', (inner) => {
-      const aliases = inner
-        .from('alias')
-        .select('instance_id')
-        .where({ name: alias.name, value: alias.value });
-      whereEqual(aliases, filter, ['tenant', 'module']);
-    });
-  }
-  return builder;
+  return whereFiltered(rowsInScope(database, 'instance', filter.scope), filter, lists.instances, CONDITIONS);
 }
 
 /** Selects an `InstanceRow`. A snapshot and its large values belong together, so they come in one statement if they fit. */

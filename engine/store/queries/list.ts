@@ -66,29 +66,6 @@ export function afterCursor(
   return builder.where('id', order === 'asc' ? '>' : '<', id);
 }
 
-/** Null: not filtered by. */
-export interface Created {
-  readonly createdAfter: Date | null;
-  readonly createdBefore: Date | null;
-}
-
-export function whereCreated(builder: Knex.QueryBuilder, { createdAfter, createdBefore }: Created): void {
-  if (createdAfter !== null) builder.where('created_at', '>', createdAfter);
-  if (createdBefore !== null) builder.where('created_at', '<', createdBefore);
-}
-
-/** Compares each of these fields that is not null with its column: `instanceId` with `instance_id`. */
-export function whereEqual<Field extends string>(
-  builder: Knex.QueryBuilder,
-  filter: Readonly<Record<NoInfer<Field>, string | null>>,
-  fields: readonly Field[],
-): void {
-  for (const field of fields) {
-    const column = field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-    if (filter[field] !== null) builder.where(column, filter[field]);
-  }
-}
-
 export async function runComposed<Row>(
   database: StatementRunner,
   builder: Knex.QueryBuilder,

@@ -1,3 +1,4 @@
+import * as lists from '../../../base/operate/list-filters.ts';
 /** What people and producers read of runs and their steps. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Database, Statement } from '../driver/database.ts';
@@ -5,18 +6,18 @@ import { returningFirst, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { StepDependency, StepOutcome } from '../runs/steps.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
+import { whereFiltered, type FilterOf } from './filters.ts';
 import {
   decodeCursor,
   DIGITS_PART,
   encodeCursor,
   readPageById,
-  whereEqual,
   type Page,
   type PageRequest,
 } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-export const RUN_STATUSES = ['RUNNING', 'SUCCEEDED', 'FAILED'] as const;
+export const RUN_STATUSES = lists.runs.status.type;
 
 export interface RunRow {
   readonly id: string;
@@ -52,21 +53,17 @@ WHERE id = $1::uuid`,
 
 export const readRun = returningFirst<RunRow, [id: string]>(READ_RUN);
 
-/** Null: not filtered by. */
-export interface RunFilter extends Scoped {
-  readonly status: RunRow['status'] | null;
-  readonly name: string | null;
-  readonly tenant: string | null;
-  readonly module: string | null;
-}
+export type RunFilter = Scoped & FilterOf<typeof lists.runs>;
 
 /** LIST_RUNS, newest first. Uses the primary key, or `run_ended` for those that have not succeeded. */
 export function listRuns(database: Database, filter: RunFilter, page: PageRequest): Promise<Page<RunRow>> {
   const builder = rowsInScope(database, 'run', filter.scope).select(database.knex.raw(RUN_COLUMNS));
-  whereEqual(builder, filter, ['name', 'tenant', 'module']);
-  if (filter.status === 'SUCCEEDED') builder.whereNotNull('ended_at');
-  else if (filter.status !== null)
-    builder.whereNull('ended_at').whereRaw(`${STATUS} = ?::text`, [filter.status]);
+  whereFiltered(builder, filter, lists.runs, {
+    status: (status) =>
+      status === 'SUCCEEDED'
+        ? ['ended_at IS NOT NULL']
+        : [`ended_at IS NULL AND ${STATUS} = ?::text`, status],
+  });
   return readPageById<RunRow>(database, { list: 'list_runs', builder, page }, 'desc');
 }
 

@@ -172,7 +172,7 @@ export async function listScannedInstances(
 ): Promise<Candidates<Candidate>> {
   const before = idOfCursor(cursor);
   // These filters have indexes, which find their few rows without a window.
-  const isNarrow = Boolean(filter.ids ?? filter.key ?? filter.alias) || filter.status === 'failed';
+  const isNarrow = Boolean(filter.ids ?? filter.key ?? filter.aliasValue) || filter.status === 'failed';
   const [end] = isNarrow
     ? []
     : await database.run<{ id: string; createdAt: Date }>(FIND_WINDOW_END, [before]);

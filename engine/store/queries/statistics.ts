@@ -22,7 +22,6 @@ export interface Counted<Row> {
 /** Runs `SELECT columns FROM (rows) GROUP BY keys` over the first `MAX_COUNTED_ROWS` of `rows`. */
 async function countBy<Row extends object>(
   database: Database,
-  name: string,
   rows: Knex.QueryBuilder,
   { keys, columns }: { readonly keys: string; readonly columns: string },
 ): Promise<Counted<Row>> {
@@ -66,26 +65,20 @@ export async function countLiveInstances(
   database: Database,
   processIds: ReadonlyMap<string, readonly string[]>,
 ): Promise<Counted<ProcessCount>> {
-  const count = (name: string, condition: string, ids: readonly string[], processId = 'process_id') => {
+  const count = (condition: string, ids: readonly string[], processId = 'process_id') => {
     const rows = database
       .knex('instance')
       .select({ deploymentId: 'deployment_id' }, database.knex.raw(`${processId} AS "processId"`))
       .whereRaw(`${condition} AND deployment_id = ANY(?::text[])`, [[...ids]]);
     const groups = { keys: '"deploymentId", "processId"', columns: 'count(*) AS count' };
-    return countBy<{ deploymentId: string; processId: string | null; count: number }>(
-      database,
-      name,
-      rows,
-      groups,
-    );
+    return countBy<{ deploymentId: string; processId: string | null; count: number }>(database, rows, groups);
   };
   const all = [...processIds.keys()];
   const hasOne = (id: string): boolean => processIds.get(id)?.length === 1;
   const [failed, ...live] = await Promise.all([
-    count('count_failed_instances', `status = 'failed'`, all),
-    count('count_live_of_deployments', 'ended_at IS NULL', all.filter(hasOne), 'NULL::text'),
+    count(`status = 'failed'`, all),
+    count('ended_at IS NULL', all.filter(hasOne), 'NULL::text'),
     count(
-      'count_live_instances',
       'ended_at IS NULL',
       all.filter((id) => !hasOne(id)),
     ),
@@ -125,15 +118,12 @@ export async function countByElement(
     .select({ ids: 'incident.element_id' })
     .where({ ...ofProcess, 'incident.process_id': processId })
     .whereNull('incident.resolved_at');
-  const count = (name: string, rows: Knex.QueryBuilder) =>
-    countBy<{ ids: string | null; count: number }>(database, name, rows, {
+  const count = (rows: Knex.QueryBuilder) =>
+    countBy<{ ids: string | null; count: number }>(database, rows, {
       keys: 'ids',
       columns: 'count(*) AS count',
     });
-  const [instances, incidents] = await Promise.all([
-    count('count_active_elements', live),
-    count('count_element_incidents', open),
-  ]);
+  const [instances, incidents] = await Promise.all([count(live), count(open)]);
   const elements = new Map<string, ElementCounts['elements'][number]>();
   for (const [field, { rows }] of [
     ['instances', instances],
@@ -191,7 +181,7 @@ export function countQueues(database: Database, scope: Scope): Promise<Counted<Q
   const phases = ['ready', 'locked', 'delayed', 'held', 'failed'].map(
     (phase) => `count(*) FILTER (WHERE phase = '${phase}') AS ${phase}`,
   );
-  return countBy(database, 'count_queues', tasks, {
+  return countBy(database, tasks, {
     keys: 'tenant, module, channel',
     columns: `${phases.join(', ')}, min(visible_at) FILTER (WHERE phase = 'ready') AS "oldestReadyAt"`,
   });
@@ -244,12 +234,12 @@ export async function countThroughput(
   const started = since(instances(), 'created_at').where('id', '>', firstIdAt(fromMs - CLOCK_SLACK_MS));
   const ended = since(instances(), 'ended_at');
   const completed = since(completions(database, scope), 'created_at').select(knex.raw(CHANNEL_NAME));
-  const count = (name: string, rows: Knex.QueryBuilder, keys = 'slot') =>
-    countBy<SlotCount & ChannelName>(database, name, rows, { keys, columns: 'count(*) AS count' });
+  const count = (rows: Knex.QueryBuilder, keys = 'slot') =>
+    countBy<SlotCount & ChannelName>(database, rows, { keys, columns: 'count(*) AS count' });
   const counts = await Promise.all([
-    count('count_started', started),
-    count('count_ended', ended),
-    count('count_completed', completed, 'tenant, module, channel, slot'),
+    count(started),
+    count(ended),
+    count(completed, 'tenant, module, channel, slot'),
   ]);
   const channels = new Map<string, ChannelName & { completed: number[] }>();
   for (const { slot, count: added, ...name } of counts[2].rows) {

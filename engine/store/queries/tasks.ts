@@ -1,3 +1,4 @@
+import * as lists from '../../../base/operate/list-filters.ts';
 /** What operators read of external tasks: never a lock token or its hash, and no body in a list. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Sent } from '../../ports/transport.ts';
@@ -6,22 +7,13 @@ import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies, type StoredTask } from '../tasks/bodies.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
-import { readPageById, whereEqual, type Page, type PageRequest } from './list.ts';
+import { either, stateIs, whereFiltered, type FilterOf } from './filters.ts';
+import { readPageById, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-export const TASK_STATES = ['open', 'failed', 'blocked'] as const;
+export const TASK_STATES = lists.tasks.state.type;
 
-/** Null: not filtered by. */
-export interface TaskFilter extends Scoped {
-  readonly channel: string | null;
-  readonly state: string | null;
-  readonly instanceId: string | null;
-  readonly deploymentId: string | null;
-  readonly processId: string | null;
-  readonly elementId: string | null;
-  /** By the database's clock: does someone hold an unexpired lock? */
-  readonly locked: boolean | null;
-}
+export type TaskFilter = Scoped & FilterOf<typeof lists.tasks>;
 
 export interface TaskSummary extends Sent {
   readonly attempts: number;
@@ -72,6 +64,11 @@ const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, ve
   visible_at AS "visibleAt", retries, held AS "isHeld", priority, deadline, state,
   policy -> 'contract' AS terms,  last_error AS "lastError", progress, progress_at AS "progressAt", failed_at AS "failedAt", created_at AS "createdAt"`;
 
+export const IS_LOCKED = either(
+  'lock_owner IS NOT NULL AND visible_at > now()',
+  '(lock_owner IS NULL OR visible_at <= now())',
+);
+
 /**
  * LIST_EXTERNAL_TASKS, oldest first. Uses the primary key, `external_task_instance` or
  * `external_task_failed`.
@@ -83,12 +80,7 @@ export function listExternalTasks(
 ): Promise<Page<TaskSummary>> {
   const { knex } = database;
   const builder = rowsInScope(database, 'external_task', filter.scope).select(knex.raw(SUMMARY_COLUMNS));
-  // As text of the statement, so that a plan for any values can use the partial index.
-  if (filter.state === 'failed') builder.whereRaw(`state = 'failed'`);
-  else if (filter.state !== null) builder.where('state', filter.state);
-  whereEqual(builder, filter, ['channel', 'instanceId', 'deploymentId', 'processId', 'elementId']);
-  if (filter.locked === true) builder.whereRaw('lock_owner IS NOT NULL AND visible_at > now()');
-  if (filter.locked === false) builder.whereRaw('(lock_owner IS NULL OR visible_at <= now())');
+  whereFiltered(builder, filter, lists.tasks, { state: stateIs('state', 'failed'), locked: IS_LOCKED });
   return readPageById(database, { list: 'list_external_tasks', builder, page, open: openSummaries }, 'asc');
 }
 

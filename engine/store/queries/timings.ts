@@ -1,9 +1,11 @@
 /** Reads the histories from which `server/api/views/timings.ts` computes what is slow. No turn writes anything for it. */
 import type { Knex } from 'knex';
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { READ_CHUNK_BYTES } from '../instances/values.ts';
+import { whereFiltered } from './filters.ts';
 import type { HistoryTurnRow } from './instances.ts';
-import { runComposed, whereEqual } from './list.ts';
+import { runComposed } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 import { MAX_COUNTED_ROWS } from './statistics.ts';
 
@@ -42,7 +44,7 @@ export async function sampleInstances(
   const { knex } = database;
   const active = (): Knex.QueryBuilder => {
     const rows = rowsInScope(database, 'instance', filter.scope).select('id', 'deployment_id');
-    whereEqual(rows, filter, ['processId', 'deploymentId', 'tenant', 'module']);
+    whereFiltered(rows.where('process_id', filter.processId), filter, lists.timings);
     return rows.where('created_at', '<=', to).where('updated_at', '>=', from).limit(MAX_COUNTED_ROWS);
   };
   const live = active().whereNull('ended_at');

@@ -5,6 +5,7 @@
  * others, are planned for each call.
  */
 import type { Knex } from 'knex';
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../driver/database.ts';
@@ -12,6 +13,9 @@ import { returningFirst } from '../driver/returning.ts';
 import { SET_SETTINGS } from '../driver/session-settings.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { UserTaskWrite } from '../instances/user-tasks.ts';
+import { inInstancesSql, type InstanceRef } from './called-instances.ts';
+import { CALLS_BY_BUSINESS_KEYS } from './compat-instances.ts';
+import { bound, either, whereFiltered, type Conditions, type Filter, type FilterOf } from './filters.ts';
 import {
   decodeCursor,
   encodeCursor,
@@ -42,29 +46,22 @@ export interface UserTaskAccess {
   readonly person: Person | null;
 }
 
-/** Absent or null: not filtered by. */
-export type UserTaskFilter = {
-  readonly [Name in keyof Filters]?: Filters[Name] | null;
-};
+export type UserTaskFilter = FilterOf<typeof lists.userTasks> & Filter<FurtherFilters>;
 
-interface Filters {
-  id: string;
-  instanceId: string;
+/** The Camunda APIs and the search by value need more than the filters of our own list. */
+interface FurtherFilters {
+  ids: readonly string[];
   callId: number;
+  instances: readonly InstanceRef[];
+  businessKeys: readonly string[];
   tenants: readonly string[];
-  module: string;
   deploymentId: string;
   processIds: readonly string[];
-  elementId: string;
-  assignee: string;
-  isAssigned: boolean;
-  candidateUser: string;
+  elementIds: readonly string[];
   /** Any of them. */
   candidateGroups: readonly string[];
   /** Assigned to the person, or to nobody with the person or one of their groups as a candidate. */
   inboxOf: Person;
-  dueBefore: Date;
-  dueAfter: Date;
   /** Of the instances that an index finds. */
   lookup: Lookup;
 }
@@ -74,21 +71,21 @@ const DUE = `COALESCE(due_at, 'infinity')`;
 const overlaps = (column: string): string => `(${column} <> '{}' AND ${column} && ?::text[])`;
 const IS_CANDIDATE = `(${overlaps('candidate_users')} OR ${overlaps('candidate_groups')})`;
 
-type Condition = readonly [sql: string, ...bindings: Knex.RawBinding[]];
+const CALL_ID = 'COALESCE(call_id, 0)';
 
-const CONDITIONS: { readonly [Name in keyof Filters]: (value: Filters[Name]) => Condition } = {
-  id: (id) => ['id = ?', id],
-  instanceId: (id) => ['instance_id = ?', id],
-  callId: (id) => ['COALESCE(call_id, 0) = ?', id],
-  tenants: (tenants) => ['tenant = ANY (?::text[])', [...tenants]],
-  module: (module) => ['module = ?', module],
-  deploymentId: (id) => ['deployment_id = ?', id],
+const CONDITIONS: Conditions<UserTaskFilter> = {
+  ids: bound('id = ANY (?::uuid[])'),
+  callId: bound(`${CALL_ID} = ?`),
+  instances: (instances) => inInstancesSql(CALL_ID, instances),
+  businessKeys: (keys) => [`(instance_id, ${CALL_ID}) IN (${CALLS_BY_BUSINESS_KEYS})`, [...keys], [...keys]],
+  tenants: bound('tenant = ANY (?::text[])'),
+  deploymentId: bound('deployment_id = ?'),
   // With one value, the index gives the order too.
   processIds: (ids) =>
     ids.length === 1 ? ['process_id = ?', ...ids] : ['process_id = ANY (?::text[])', [...ids]],
-  elementId: (id) => ['element_id = ?', id],
-  assignee: (name) => ['assignee = ?', name],
-  isAssigned: (isAssigned) => [isAssigned ? 'assignee IS NOT NULL' : 'assignee IS NULL'],
+  elementIds: bound('element_id = ANY (?::text[])'),
+  assigned: either('assignee IS NOT NULL', 'assignee IS NULL'),
+  candidateGroup: (group) => [overlaps('candidate_groups'), [group]],
   candidateUser: (name) => [overlaps('candidate_users'), [name]],
   candidateGroups: (groups) => [overlaps('candidate_groups'), [...groups]],
   inboxOf: ({ name, groups }) => [
@@ -99,7 +96,11 @@ const CONDITIONS: { readonly [Name in keyof Filters]: (value: Filters[Name]) => 
   ],
   dueBefore: (at) => [`${DUE} < ?`, at],
   dueAfter: (at) => [`${DUE} > ? AND ${DUE} < 'infinity'`, at],
-  lookup: isIndexedSql,
+  lookup: (lookup) => isIndexedSql(lookup),
+  // The route turns these into `inboxOf` and a search by value.
+  mine: null,
+  variable: null,
+  value: null,
 };
 
 /** What each order sorts by before the id, which is in the order of creation. Ascending, `priority` has the highest first. */
@@ -201,20 +202,14 @@ WHERE id = $1::uuid`,
 export const readUserTask = returningFirst<UserTaskRow, [id: string]>(READ_USER_TASK, { open });
 
 function matching({ knex }: Database, access: UserTaskAccess, filter: UserTaskFilter): Knex.QueryBuilder {
-  const builder = knex('user_task');
-  const add = <Name extends keyof Filters>(name: Name, value: Filters[Name] | null | undefined): void => {
-    if (value === null || value === undefined) return;
-    const [sql, ...bindings] = CONDITIONS[name](value);
-    builder.whereRaw(sql, bindings);
-  };
-  for (const name of Object.keys(CONDITIONS) as (keyof Filters)[]) add(name, filter[name]);
+  const builder = whereFiltered(knex('user_task'), filter, lists.userTasks, CONDITIONS);
   const { all, own, person } = access;
   if (all === null) return builder;
-  return builder.where((either) => {
-    whereInScope(either, all);
+  return builder.where((visible) => {
+    whereInScope(visible, all);
     if (person === null) return;
     const { name, groups } = person;
-    either.orWhere((theirs) => {
+    visible.orWhere((theirs) => {
       theirs.whereRaw(`(assignee = ? OR ${IS_CANDIDATE})`, [name, [name], [...groups]]);
       if (own !== null) whereInScope(theirs, own);
     });

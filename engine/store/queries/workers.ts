@@ -1,3 +1,4 @@
+import * as lists from '../../../base/operate/list-filters.ts';
 /** Releases and workers as operators list them, newest first. */
 import type { Database } from '../driver/database.ts';
 import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
@@ -5,23 +6,11 @@ import { isLately } from '../workers/pollers.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
 import { RELEASE_COLUMNS, type Release } from '../workers/releases.ts';
 import type { NewRegistration } from '../workers/workers.ts';
-import {
-  decodeCursor,
-  readPage,
-  readPageById,
-  runComposed,
-  whereEqual,
-  type Page,
-  type PageRequest,
-} from './list.ts';
+import { bound, whereFiltered, type FilterOf } from './filters.ts';
+import { decodeCursor, readPage, readPageById, runComposed, type Page, type PageRequest } from './list.ts';
 import { inScopeSql, rowsInScope, type Scoped } from './scope.ts';
 
-/** Null: not filtered by. */
-export interface ReleaseFilter extends Scoped {
-  readonly tenant: string | null;
-  readonly module: string | null;
-  readonly digest: string | null;
-}
+export type ReleaseFilter = Scoped & FilterOf<typeof lists.releases>;
 
 /** Uses `worker_release_pkey`. */
 export function listReleases(
@@ -30,24 +19,14 @@ export function listReleases(
   page: PageRequest,
 ): Promise<Page<Release>> {
   const builder = rowsInScope(database, 'worker_release', scope).select(database.knex.raw(RELEASE_COLUMNS));
-  whereEqual(builder, filter, ['tenant', 'module', 'digest']);
+  whereFiltered(builder, filter, lists.releases);
   return readPageById<Release>(database, { list: 'list_releases', builder, page }, 'desc');
 }
 
-export const WORKER_KINDS = ['registered', 'polling', 'streaming'] as const;
-export const WORKER_STATUSES = ['active', 'revoked'] as const;
+export const WORKER_KINDS = lists.workers.kind.type;
+export const WORKER_STATUSES = lists.workers.status.type;
 
-/** Null: not filtered by. */
-export interface WorkerFilter extends Scoped {
-  readonly tenant: string | null;
-  readonly module: string | null;
-  readonly channel: string | null;
-  /** An id or a digest. */
-  readonly release: string | null;
-  readonly kind: (typeof WORKER_KINDS)[number] | null;
-  readonly status: WorkerSummary['status'] | null;
-  readonly present: boolean | null;
-}
+export type WorkerFilter = Scoped & FilterOf<typeof lists.workers>;
 
 export interface WorkerSummary extends NewRegistration {
   readonly kind: 'registered';
@@ -102,15 +81,16 @@ const WORKER_LIST = 'list_workers';
 /** Registered workers come first. Scans the workers and pollers; uses `external_task_worker`. */
 export async function listWorkers(
   database: Database,
-  { scope, channel, release, present, ...equal }: WorkerFilter,
+  { scope, ...filter }: WorkerFilter,
   page: PageRequest,
 ): Promise<Page<WorkerSummary | PollerSummary>> {
   const builder = database.knex.fromRaw(`(${REGISTERED} UNION ALL ${POLLING}) AS workers`);
-  whereEqual(builder, equal, ['tenant', 'module', 'kind', 'status']);
+  whereFiltered(builder, filter, lists.workers, {
+    channel: bound('? = ANY (channels)'),
+    release: bound('? IN ("releaseId"::text, "releaseDigest")'),
+    present: bound('"isPresent" = ?'),
+  });
   if (scope !== null) builder.whereRaw(inScopeSql('?', 'workers', false), [JSON.stringify(scope)]);
-  if (channel !== null) builder.whereRaw('? = ANY (channels)', [channel]);
-  if (release !== null) builder.whereRaw('? IN ("releaseId"::text, "releaseDigest")', [release]);
-  if (present !== null) builder.where('isPresent', present);
   if (page.cursor !== null) {
     const key = decodeCursor(WORKER_LIST, page.cursor, [/^[a-z]+$/, /^.+$/s]);
     builder.whereRaw(`(kind = 'registered', id COLLATE "C") < (? = 'registered', ?)`, [...key]);

@@ -1,3 +1,4 @@
+import * as lists from '../../../base/operate/list-filters.ts';
 /** Rows of schedules. Times in milliseconds are the database's, since the epoch. */
 import type { Backoff } from '../../../definitions/model/task-contract.ts';
 import type { Scope } from '../../ports/scope.ts';
@@ -12,7 +13,8 @@ import {
   returningRows,
 } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { readPageById, whereEqual, type Page, type PageRequest } from '../queries/list.ts';
+import { whereFiltered, type FilterOf } from '../queries/filters.ts';
+import { readPageById, type Page, type PageRequest } from '../queries/list.ts';
 import { inScopeSql, rowsInScope, type Scoped } from '../queries/scope.ts';
 import { selectNextDue, type NextTimer } from '../triggers/timers.ts';
 
@@ -116,14 +118,14 @@ export const deleteSchedule = returningCount<[ScheduleName, Scope]>(DELETE_SCHED
   bind: (name, scope) => [...nameValues(name), scope && JSON.stringify(scope)],
 });
 
-/** LIST_SCHEDULES, oldest first. Null in the filter: not filtered by. */
+/** LIST_SCHEDULES, oldest first. */
 export function listSchedules(
   database: Database,
-  filter: Scoped & Readonly<Record<'tenant' | 'module' | 'name' | 'channel', string | null>>,
+  filter: Scoped & FilterOf<typeof lists.schedules>,
   page: PageRequest,
 ): Promise<Page<ShownSchedule>> {
   const builder = rowsInScope(database, 'schedule', filter.scope).select(database.knex.raw(SHOWN));
-  whereEqual(builder, filter, ['tenant', 'module', 'name', 'channel']);
+  whereFiltered(builder, filter, lists.schedules);
   return readPageById<ShownSchedule>(database, { list: 'list_schedules', builder, page }, 'asc');
 }
 

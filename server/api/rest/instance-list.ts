@@ -1,12 +1,9 @@
 /** The one filter and the one list of instances, for the list's route and for whatever acts on all that it matches. */
 import type { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
-import {
-  INSTANCE_STATUSES,
-  listInstances,
-  type InstanceSummary,
-} from '../../../engine/store/queries/instances.ts';
+import { listInstances, type InstanceSummary } from '../../../engine/store/queries/instances.ts';
 import type { PageRequest } from '../../../engine/store/queries/list.ts';
 import {
   cursorAfter,
@@ -17,27 +14,10 @@ import {
 import type { Services } from '../services.ts';
 import { deploymentsWithin, searchList, type SearchedList, type SearchPage } from '../views/value-search.ts';
 import * as q from './query-parameters.ts';
-import { valueFilter, valueQueryOf } from './value-filter.ts';
+import { valueQueryOf } from './value-filter.ts';
 
 /** Each field is given as a string, as in a query. */
-export const instanceFilter = {
-  status: q.choice(INSTANCE_STATUSES, 'Only in this status.'),
-  processId: q.text('Only of this process.'),
-  deploymentId: q.text('Only of this deployment.'),
-  tenant: q.text('Only of this tenant.'),
-  module: q.text('Only of this module.'),
-  createdAfter: q.instant('Only created after this instant.'),
-  createdBefore: q.instant('Only created before this instant.'),
-  aliasName: q.text(
-    'Only with an alias of this name; needs `aliasValue`. An instance that has ended has none.',
-  ),
-  aliasValue: q.text('Only with this value of the alias; needs `aliasName`.'),
-  key: q.text('Only with this business key, or with an alias of this value.'),
-  elementId: q.text('Only with a token at this element of their own process.'),
-  failureCode: q.text('Only failed with this code.'),
-  failureElement: q.text('Only failed at this element.'),
-  ...valueFilter,
-};
+export const instanceFilter = q.filters(lists.instances);
 
 export type InstanceQuery = z.output<z.ZodObject<typeof instanceFilter>>;
 
@@ -50,12 +30,13 @@ export type InstanceQuery = z.output<z.ZodObject<typeof instanceFilter>>;
 export async function findInstances(
   services: Pick<Services, 'database' | 'deployments'>,
   scope: Scope,
-  { aliasName, aliasValue, variable, value, ...same }: InstanceQuery,
+  { variable, value, ...same }: InstanceQuery,
   page: PageRequest,
   ids: readonly string[] | null = null,
 ): Promise<SearchPage<InstanceSummary>> {
   const { database } = services;
-  const filter = { scope, ids, ...same, alias: aliasOf(aliasName, aliasValue) };
+  requireWholeAlias(same.aliasName, same.aliasValue);
+  const filter = { scope, ids, ...same };
   const wanted = valueQueryOf({ variable, value });
   if (wanted === null) return listInstances(database, filter, page);
   const list: SearchedList<Candidate, InstanceSummary> = {
@@ -68,9 +49,8 @@ export async function findInstances(
   return searchList(services, list, wanted, page);
 }
 
-function aliasOf(name: string | null, value: string | null): { name: string; value: string } | null {
-  if (name === null && value === null) return null;
-  if (name !== null && value !== null) return { name, value };
+function requireWholeAlias(name: string | null, value: string | null): void {
+  if ((name === null) === (value === null)) return;
   const missing = name === null ? 'aliasName' : 'aliasValue';
   throw new EngineError(
     'SUTRA.HTTP.QUERY_INVALID',

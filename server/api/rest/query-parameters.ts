@@ -1,6 +1,7 @@
 /** The zod schemas of query parameters. One that is absent reaches the handler as null, an integer as its default. */
 import { z } from 'zod';
 import { isUuid } from '../../../base/new-id.ts';
+import type { FilterValues, ListFilters } from '../../../base/operate/list-filters.ts';
 import { isValuePath, PATH_RULE } from '../../../definitions/data/values/value-path.ts';
 import { MAX_CURSOR_CHARACTERS } from '../../../engine/store/queries/list.ts';
 import { orNull, refuse } from './request-fields.ts';
@@ -98,4 +99,22 @@ export function paging(defaultLimit = 50): { limit: z.ZodType<number>; cursor: z
     limit: integer({ minimum: 1, maximum: 200, default: defaultLimit }, 'How many rows a page has at most.'),
     cursor: text('`nextCursor` of the page before.', MAX_CURSOR_CHARACTERS),
   };
+}
+
+const PARAMETER_OF_TYPE = { text, uuid, instant, flag, path: valuePath };
+
+type FilterParameters<Filters extends ListFilters> = {
+  readonly [Name in keyof Filters]: z.ZodType<FilterValues<Filters>[Name] | null>;
+};
+
+/** The parameters for the filters of a list in `base/operate/list-filters.ts`. */
+export function filters<Filters extends ListFilters>(list: Filters): FilterParameters<Filters> {
+  const parameters = Object.entries(list).map(([name, { type, meaning, opposite }]) => {
+    const description = opposite === undefined ? meaning : `${meaning} With \`false\`, only the others.`;
+    return [
+      name,
+      typeof type === 'string' ? PARAMETER_OF_TYPE[type](description) : choice(type, description),
+    ];
+  });
+  return Object.fromEntries(parameters) as FilterParameters<Filters>;
 }

@@ -85,7 +85,7 @@ export class UserTasks {
     const services = this.#services;
     const access = this.#access();
     const scope = access.all && access.own && [...access.all, ...access.own];
-    const [tenant = null] = filter.tenants?.length === 1 ? filter.tenants : [];
+    const { tenant = null } = filter;
     const list: SearchedList<UserTaskRow, UserTaskRow> = {
       concerns: deploymentsWithin(scope, { tenant, module: filter.module ?? null, deploymentId: null }),
       indexed: (lookup, batch) =>

@@ -57,7 +57,6 @@ const anyInstance: InstanceFilter = {
   module: null,
   createdAfter: null,
   createdBefore: null,
-  alias: null,
   failureCode: null,
   failureElement: null,
 };
@@ -152,8 +151,8 @@ for (const target of testDatabases()) {
         { createdAfter: new Date('2026-03-01T10:00:00Z'), createdBefore: new Date('2026-03-04T10:00:00Z') },
         [3, 2],
       ],
-      ['alias', { alias: { name: 'orderId', value: 'A-1' } }, [2, 1]],
-      ['alias of another tenant', { tenant: 'other', alias: { name: 'orderId', value: 'A-1' } }, []],
+      ['alias', { aliasName: 'orderId', aliasValue: 'A-1' }, [2, 1]],
+      ['alias of another tenant', { tenant: 'other', aliasName: 'orderId', aliasValue: 'A-1' }, []],
       ['failure code', { failureCode: 'SUTRA.FEEL.EVALUATION_FAILED' }, [3]],
       ['failure code that none has', { failureCode: 'OTHER' }, []],
       ['failed element', { failureElement: 'score' }, [3]],

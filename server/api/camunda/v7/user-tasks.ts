@@ -208,14 +208,14 @@ async function readFilter({ database }: Services, fields: CamundaFields): Promis
     fields.texts('processDefinitionKeyIn'),
   );
   return {
-    id,
+    ids: inAll(id),
     ...instance,
     deploymentId: definition?.deploymentId ?? null,
     processIds,
     elementId: fields.text('taskDefinitionKey'),
     tenants: tenantsOf(fields),
     assignee: fields.text('assignee'),
-    isAssigned: isAssigned || isFree ? isAssigned : null,
+    assigned: isAssigned || isFree ? isAssigned : null,
     candidateUser: fields.text('candidateUser'),
     candidateGroups: group === null && !fields.has('candidateGroups') ? null : groups,
     dueBefore: dateOf(fields, 'dueBefore'),

@@ -196,7 +196,7 @@ async function readFilter(services: Services, scope: Scope, filter: RequestBody)
   const instance = typeof instanceId === 'string' ? await resolveInstance(services.database, instanceId) : {};
   const due = operators('dueDate', ['$gt', '$gte', '$lt', '$lte']);
   return {
-    id: id ?? null,
+    ids: listed(id ?? null),
     ...instance,
     deploymentId: definition?.model.deploymentId ?? null,
     processIds:
@@ -206,7 +206,7 @@ async function readFilter(services: Services, scope: Scope, filter: RequestBody)
     elementId: equal('elementId'),
     tenants: listed(tenantId === null ? null : tenantOf('filter.tenantId', tenantId)),
     assignee: equal('assignee', ['$eq', '$exists']),
-    isAssigned: operators('assignee', ['$eq', '$exists']).optionalBoolean('$exists'),
+    assigned: operators('assignee', ['$eq', '$exists']).optionalBoolean('$exists'),
     candidateUser: equal('candidateUser'),
     candidateGroups: listed(equal('candidateGroup')),
     dueBefore: tightest(Math.min, boundOf(due, '$lt', 0), boundOf(due, '$lte', 1)),

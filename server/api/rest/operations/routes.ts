@@ -1,6 +1,7 @@
 /** The routes of operations on sets of instances. A caller sees an operation only if its scope covers all of it. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { newId } from '../../../../base/new-id.ts';
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { requireTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { Scope, ScopeEntry } from '../../../../engine/ports/scope.ts';
 import {
@@ -12,7 +13,6 @@ import {
 import {
   insertOperation,
   listOperations,
-  OPERATION_STATES,
   readOperation,
   resumeOperation,
   stopOperation,
@@ -85,11 +85,11 @@ export const operationRoutes: readonly RestRoute[] = [
     operationId: 'listOperations',
     tag: 'operations',
     summary: 'Operations, newest first.',
-    query: { state: q.choice(OPERATION_STATES, 'Only in this state.'), ...q.paging() },
+    query: { ...q.filters(lists.operations), ...q.paging() },
     answers: { 200: jsonDoc('A page of operations.', 'OperationPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ scope, query: { state, ...page } }, services) => {
-      const { rows, nextCursor } = await listOperations(services.database, scope, state, page);
+    handle: async ({ scope, query: { limit, cursor, ...filter } }, services) => {
+      const { rows, nextCursor } = await listOperations(services.database, scope, filter, { limit, cursor });
       return jsonAnswer(200, { operations: rows.map((row) => summaryOf(services, row)), nextCursor });
     },
   }),

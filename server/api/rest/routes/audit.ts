@@ -1,5 +1,6 @@
 /** The routes that read and verify the audit log. */
 import { EngineError } from '../../../../base/engine-error.ts';
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { listAuditEntries } from '../../../../engine/store/audit/entries.ts';
 import { ANCHOR_FORM, verifyAudit } from '../../../../engine/store/audit/verify.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -16,13 +17,8 @@ const listRoute = defineRoute({
   tag: 'principals',
   summary: 'Lists the changes that people and deployers asked for, refused requests and recorded reads.',
   query: {
-    actor: q.text('Only those by the principal with this name or id.'),
-    action: q.text('Only this method and route, such as `POST /admin/deployments`.'),
-    target: q.text('Only those whose target or detail contains this text, such as an instance id.'),
-    tenant: q.text('Only those that concern this tenant.'),
-    after: q.instant('Only those after it.'),
-    before: q.instant('Only those before it.'),
-    order: q.choice(['newest', 'oldest'], 'Which come first. Default: `newest`.'),
+    ...q.filters(lists.auditEntries),
+    order: q.choice(['newest', 'oldest'] as const, 'Which come first. Default: `newest`.'),
     ...q.paging(),
   },
   answers: { 200: jsonDoc('A page of entries.', 'AuditPage') },

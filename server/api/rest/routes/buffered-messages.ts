@@ -1,3 +1,4 @@
+import * as lists from '../../../../base/operate/list-filters.ts';
 /** Lists and discards buffered messages. See docs/reference/messages.md. */
 import { listBufferedMessages } from '../../../../engine/store/queries/buffered-messages.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -17,13 +18,7 @@ export const bufferedMessageRoutes: readonly RestRoute[] = [
     operationId: 'listBufferedMessages',
     summary: 'Lists the buffered messages, oldest first, without headers and bodies.',
     ...common,
-    query: {
-      correlationKey: q.text('Only messages with this correlation key.'),
-      channel: q.text('Only messages on this channel.'),
-      tenant: q.text('Only messages of this tenant.'),
-      module: q.text('Only messages of this module. This leaves out Camunda 8 publications.'),
-      ...q.paging(),
-    },
+    query: { ...q.filters(lists.bufferedMessages), ...q.paging() },
     answers: { 200: jsonDoc('A page of buffered messages.', 'BufferedMessagePage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope, caller }, services) => {

@@ -2,11 +2,11 @@
 import { isUtf8 } from 'node:buffer';
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { parseWithValues } from '../../../../definitions/data/values/value-codec.ts';
 import type { LetterCorrection } from '../../../../engine/intake/dead-letters.ts';
-import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
 import {
   listDeadLetters,
   readDeadLetter,
@@ -77,16 +77,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
     operationId: 'listDeadLetters',
     tag: 'dead letters',
     summary: 'What could not be processed at all, oldest first, without headers and bodies.',
-    query: {
-      kind: q.choice(DEAD_LETTER_KINDS, 'Only of this kind.'),
-      tenant: q.text('Only of this tenant.'),
-      module: q.text('Only of this module.'),
-      channel: q.text('Only messages on this channel.'),
-      code: q.text('Only refused with this code, the last time.'),
-      createdAfter: q.instant('Only those kept after it.'),
-      createdBefore: q.instant('Only those kept before it.'),
-      ...q.paging(),
-    },
+    query: { ...q.filters(lists.deadLetters), ...q.paging() },
     answers: { 200: jsonDoc('A page of dead letters.', 'DeadLetterPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope, caller }, services) => {

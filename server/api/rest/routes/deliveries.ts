@@ -1,5 +1,6 @@
+import * as lists from '../../../../base/operate/list-filters.ts';
 /** Lists pending and poisoned deliveries. */
-import { DELIVERY_STATES, listDeliveries } from '../../../../engine/store/queries/deliveries.ts';
+import { listDeliveries } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
@@ -14,13 +15,7 @@ export const deliveryRoutes: readonly RestRoute[] = [
     operationId: 'listDeliveries',
     tag: 'deliveries',
     summary: 'Deliveries that have not left, oldest first, without their bodies.',
-    query: {
-      state: q.choice(DELIVERY_STATES, 'Only in this state; `poisoned` waits for a person.'),
-      channel: q.text('Only on this channel.'),
-      instanceId: q.uuid('Only of this instance.'),
-      elementId: q.text('Only of this element.'),
-      ...q.paging(),
-    },
+    query: { ...q.filters(lists.deliveries), ...q.paging() },
     answers: { 200: jsonDoc('A page of deliveries.', 'DeliveryPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {

@@ -2,6 +2,7 @@
 import { stringify } from 'yaml';
 import { EngineError, type Finding } from '../../../../base/engine-error.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { runAtOnce } from '../../../../base/steps.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { startPointsOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
@@ -10,7 +11,6 @@ import { changedMeanings } from '../../../../definitions/package/changed-meaning
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { editionOf } from '../../../../engine/deployments/stored-edition.ts';
 import {
-  DEPLOYMENT_STATES,
   listDeployments,
   readDeployment,
   readDeploymentLoad,
@@ -38,12 +38,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
     operationId: 'listDeployments',
     tag: 'deployments',
     summary: 'Deployments, newest first.',
-    query: {
-      state: q.choice(DEPLOYMENT_STATES, 'Only in this state.'),
-      tenant: q.text('Only of this tenant.'),
-      module: q.text('Only of this module.'),
-      ...q.paging(),
-    },
+    query: { ...q.filters(lists.deployments), ...q.paging() },
     answers: { 200: jsonDoc('A page of deployments.', 'DeploymentPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {

@@ -1,6 +1,7 @@
 /** Routes that show external tasks to operators. The workers' routes are in `../tasks/`. */
 import { EngineError } from '../../../../base/engine-error.ts';
-import { listExternalTasks, readExternalTask, TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
+import * as lists from '../../../../base/operate/list-filters.ts';
+import { listExternalTasks, readExternalTask } from '../../../../engine/store/queries/tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { readSensitiveData } from '../../views/sensitive-data.ts';
 import { taskSummaryView, taskView } from '../../views/task-view.ts';
@@ -30,16 +31,7 @@ export const externalTaskRoutes: readonly RestRoute[] = [
     operationId: 'listExternalTasks',
     tag: 'external tasks',
     summary: 'Parked tasks, oldest first, without their bodies.',
-    query: {
-      channel: q.text('Only on this channel.'),
-      state: q.choice(TASK_STATES, 'Only in this state; `failed` is terminal.'),
-      instanceId: q.uuid('Only of this instance.'),
-      deploymentId: q.text('Only of this deployment.'),
-      processId: q.text('Only of this process.'),
-      elementId: q.text('Only of this element.'),
-      locked: q.flag('Only with, or only without, an unexpired lock.'),
-      ...q.paging(),
-    },
+    query: { ...q.filters(lists.tasks), ...q.paging() },
     answers: { 200: jsonDoc('A page of tasks.', 'TaskPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {

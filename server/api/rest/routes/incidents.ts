@@ -1,25 +1,12 @@
+import * as lists from '../../../../base/operate/list-filters.ts';
 /** Routes that list and summarise incidents. */
-import {
-  INCIDENT_KINDS,
-  listOpenIncidents,
-  summarizeOpenIncidents,
-} from '../../../../engine/store/queries/incidents.ts';
+import { listOpenIncidents, summarizeOpenIncidents } from '../../../../engine/store/queries/incidents.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
-const filters = {
-  kind: q.choice(INCIDENT_KINDS, 'Only of this kind.'),
-  tenant: q.text('Only of this tenant.'),
-  module: q.text('Only of this module.'),
-  processId: q.text('Only of this process.'),
-  elementId: q.text('Only at this element.'),
-  instanceId: q.uuid('Only of this instance.'),
-  code: q.text('Only with this code.'),
-  createdAfter: q.instant('Only those raised after it.'),
-  createdBefore: q.instant('Only those raised before it.'),
-};
+const filters = q.filters(lists.incidents);
 
 export const incidentRoutes: readonly RestRoute[] = [
   defineRoute({

@@ -1,6 +1,7 @@
 /** Admits, lists and withdraws releases. See docs/reference/releases.md. */
 import { z } from 'zod';
 import { isUuid } from '../../../../base/new-id.ts';
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { readRelease } from '../../../../channels/pull/workers/releases.ts';
 import { DIGEST_FORM, isReleaseDigest } from '../../../../definitions/model/release-digest.ts';
 import { listReleases } from '../../../../engine/store/queries/workers.ts';
@@ -92,12 +93,7 @@ export const releaseRoutes: readonly RestRoute[] = [
     concerns: about.workers,
     operationId: 'listReleases',
     summary: 'Lists the releases, newest first.',
-    query: {
-      digest: q.text('Only releases with this digest.'),
-      tenant: q.text('Only releases admitted for this tenant.'),
-      module: q.text('Only releases admitted for this module.'),
-      ...q.paging(),
-    },
+    query: { ...q.filters(lists.releases), ...q.paging() },
     answers: { 200: jsonDoc('A page of releases.', 'ReleasePage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {

@@ -1,5 +1,6 @@
 /** Routes with the counts that a dashboard shows. */
 import { EngineError } from '../../../../base/engine-error.ts';
+import * as lists from '../../../../base/operate/list-filters.ts';
 import {
   countQueues,
   countThroughput,
@@ -56,9 +57,7 @@ export const statisticsRoutes: readonly RestRoute[] = [
     summary: 'How long each element of a process took in a period: count, p50, p95 and trend, slowest first.',
     query: {
       processId: q.requiredText('The process.'),
-      deploymentId: q.text('Only instances of this deployment.'),
-      tenant: q.text('Only of this tenant.'),
-      module: q.text('Only of this module.'),
+      ...q.filters(lists.timings),
       minutes: q.integer({ minimum: 1, maximum: 366 * 1_440, default: 1_440 }, 'The length of the period.'),
       to: q.instant('The end of the period. Default: now.'),
     },

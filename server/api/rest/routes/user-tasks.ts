@@ -1,6 +1,7 @@
 /** Tasks for people: list, read, claim, unclaim, assign and complete. See docs/reference/user-tasks.md. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
 import { USER_TASK_ORDERS, type UserTaskRow } from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -10,7 +11,7 @@ import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, orNull, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
-import { valueFilter, valueQueryOf } from '../value-filter.ts';
+import { valueQueryOf } from '../value-filter.ts';
 import { COMMAND_CODES, commandAnswer } from './instances.ts';
 
 const tag = 'user tasks';
@@ -37,21 +38,7 @@ const rows = z
   );
 
 const listParameters = {
-  assignee: q.text('Only assigned to this user.'),
-  assigned: q.flag('Only with an assignee, or only without one.'),
-  candidateUser: q.text('Only with this candidate user.'),
-  candidateGroup: q.text('Only with this candidate group.'),
-  mine: q.flag(
-    'Only those assigned to the principal, and the unassigned ones that are offered to it or its groups.',
-  ),
-  processId: q.text('Only of this process.'),
-  elementId: q.text('Only at this element.'),
-  instanceId: q.uuid('Only of this instance.'),
-  tenant: q.text('Only of this tenant.'),
-  module: q.text('Only of this module.'),
-  dueBefore: q.instant('Only due before this instant.'),
-  dueAfter: q.instant('Only due after this instant.'),
-  ...valueFilter,
+  ...q.filters(lists.userTasks),
   order: q.choice(
     USER_TASK_ORDERS,
     'Oldest first (the default), earliest due date first, or highest priority first.',
@@ -74,33 +61,14 @@ export const userTaskRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('A page of user tasks.', 'UserTaskPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async (call, services) => {
-      const {
-        limit,
-        cursor,
-        order,
-        mine,
-        assigned,
-        candidateGroup,
-        processId,
-        tenant,
-        variable,
-        value,
-        ...same
-      } = call.query;
+      const { limit, cursor, order, mine, variable, value, ...same } = call.query;
       const { principal } = call.caller;
       if (mine === true && principal === null) {
         const message =
           'mine needs a principal; without authentication, filter by assignee or candidateGroup';
         throw new EngineError('SUTRA.HTTP.QUERY_INVALID', message, { attributes: { parameter: 'mine' } });
       }
-      const filter = {
-        isAssigned: assigned,
-        inboxOf: mine === true ? principal : null,
-        candidateGroups: candidateGroup === null ? null : [candidateGroup],
-        processIds: processId === null ? null : [processId],
-        tenants: tenant === null ? null : [tenant],
-        ...same,
-      };
+      const filter = { inboxOf: mine === true ? principal : null, ...same };
       const tasks = new UserTasks(services, call);
       const wanted = valueQueryOf({ variable, value });
       const page = { limit, cursor, order: order ?? 'created' };

@@ -1,5 +1,6 @@
+import * as lists from '../../../../base/operate/list-filters.ts';
 /** Registers, lists and revokes workers. See docs/reference/releases.md. */
-import { listWorkers, WORKER_KINDS, WORKER_STATUSES } from '../../../../engine/store/queries/workers.ts';
+import { listWorkers } from '../../../../engine/store/queries/workers.ts';
 import { callerOf } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
@@ -72,16 +73,7 @@ export const workerRoutes: readonly RestRoute[] = [
     tag,
     summary:
       'Lists the registered workers, newest first, and then the others that have fetched within a minute.',
-    query: {
-      kind: q.choice(WORKER_KINDS, 'Only workers of this kind.'),
-      present: q.flag('Only workers that have called within a minute or hold a lock, or only the others.'),
-      status: q.choice(WORKER_STATUSES, 'Only workers with this status.'),
-      release: q.text('Only workers of the release with this id or digest.'),
-      channel: q.text('Only workers for this channel.'),
-      tenant: q.text('Only workers registered for this tenant.'),
-      module: q.text('Only workers registered for this module.'),
-      ...q.paging(),
-    },
+    query: { ...q.filters(lists.workers), ...q.paging() },
     answers: { 200: jsonDoc('A page of workers.', 'WorkerPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database, presence }) => {

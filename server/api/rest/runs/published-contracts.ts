@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { MAX_NAME_LENGTH, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import { BACKOFF_OF_PRESET, POLICY_PRESETS } from '../../../../definitions/model/service-policy.ts';
@@ -116,11 +117,7 @@ const listRoute = defineRoute({
   operationId: 'listContracts',
   tag: 'runs',
   summary: 'Lists the published contracts and those of live packages, by tenant, module and channel.',
-  query: {
-    tenant: q.text('Only those of this tenant.'),
-    module: q.text('Only those of this module.'),
-    ...q.paging(),
-  },
+  query: { ...q.filters(lists.contracts), ...q.paging() },
   answers: { 200: jsonDoc('A page of contracts.', 'ContractPage') },
   codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
   handle: async ({ query: { tenant, module, limit, cursor }, scope }, { runChannels }) => {

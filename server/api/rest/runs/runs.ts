@@ -1,6 +1,7 @@
 /** Routes of runs and their steps. See docs/reference/runs.md. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { traceOf } from '../../../../base/trace-context.ts';
 import { nameViolation, type Violation } from '../../../../channels/pull/task-limits.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
@@ -13,7 +14,6 @@ import {
   listRuns,
   listSteps,
   readStep,
-  RUN_STATUSES,
   type StepRow,
 } from '../../../../engine/store/queries/runs.ts';
 import type { RunHead } from '../../../../engine/store/runs/runs.ts';
@@ -113,13 +113,7 @@ const listRoute = defineRoute({
   operationId: 'listRuns',
   tag: 'runs',
   summary: 'Lists runs, newest first.',
-  query: {
-    status: q.choice(RUN_STATUSES, 'Only those with this status.'),
-    name: q.text('Only those with this name.'),
-    tenant: q.text('Only those of this tenant.'),
-    module: q.text('Only those of this module.'),
-    ...q.paging(),
-  },
+  query: { ...q.filters(lists.runs), ...q.paging() },
   answers: { 200: jsonDoc('A page of runs.', 'RunPage') },
   codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
   handle: async ({ scope, query: { limit, cursor, ...filter } }, { database }) => {

@@ -1,5 +1,6 @@
 /** Routes of schedules. See docs/reference/runs.md. */
 import { z } from 'zod';
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { deleteSchedule, listSchedules, OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -68,13 +69,7 @@ const listRoute = defineRoute({
   operationId: 'listSchedules',
   tag: 'runs',
   summary: 'Lists schedules, oldest first, without their inputs.',
-  query: {
-    name: q.text('Only those with this name.'),
-    channel: q.text('Only those of this channel.'),
-    tenant: q.text('Only those of this tenant.'),
-    module: q.text('Only those of this module.'),
-    ...q.paging(),
-  },
+  query: { ...q.filters(lists.schedules), ...q.paging() },
   answers: { 200: jsonDoc('A page of schedules.', 'SchedulePage') },
   codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
   handle: async ({ scope, query: { limit, cursor, ...filter } }, { database }) => {

@@ -1,0 +1,74 @@
+/** The fields for the filters of a list in `base/operate/list-filters.ts`. Their values are parameters of the page's address. */
+import { useState } from 'preact/hooks';
+import type { ListFilter, ListFilters } from '../../base/operate/list-filters.ts';
+import type { Query } from '../api/client.ts';
+import { linkWith, navigate, query } from '../shell/location.ts';
+import { Field, Filters, Select } from './fields.tsx';
+
+/** The filters that the address sets, as the list's route takes them. */
+export function filterInAddress(list: ListFilters): Query {
+  const given = Object.entries(query()).filter(([name]) => Object.hasOwn(list, name));
+  return Object.fromEntries(
+    given.map(([name, text]) => [name, list[name]?.type === 'instant' ? instantOf(text) : text]),
+  );
+}
+
+/** A string that is no time stays as it is, because the engine refuses it and says why. */
+export function instantOf(localTime: string | undefined): string | undefined {
+  const ms = Date.parse(localTime ?? '');
+  return Number.isNaN(ms) ? localTime : new Date(ms).toISOString();
+}
+
+interface Props {
+  list: ListFilters;
+  /** The page has controls of its own for these filters. */
+  except: readonly string[];
+}
+
+/** The fields are hidden until the user asks for them, or the address sets one. */
+function useFields({ list, except }: Props) {
+  const [isAsked, setAsked] = useState(false);
+  const rows = Object.entries(list).filter(([name]) => !except.includes(name));
+  const isOpen = isAsked || rows.some(([name]) => query()[name] !== undefined);
+  const content = isOpen ? (
+    rows.map(([name, row]) => <FilterField key={`${name} ${query()[name] ?? ''}`} name={name} row={row} />)
+  ) : (
+    <button type="button" class="quiet" onClick={() => setAsked(true)}>
+      More filters
+    </button>
+  );
+  return { isOpen, content };
+}
+
+/** The further fields of a page's own filter bar. */
+export function MoreFilters(props: Props) {
+  return <>{useFields(props).content}</>;
+}
+
+/** The filter bar of a page that has none of its own. */
+export function FilterBar(props: Props) {
+  const { isOpen, content } = useFields(props);
+  return isOpen ? <Filters>{content}</Filters> : <div class="filters">{content}</div>;
+}
+
+function FilterField({ name, row: { type, label } }: { name: string; row: ListFilter }) {
+  const given = query()[name];
+  if (typeof type === 'string' && type !== 'flag')
+    return (
+      <Field
+        label={label}
+        name={name}
+        type={type === 'instant' ? 'datetime-local' : 'text'}
+        initial={given}
+      />
+    );
+  const words = type === 'flag' ? ['true', 'false'] : type;
+  return (
+    <Select
+      label={label}
+      value={given ?? ''}
+      options={[['', 'Any'], ...words.map((word) => [word, word] as const)]}
+      onChange={(value) => navigate(linkWith({ [name]: value }))}
+    />
+  );
+}

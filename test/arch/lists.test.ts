@@ -1,0 +1,35 @@
+/** A filter of a list stands in `base/operate/list-filters.ts` and nowhere else. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import * as lists from '../../base/operate/list-filters.ts';
+import { listCommands } from '../../cli/operate/list-commands.ts';
+import { jsonSchemaOf } from '../../server/api/rest/openapi.ts';
+import { restRoutes } from '../../server/api/route-table.ts';
+import { testDeps } from '../server/fixture.ts';
+
+const tables = Object.values(lists);
+
+it('each route that lists takes exactly the filters of one table', () => {
+  const known = new Set(tables.map((table) => Object.keys(table).join()));
+  const others = restRoutes(testDeps()).filter(({ path, query }) => {
+    const names = Object.keys(jsonSchemaOf(query).properties ?? {});
+    const filters = names.filter((name) => !['limit', 'cursor', 'order'].includes(name));
+    return names.includes('limit') && !path.includes('{') && !known.has(filters.join());
+  });
+  // Its `name` looks up one principal, and no command or view filters by it.
+  assert.deepEqual(
+    others.map(({ path }) => path),
+    ['/admin/principals'],
+  );
+});
+
+it('each command that lists has its filters from the tables', () => {
+  const commands = listCommands();
+  const common = commands.find((command) => command.name() === 'principal list').options;
+  const known = new Set([
+    ...tables.flatMap(Object.values).flatMap(({ option, opposite }) => [option, opposite]),
+    ...common.map(({ flags }) => flags),
+  ]);
+  const others = commands.flatMap(({ options }) => options).filter(({ flags }) => !known.has(flags));
+  assert.deepEqual(others.map(({ long }) => long).sort(), ['--alias', '--order', '--summary']);
+});
