@@ -1,24 +1,24 @@
 /** `deployment`: uploads, and what is deployed. */
-import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
-import type { Scope } from '../../../../engine/ports/scope.ts';
-import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
+import { textOf, type FormPart } from '../../../../../base/http/multipart.ts';
+import type { Scope } from '../../../../../engine/ports/scope.ts';
+import { afterCommit } from '../../../../../engine/store/driver/connection-errors.ts';
 import {
   isDeploymentId,
   listNumberedDeployments,
   readDeployment,
   type DeploymentRow,
-} from '../../../../engine/store/queries/deployments.ts';
-import { jsonAnswer, type Answer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
-import { formParts, notFound, type CamundaCall } from '../shared/camunda-route.ts';
-import { deployUpload, type DeployedUpload } from '../shared/deploy-upload.ts';
-import { allDeployments, liveDefinitions } from '../shared/live-definitions.ts';
-import type { UploadedFile } from '../shared/package-of-files.ts';
-import { requestInvalid, type CamundaFields } from './camunda-request.ts';
-import { decisionViews, definitionView, type DefinitionView } from './definition-view.ts';
-import { camundaDate, hrefOf, tenantIdOf, NO_TENANT } from './engine-ids.ts';
-import { tenantsOf, TENANT_PARAMETERS, listRoutes, type SortKeys } from './engine-queries.ts';
-import { route } from './protocol.ts';
+} from '../../../../../engine/store/queries/deployments.ts';
+import { jsonAnswer, type Answer } from '../../../http/answer.ts';
+import type { Services } from '../../../services.ts';
+import { formParts, notFound, type CamundaCall } from '../../shared/camunda-route.ts';
+import { deployUpload, type DeployedUpload } from '../../shared/deploy-upload.ts';
+import { allDeployments, liveDefinitions } from '../../shared/live-definitions.ts';
+import type { UploadedFile } from '../../shared/package-of-files.ts';
+import { requestInvalid, type CamundaFields } from '../camunda-request.ts';
+import { decisionViews, definitionView, type DefinitionView } from '../definition-view.ts';
+import { camundaDate, hrefOf, tenantIdOf, NO_TENANT } from '../engine-ids.ts';
+import { tenantsOf, TENANT_PARAMETERS, listRoutes, type SortKeys } from '../engine-queries.ts';
+import { route } from '../protocol.ts';
 
 const FIELDS = [
   'deployment-name',
