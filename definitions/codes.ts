@@ -211,6 +211,18 @@ export const definitionsCodes = {
     meaning: 'The archive is no .zip file, is damaged or is empty.',
     remedy: 'Pack the folder again.',
   },
+  'SUTRA.PACKAGE.INPUT_MISMATCH': {
+    ...refused,
+    meaning:
+      'A warning: the input of a call or a send does not fit the schema of its channel. A field is missing, unknown or of another type.',
+    remedy: 'Correct the input, or the schema.',
+  },
+  'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED': {
+    ...refused,
+    meaning:
+      'A warning that never counts: following the types of all variables would take too long, so some expressions were checked without them.',
+    remedy: 'Split the largest process into processes that call each other.',
+  },
   'SUTRA.PACKAGE.MODEL_MISSING': {
     ...refused,
     meaning: 'The package has no model.',

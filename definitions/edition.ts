@@ -308,6 +308,11 @@ export const behaviours = {
     now: '`edition` in `package.yaml` names the edition of the package.',
     before: 'It is refused.',
   },
+  'computed-values-hidden': {
+    since: 4,
+    now: 'A variable that is computed from a sensitive one is hidden too, unless it is declared with `sensitive: false`.',
+    before: 'Operators are shown it, and can search for it. Lint says so.',
+  },
   'new-findings-count': {
     since: 4,
     now: 'Findings that release 0.3.0 did not report count for the exit code of `sutra lint`, and some are errors.',

@@ -101,6 +101,8 @@ export interface VariableDeclaration {
   readonly type: string | null;
   /** Never shown by the operate routes, never in history. */
   readonly isSensitive: boolean;
+  /** The author wrote `sensitive: false`, so it is shown even if it is computed from a sensitive value. */
+  readonly isOpen?: true;
   readonly isTransient: boolean;
   /** Its value names a person, whose instances can be erased by it. */
   readonly isSubjectKey?: true;

@@ -137,9 +137,8 @@ function* compileUnder(
   // Without all of them a payload would seem to be less than it is.
   const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
   const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
-  findings.push(
-    ...(yield* checkUses({ channels, schemas: known, processes: processes.values(), ...expressions })),
-  );
+  const typed = { channels, schemas: known, forms, edition, processes: processes.values() };
+  findings.push(...(yield* checkUses({ ...typed, ...expressions })));
 
   const declarations = declarationsOf(labels, processes, options, findings);
   const linked = withStores(processes, stores.stores, findings);

@@ -3,9 +3,10 @@ import { isScalar, isSeq } from 'yaml';
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { isValuePath, PATH_RULE } from '../data/values/value-path.ts';
+import { hasBehaviour } from '../edition.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { YamlEntry } from '../notations/yaml/reader.ts';
-import { declaredSensitiveNames } from './sensitive-names.ts';
+import { declaredSensitiveNames, withSensitiveNames } from './sensitive-names.ts';
 
 /** Every turn looks at each path. A guess at more than a person searches by. */
 export const MAX_SEARCHABLE_PATHS = 20;
@@ -42,8 +43,13 @@ export function checkSearchable(
   paths: SearchablePaths,
   processes: ReadonlyMap<string, ProcessDefinition>,
 ): readonly Finding[] {
+  const [first] = processes.values();
+  const marked =
+    paths.size > 0 && hasBehaviour(first, 'computed-values-hidden')
+      ? withSensitiveNames(processes)
+      : processes;
   return [...paths].flatMap(([path, place]): Finding[] => {
-    const name = sensitiveNameIn(path, processes.values());
+    const name = sensitiveNameIn(path, marked.values());
     if (name === undefined) return [];
     const message = `${quoteText(path)} cannot be searchable, because the variable ${quoteText(name)} is sensitive`;
     return [{ code: 'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE', severity: 'error', message, place }];

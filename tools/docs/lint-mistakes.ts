@@ -282,10 +282,7 @@ const inData: readonly Mistake[] = [
     title: 'A transient variable that is read after a wait',
     text: 'A transient variable is not kept when the instance waits. When the score arrives, the order is null. It cannot be rated, and is confirmed without its id.',
     edits: [
-      inModel(
-        '<q:variable name="order" sensitive="true" />',
-        '<q:variable name="order" sensitive="true" transient="true" />',
-      ),
+      inModel('<q:variable name="order" />', '<q:variable name="order" transient="true" />'),
       inModel(
         '<bpmn:endEvent id="confirmed" name="Order confirmed">',
         '▮<bpmn:endEvent id="confirmed" name="Order confirmed">',

@@ -2,8 +2,9 @@
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
-import { checkExpression } from '../../feel/check/check-expression.ts';
-import { anyType } from '../../feel/check/static-type.ts';
+import type { Edition } from '../../edition.ts';
+import { checkExpression, type FeelFinding } from '../../feel/check/check-expression.ts';
+import { anyType, type StaticType } from '../../feel/check/static-type.ts';
 import {
   expectations,
   type ChannelExpression,
@@ -12,7 +13,12 @@ import {
 } from '../../model/expression-use.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { CheckedProcess } from './checked-process.ts';
+import { newFinding } from '../../new-findings.ts';
+import { checkCollected } from '../types/check-at-site.ts';
+import { checkInputs } from '../types/check-inputs.ts';
+import { PackageFacts, type TypedParts } from '../types/package-facts.ts';
+import { VariableTypes } from '../types/variable-types.ts';
+import { CheckedProcess, placedFindings } from './checked-process.ts';
 import { PayloadTypes } from './payload-types.ts';
 
 /** A person corrects tens of faults, not thousands. */
@@ -21,6 +27,8 @@ const MAX_FINDINGS = 500;
 export interface CheckedParts {
   readonly channels: PackageModel['channels'];
   readonly schemas: PackageModel['schemas'];
+  readonly forms?: PackageModel['forms'];
+  readonly edition?: Edition;
   readonly processes: Iterable<ProcessDefinition>;
   readonly channelExpressions: readonly ChannelExpression[];
   readonly modelExpressions: readonly ModelExpression[];
@@ -29,21 +37,61 @@ export interface CheckedParts {
 /** In no order. */
 export function* checkUses(parts: CheckedParts): Steps<readonly Finding[]> {
   const payloads = new PayloadTypes(parts.channels, parts.schemas);
+  const all = [...parts.processes];
+  const facts = new PackageFacts({
+    forms: new Map(),
+    ...parts,
+    processes: new Map(all.map((each) => [each.id, each])),
+  });
+  const typesOf = VariableTypes.ofPackage(facts);
+  const followed = new Set(all.filter((process) => hasTypes(process, facts.parts)));
   const findings: Finding[] = [];
+  // Advice has a bound of its own, so that it never pushes out a finding that counts.
+  const advice: Finding[] = [];
+  const add = (found: readonly Finding[]): void => {
+    for (const finding of found) (finding.isAdvice === true ? advice : findings).push(finding);
+  };
   for (const use of parts.channelExpressions) {
     if (findings.length >= MAX_FINDINGS) break;
-    findings.push(...checkChannelExpression(use, payloads));
+    add(checkChannelExpression(use, payloads, facts.payloads, parts));
   }
-  const processes = [...parts.processes].map((process) => new CheckedProcess(process, payloads));
+  const processes = all.map(
+    (process) => new CheckedProcess(process, payloads, followed.has(process) ? typesOf(process) : null),
+  );
   const owners = ownersOf(processes);
   for (const use of parts.modelExpressions) {
     if (findings.length >= MAX_FINDINGS) break;
     yield;
     const { file, elementId } = use.placeAt(0);
     const owner = owners.get(ownerKey(file, elementId));
-    if (owner !== undefined) findings.push(...owner.check(use, elementId ?? ''));
+    if (owner !== undefined) add(owner.check(use, elementId ?? ''));
   }
-  return findings.length < MAX_FINDINGS ? findings : cutOff(findings.slice(0, MAX_FINDINGS));
+  for (const process of followed) {
+    for (const node of process.nodes.values()) {
+      yield;
+      const found = [checkInputs, checkCollected].flatMap((check) => check(node, typesOf(process)));
+      add(found.map((finding) => newFinding(process, finding)));
+    }
+  }
+  const counted = findings.length < MAX_FINDINGS ? findings : cutOff(findings.slice(0, MAX_FINDINGS));
+  return [...counted, ...advice.slice(0, MAX_FINDINGS), ...(facts.isExhausted ? [tooLarge] : [])];
+}
+
+const tooLarge: Finding = {
+  code: 'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED',
+  severity: 'warning',
+  isAdvice: true,
+  message:
+    'The processes are too large for lint to follow the types of all their variables, so it may miss a wrong field.',
+  place: {},
+};
+
+/** A BPMN file without any schema, form or decision may get its data in ways that it does not tell. */
+function hasTypes({ nodes, place }: ProcessDefinition, { schemas, forms }: TypedParts): boolean {
+  if (schemas.size + forms.size > 0 || /\.ya?ml$/i.test(place.file ?? '')) return true;
+  return [...nodes.values()].some(
+    (node) => 'implementation' in node && node.implementation.kind === 'decision',
+  );
 }
 
 function cutOff(findings: readonly Finding[]): readonly Finding[] {
@@ -53,25 +101,31 @@ function cutOff(findings: readonly Finding[]): readonly Finding[] {
   return [...findings, { code: 'SUTRA.BPMN.TOO_MANY_FINDINGS', severity, message, place: {} }];
 }
 
-function checkChannelExpression(use: ChannelExpression, payloads: PayloadTypes): readonly Finding[] {
+function checkChannelExpression(
+  use: ChannelExpression,
+  basic: PayloadTypes,
+  full: PayloadTypes,
+  parts: CheckedParts,
+): readonly Finding[] {
   const { role, channel, expression } = use;
-  const payload = role === 'dedupKey' ? payloads.of(channel, null) : anyType;
-  const names = messageNames(payload);
-  // The others are over a request, which is no event.
-  if (role !== 'dedupKey') names.delete('event');
-  const scope = { names, unknownNames: 'error' } as const;
-  const { findings } = checkExpression(expression.tree, scope, expectations[role]);
+  const isOfMessage = role === 'dedupKey';
+  const check = (payload: StaticType): readonly FeelFinding[] => {
+    const names = messageNames(payload);
+    // The other roles are evaluated over a request, which is no event.
+    if (!isOfMessage) names.delete('event');
+    return checkExpression(expression.tree, { names, unknownNames: 'error' }, expectations[role]).findings;
+  };
+  const findings = check(isOfMessage ? basic.of(channel, null) : anyType);
+  const followed = check(isOfMessage ? full.of(channel, null) : full.ofInput(channel));
   const key = {
     dedupKey: 'dedup-key',
     priority: 'priority',
     fairnessKey: 'fairness-key',
     concurrencyKey: 'concurrency-key',
   }[role];
-  return findings.map(({ code, severity, message, from }) => ({
-    code,
-    severity,
+  return placedFindings(use, findings, followed, parts).map(({ message, ...finding }) => ({
+    ...finding,
     message: `${key} of channel ${quoteText(channel)}: ${message}${message.endsWith('?') ? '' : '.'}`,
-    place: use.placeAt(from),
   }));
 }
 

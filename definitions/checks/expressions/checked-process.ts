@@ -6,8 +6,12 @@
  * U2 In a process a name is unknown only where nothing in it can have made the variable, and that is a warning; so is
  *    what rests on the types of variables. Where variables of any name can be made, names say nothing.
  * U3 What is wrong whatever the variables are is an error everywhere.
+ * U4 What only the followed types show (`VariableTypes`) is a warning, and counts only in a package that names edition 4.
  */
 import type { Finding } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { Edition } from '../../edition.ts';
+import type { CompiledExpression } from '../../feel.ts';
 import { checkExpression, type CheckScope, type FeelFinding } from '../../feel/check/check-expression.ts';
 import type { KnownTypes } from '../../feel/check/scope.ts';
 import { anyType, simple, unionOf, type StaticType } from '../../feel/check/static-type.ts';
@@ -16,6 +20,7 @@ import {
   type ExpressionRole,
   type ModelExpression,
   messageNames,
+  type PlacedExpression,
 } from '../../model/expression-use.ts';
 import {
   messageTriggersOf,
@@ -24,6 +29,10 @@ import {
   type ProcessDefinition,
   type SourceDefinition,
 } from '../../model/model.ts';
+import { newFinding } from '../../new-findings.ts';
+import { checkAtSite } from '../types/check-at-site.ts';
+import type { VariableTypes } from '../types/variable-types.ts';
+import type { Site, WriteGraph } from '../types/write-graph.ts';
 import type { PayloadTypes } from './payload-types.ts';
 import { variablesOf, type ProcessVariables } from './process-variables.ts';
 
@@ -34,8 +43,12 @@ export class CheckedProcess {
   readonly #variables: ProcessVariables;
   /** There may be thousands of names and of expressions. */
   readonly #scopes = new Map<ExpressionRole, CheckScope>();
+  readonly #types: VariableTypes | null;
+  readonly #sites = new Map<FlowNode, ReadonlyMap<CompiledExpression, Site>>();
 
-  constructor(process: ProcessDefinition, payloads: PayloadTypes) {
+  /** @param types null if the package has nothing that types could be followed from */
+  constructor(process: ProcessDefinition, payloads: PayloadTypes, types: VariableTypes | null) {
+    this.#types = types;
     this.process = process;
     this.#payloads = payloads;
     this.#variables = variablesOf(process, payloads);
@@ -43,19 +56,69 @@ export class CheckedProcess {
 
   /** @param elementId of the node or flow that it belongs to */
   check(use: ModelExpression, elementId: string): readonly Finding[] {
-    return this.#check(use, this.process.nodes.get(elementId)).map(({ code, severity, message, from }) => ({
-      code,
-      severity,
-      message,
-      place: use.placeAt(from),
-    }));
+    const findings = this.#check(use, this.process.nodes.get(elementId));
+    const followed = this.#types === null ? [] : this.#checkFollowed(use, elementId, this.#types);
+    return placedFindings(use, findings, followed, this.process);
+  }
+
+  #checkFollowed(
+    { expression, role }: ModelExpression,
+    elementId: string,
+    types: VariableTypes,
+  ): readonly FeelFinding[] {
+    const node = this.process.nodes.get(elementId);
+    const { tree, dialect } = expression;
+    const overMessage =
+      node === undefined ? null : this.#messageScope(role, node, expression, types.facts.payloads);
+    if (overMessage !== null)
+      return checkExpression(tree, { dialect, ...overMessage }, expectations[role]).findings;
+    if (role === 'calledResult') {
+      const called = node?.kind === 'callActivity' ? types.inside(node) : null;
+      if (called === null) return [];
+      return checkAtSite(expression, expectations[role], {
+        types: called,
+        site: called.end,
+        special: new Map(),
+      });
+    }
+    const special = new Map(this.#namesFor(role));
+    const owner = node ?? this.process.nodes.get(this.process.flows.get(elementId)?.sourceId ?? '');
+    if (owner === undefined) return [];
+    // At the node that a message or an answer has come to, these names stand for it, whatever variables there are.
+    const takesMessage = types.graph
+      .at(owner.id)
+      .writes.some(({ origin }) => origin.kind === 'message' || origin.kind === 'answer');
+    for (const name of ['header', 'event']) {
+      if (takesMessage || !types.graph.writesByName.has(name)) special.set(name, anyType);
+    }
+    if (role === 'alias') special.set('payload', anyType);
+    const site =
+      node === undefined
+        ? { points: [types.graph.at(owner.id).exit], scopeId: owner.parentId }
+        : this.#siteIn(node, expression, types.graph);
+    return checkAtSite(expression, expectations[role], {
+      types,
+      site: role === 'alias' ? types.graph.anyTimeIn(owner.id) : site,
+      special,
+    });
+  }
+
+  #siteIn(node: FlowNode, expression: CompiledExpression, graph: WriteGraph): Site {
+    // The timer of a boundary event may read the variables of its activity.
+    if (node.kind === 'boundaryEvent') return graph.anyTimeIn(node.attachedToId);
+    const timed = getOrAdd(this.#sites, node, () => graph.sitesIn(node)).get(expression);
+    const { begun, ran } = graph.at(node.id);
+    return (
+      timed ?? ('triggers' in node ? graph.anyTimeIn(node.id) : { points: [begun, ran], scopeId: node.id })
+    );
   }
 
   #check({ expression, role }: ModelExpression, node: FlowNode | undefined): readonly FeelFinding[] {
     const { tree, dialect } = expression;
     const check = (scope: CheckScope): readonly FeelFinding[] =>
       checkExpression(tree, { dialect, ...scope }, expectations[role]).findings;
-    const overMessage = node === undefined ? null : this.#messageScope(role, node, expression);
+    const overMessage =
+      node === undefined ? null : this.#messageScope(role, node, expression, this.#payloads);
     if (overMessage !== null) return check(overMessage);
     const untyped = check(openScope);
     const typed = check(this.#processScope(role));
@@ -69,17 +132,18 @@ export class CheckedProcess {
     role: ExpressionRole,
     node: FlowNode,
     expression: ModelExpression['expression'],
+    payloads: PayloadTypes,
   ): CheckScope | null {
     const triggers = messageTriggersOf(node);
     if (role === 'dedupKey') {
       const sources = triggers.map(({ source }) => source).filter(({ dedupKey }) => dedupKey === expression);
-      return sources.length === 0 ? null : { names: this.#namesOf(sources), unknownNames: 'error' };
+      return sources.length === 0 ? null : { names: this.#namesOf(sources, payloads), unknownNames: 'error' };
     }
     const isStart = node.kind === 'startEvent' && node.parentId === this.process.id;
     if (role !== 'alias' || !isStart) return null;
     const sources = sourcesOf(triggers, expression);
     if (sources.length === 0) return null;
-    return { names: this.#withDeclared(this.#namesOf(sources)), unknownNames: 'error' };
+    return { names: this.#withDeclared(this.#namesOf(sources, payloads)), unknownNames: 'error' };
   }
 
   /** The variables that the process declares are there when it starts. */
@@ -94,8 +158,8 @@ export class CheckedProcess {
     };
   }
 
-  #namesOf(sources: readonly SourceDefinition[]): Map<string, StaticType> {
-    const payload = unionOf(sources.map((source) => this.#payloads.ofSource(source)));
+  #namesOf(sources: readonly SourceDefinition[], payloads: PayloadTypes): Map<string, StaticType> {
+    const payload = unionOf(sources.map((source) => payloads.ofSource(source)));
     const names = messageNames(payload);
     for (const { variable } of sources) names.set(variable, payload);
     return names;
@@ -129,6 +193,28 @@ export class CheckedProcess {
         return [];
     }
   }
+}
+
+/** Gives the findings their places. A followed one is added only where no other has been reported (U4). */
+export function placedFindings(
+  use: PlacedExpression,
+  findings: readonly FeelFinding[],
+  followed: readonly FeelFinding[],
+  holder: { readonly edition?: Edition | undefined },
+): readonly Finding[] {
+  const placed = ({ code, severity, message, from }: FeelFinding): Finding => ({
+    code,
+    severity,
+    message,
+    place: use.placeAt(from),
+  });
+  const added = followed.filter(
+    ({ from, to }) => !findings.some((other) => other.from < to && from < other.to),
+  );
+  return [
+    ...findings.map(placed),
+    ...added.map((finding) => newFinding(holder, placed({ ...finding, severity: 'warning' }))),
+  ];
 }
 
 const loopCounts = [

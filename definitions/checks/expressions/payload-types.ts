@@ -2,15 +2,21 @@
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';
 import type { SourceDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { payloadTypeOf } from './schema-types.ts';
+import { payloadTypeOf, type SchemaReading } from './schema-types.ts';
 
 /** Each schema is read once, for however many places. */
 export class PayloadTypes {
   readonly #channels: PackageModel['channels'];
   readonly #schemas: PackageModel['schemas'];
   readonly #known = new Map<string, StaticType>();
+  readonly #reading: SchemaReading;
 
-  constructor(channels: PackageModel['channels'], schemas: PackageModel['schemas']) {
+  constructor(
+    channels: PackageModel['channels'],
+    schemas: PackageModel['schemas'],
+    reading: SchemaReading = 'basic',
+  ) {
+    this.#reading = reading;
     this.#channels = channels;
     this.#schemas = schemas;
   }
@@ -22,11 +28,22 @@ export class PayloadTypes {
 
   /** @param messageType null: any */
   of(channelName: string, messageType: string | null): StaticType {
-    const schemaName = this.#channels.get(channelName)?.schemaName ?? null;
+    return this.#ofFolder(this.#channels.get(channelName)?.schemaName ?? null, messageType);
+  }
+
+  /** Returns the type that the channel's `task: input` asks of a request. */
+  ofInput(channelName: string): StaticType {
+    return this.#ofFolder(
+      this.#channels.get(channelName)?.task?.contract?.inputSchemaName ?? null,
+      'default',
+    );
+  }
+
+  #ofFolder(schemaName: string | null, messageType: string | null): StaticType {
     const folder = schemaName === null ? undefined : this.#schemas.get(schemaName);
     if (folder === undefined) return anyType;
     const key = JSON.stringify([schemaName, messageType]);
-    const known = this.#known.get(key) ?? payloadTypeOf(folder, messageType);
+    const known = this.#known.get(key) ?? payloadTypeOf(folder, messageType, this.#reading);
     this.#known.set(key, known);
     return known;
   }

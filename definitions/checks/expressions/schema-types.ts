@@ -6,6 +6,8 @@
  * S3 A property that is not declared cannot be there where `additionalProperties` is false. Where nothing is said of others,
  *    it is unlikely.
  * S4 A schema is read once, however often it is referred to, also from within itself.
+ * S5 A full reading also takes `enum`, `required`, `anyOf` and `oneOf`, and takes a schema with `properties` for an object's.
+ *    Findings that count in every edition rest on the basic reading, which therefore stays as it is.
  *
  * Source: JSON Schema, draft 2020-12.
  */
@@ -18,6 +20,7 @@ import {
   unionOf,
   type ContextType,
   type StaticType,
+  type Choice,
 } from '../../feel/check/static-type.ts';
 
 type SchemaObject = Readonly<Record<string, unknown>>;
@@ -37,29 +40,39 @@ const MAX_DEPTH = 50;
 /** Properties that are put together for the parts of schemas: after so many, what has parts may be anything. */
 const MAX_COMBINED = 100_000;
 
-export function typeOfSchema(schema: unknown): StaticType {
-  return new SchemaReader(schema).typeOf(schema, 0);
+export type SchemaReading = 'basic' | 'full';
+
+export function typeOfSchema(schema: unknown, reading: SchemaReading = 'basic'): StaticType {
+  return new SchemaReader(schema, reading).typeOf(schema, 0);
 }
 
 /**
  * The type of what comes in on a channel with the schemas of a folder, by message type (engine/codec/validate.ts).
  * @param messageType null: messages of any type
  */
-export function payloadTypeOf(folder: ReadonlyMap<string, unknown>, messageType: string | null): StaticType {
+export function payloadTypeOf(
+  folder: ReadonlyMap<string, unknown>,
+  messageType: string | null,
+  reading: SchemaReading = 'basic',
+): StaticType {
   const ofType = messageType === null ? undefined : folder.get(messageType);
-  if (ofType !== undefined) return typeOfSchema(ofType);
+  if (ofType !== undefined) return typeOfSchema(ofType, reading);
   const otherwise = folder.get('default');
-  if (messageType !== null && otherwise !== undefined) return typeOfSchema(otherwise);
-  return unionOf([...folder.values()].map(typeOfSchema));
+  if (messageType !== null && otherwise !== undefined) return typeOfSchema(otherwise, reading);
+  return unionOf([...folder.values()].map((schema) => typeOfSchema(schema, reading)));
 }
 
 class SchemaReader {
   readonly #root: unknown;
   /** `pending`: it is being read, and not known to be an object (S4). */
   readonly #known = new Map<SchemaObject, StaticType | 'pending'>();
+  readonly #isFull: boolean;
+  /** These schemas have been read, and allow null. */
+  readonly #nullable = new Set<unknown>();
   #combinedCount = 0;
 
-  constructor(root: unknown) {
+  constructor(root: unknown, reading: SchemaReading) {
+    this.#isFull = reading === 'full';
     this.#root = root;
   }
 
@@ -70,7 +83,14 @@ class SchemaReader {
     this.#known.set(schema, 'pending');
     const type = this.#read(schema, depth);
     this.#known.set(schema, type);
+    if (this.#isFull && this.#allowsNull(schema)) this.#nullable.add(schema);
     return type;
+  }
+
+  #allowsNull(schema: SchemaObject): boolean {
+    if (schema['nullable'] === true || typeNamesOf(schema)?.includes('null') === true) return true;
+    const parts = [...alternativesOf(schema), ...listIn(schema, 'allOf'), this.#referred(schema['$ref'])];
+    return parts.some((part) => this.#nullable.has(part));
   }
 
   #read(schema: SchemaObject, depth: number): StaticType {
@@ -82,6 +102,8 @@ class SchemaReader {
       ...(Object.hasOwn(schema, '$ref') ? [this.typeOf(this.#referred(schema['$ref']), depth + 1)] : []),
     ];
     const type = parts.length === 1 ? (parts[0] ?? anyType) : this.#combined(parts);
+    if (this.#isFull && type.kind === 'any')
+      return unionOf(alternativesOf(schema).map((part) => this.typeOf(part, depth + 1)));
     const isOpen = otherKeywords.some((keyword) => Object.hasOwn(schema, keyword));
     return isOpen && type.kind === 'context' ? opened(type) : type;
   }
@@ -95,17 +117,20 @@ class SchemaReader {
 
   /** What `type`, `enum`, `const`, `properties` and `items` say. */
   #own(schema: SchemaObject, depth: number): StaticType {
-    const names = typeNamesOf(schema);
+    const names = typeNamesOf(schema) ?? (this.#isFull && isObject(schema['properties']) ? ['object'] : null);
     if (names === null) return anyType;
     // An object's type is known before its properties are read: they may refer to it (S4).
     const entries = new Map<string, StaticType>();
-    const object: ContextType = { kind: 'context', entries, others: othersOf(schema) };
+    const required = listIn(schema, 'required').filter((name) => typeof name === 'string');
+    const nullable: string[] = [];
+    const object: ContextType = { kind: 'context', entries, others: othersOf(schema), required, nullable };
     const isAlone = names.length === 1 && !hasParts(schema);
     if (isAlone && names[0] === 'object') this.#known.set(schema, object);
     const properties = schema['properties'];
     if (names.includes('object') && isObject(properties)) {
       for (const [name, property] of Object.entries(properties)) {
         entries.set(name, this.typeOf(property, depth + 1));
+        if (this.#nullable.has(property)) nullable.push(name);
       }
     }
     return unionOf(names.map((name) => (name === 'object' ? object : this.#named(name, schema, depth))));
@@ -113,13 +138,14 @@ class SchemaReader {
 
   #named(name: string, schema: SchemaObject, depth: number): StaticType {
     switch (name) {
-      case 'string':
       case 'boolean':
-      case 'number':
       case 'null':
         return simple(name);
+      case 'string':
+        return this.#withChoices('string', schema);
+      case 'number':
       case 'integer':
-        return simple('number');
+        return this.#withChoices('number', schema);
       case 'array':
         return listOf(
           Object.hasOwn(schema, 'prefixItems') ? anyType : this.typeOf(schema['items'], depth + 1),
@@ -127,6 +153,12 @@ class SchemaReader {
       default:
         return anyType;
     }
+  }
+
+  #withChoices(kind: 'string' | 'number', schema: SchemaObject): StaticType {
+    const listed = Object.hasOwn(schema, 'const') ? [schema['const']] : listIn(schema, 'enum');
+    const values = listed.filter((value): value is Choice => typeof value === kind);
+    return this.#isFull && values.length > 0 ? { kind, values } : simple(kind);
   }
 
   /** What a reference within the schema refers to. Undefined: it is none, or is not there. */
@@ -161,6 +193,10 @@ function isObject(value: unknown): value is SchemaObject {
 function listIn(schema: SchemaObject, keyword: string): readonly unknown[] {
   const list = schema[keyword];
   return Array.isArray(list) ? list : [];
+}
+
+function alternativesOf(schema: SchemaObject): readonly unknown[] {
+  return [...listIn(schema, 'anyOf'), ...listIn(schema, 'oneOf')];
 }
 
 function hasParts(schema: SchemaObject): boolean {
@@ -224,7 +260,8 @@ function bothContexts(one: ContextType, other: ContextType): ContextType {
     if (!one.entries.has(name) && one.others !== 'impossible') entries.set(name, type);
   }
   const others = degrees.find((degree) => one.others === degree || other.others === degree);
-  return { kind: 'context', entries, others: others ?? openContext.others };
+  const required = [...new Set([...(one.required ?? []), ...(other.required ?? [])])];
+  return { kind: 'context', entries, others: others ?? openContext.others, required };
 }
 
 /** Of a property that two schemas declare differently nothing is known. */

@@ -72,8 +72,12 @@ export const lintCodes = {
     'Remove it, or move it to the place that the finding names.',
   ),
   'SUTRA.LINT.CHANNEL_UNUSED': row(
-    'channels.yaml declares a channel that no model uses.',
+    'channels.yaml declares a channel that no model uses. A pull channel with `task` options is taken for one of jobs.',
     'Use the channel or remove it.',
+  ),
+  'SUTRA.LINT.SENSITIVE_VALUE_SHOWN': row(
+    'A variable is computed from a sensitive one, and operators are shown its value.',
+    'Declare it with `sensitive: true` to hide it, or with `sensitive: false` if it may be seen. With `edition: 4`, such variables are hidden by default.',
   ),
   'SUTRA.LINT.VARIABLE_UNUSED': row(
     'A variable is declared, or written by a script or a decision, and nothing reads it.',

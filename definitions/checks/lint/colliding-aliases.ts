@@ -10,7 +10,7 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { constantOf } from '../../model/constant-values.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
-import { writesOf } from '../../model/variables/variable-writes.ts';
+import { namesWrittenBy } from '../../model/variables/reads-and-writes.ts';
 import { familyOf } from './called-processes.ts';
 import { labelOf, warning, type LintCheck } from './lint-check.ts';
 import { registeredAliasesOf, type RegisteredAlias } from './registered-aliases.ts';
@@ -50,7 +50,7 @@ function isSameEverywhere(
     expression.names.every((name) => name === 'loopCounter') &&
     alias.isUnique &&
     isInLoop(process, node) &&
-    ![...process.nodes.values()].some((other) => writesOf(other).after.includes('loopCounter'))
+    ![...process.nodes.values()].some((other) => namesWrittenBy(other).after.includes('loopCounter'))
   );
 }
 

@@ -21,7 +21,7 @@ import {
 import { valueOfNothing } from '../../model/constant-values.ts';
 import type { AliasDefinition, ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { writesOf } from '../../model/variables/variable-writes.ts';
+import { namesWrittenBy } from '../../model/variables/reads-and-writes.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import { PayloadTypes } from '../expressions/payload-types.ts';
 import { variablesOf } from '../expressions/process-variables.ts';
@@ -107,7 +107,7 @@ function mayHaveValue(
   return [...process.nodes.values()].some((other) => {
     // What the wait itself writes is there only after it.
     if (other === node) return false;
-    const { before, after, isOpen } = writesOf(other);
+    const { before, after, isOpen } = namesWrittenBy(other);
     return isOpen || expression.names.some((name) => before.includes(name) || after.includes(name));
   });
 }

@@ -6,9 +6,8 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
-import { decisionInputsOf, expressionsIn } from '../../model/variables/variable-reads.ts';
-import { localsOf, writesOf } from '../../model/variables/variable-writes.ts';
+import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
+import { namesWrittenBy, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf } from './scope-graph.ts';
 import { done, entering, TurnGraph, type Moment, type TurnStart } from './turn-graph.ts';
@@ -48,7 +47,7 @@ interface Turn {
 function mayWrite(process: ProcessDefinition, name: string, { start, moments }: Turn): boolean {
   if (start.isGiven) return true;
   return [...process.nodes.values()].some((node) => {
-    const { before, after, isOpen } = writesOf(node);
+    const { before, after, isOpen } = namesWrittenBy(node);
     return (
       (moments.has(done(node.id)) && (isOpen || after.includes(name))) ||
       (moments.has(entering(node.id)) && before.includes(name))
@@ -59,8 +58,7 @@ function mayWrite(process: ProcessDefinition, name: string, { start, moments }: 
 function isLocalAnywhere({ nodes }: ProcessDefinition, name: string): boolean {
   return [...nodes.values()].some(
     (node) =>
-      (isActivity(node) && localsOf(node).includes(name)) ||
-      (node.kind === 'subProcess' && node.variables.has(name)),
+      readsAndWrites(node).locals.includes(name) || (node.kind === 'subProcess' && node.variables.has(name)),
   );
 }
 
@@ -69,48 +67,11 @@ interface Read {
   readonly names: readonly string[];
 }
 
-/** Not of aliases, which are written for the message, nor of conditional events, which are looked at in any turn. */
 function readsOf(process: ProcessDefinition, node: FlowNode): readonly Read[] {
-  const namesIn = (part: unknown): readonly string[] => expressionsIn(part).flatMap(({ names }) => names);
-  const conditions = flowsOf(process, node.outgoing).map(({ condition }) => condition);
-  const atEnd: unknown[] = [conditions, 'reply' in node ? node.reply : null];
-  if ('outputs' in node) atEnd.push(node.outputs);
-  if (isActivity(node)) atEnd.push(node.data.outputs);
-  const atBegin: unknown[] = [];
-  if (isActivity(node)) atBegin.push(node.data.inputs);
-  if (isActivity(node) && node.loop?.kind === 'multiInstance') {
-    atBegin.push(node.loop.collection, node.loop.cardinality);
-    atEnd.push(node.loop.completionCondition);
-  }
-  if ('triggers' in node)
-    atBegin.push(node.triggers.map((each) => (each.kind === 'timer' ? each.timer : null)));
-  switch (node.kind) {
-    case 'serviceTask':
-    case 'businessRuleTask':
-      atBegin.push(
-        node.params,
-        node.headers,
-        node.implementation.kind === 'template' ? node.implementation.template : null,
-      );
-      atEnd.push(node.throws);
-      break;
-    case 'sendTask':
-      atBegin.push(node.send);
-      break;
-    case 'scriptTask':
-      atBegin.push(node.script);
-      break;
-    case 'callActivity':
-      atBegin.push(node.params, node.called);
-      break;
-    case 'endEvent':
-    case 'intermediateThrowEvent':
-      atBegin.push(node.results);
-      break;
-    default:
-  }
+  const { atBegin, atEnd, decisionInputs } = readsAndWrites(node);
+  const conditions = flowsOf(process, node.outgoing).flatMap(({ condition }) => condition ?? []);
   return [
-    { moment: entering(node.id), names: [...namesIn(atBegin), ...decisionInputsOf(node)] },
-    { moment: done(node.id), names: namesIn(atEnd) },
+    { moment: entering(node.id), names: [...atBegin.flatMap(({ names }) => names), ...decisionInputs] },
+    { moment: done(node.id), names: [...conditions, ...atEnd].flatMap(({ names }) => names) },
   ];
 }

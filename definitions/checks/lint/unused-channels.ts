@@ -8,11 +8,11 @@ import { channelUsesOf } from '../../model/channel-uses.ts';
 import { warning, type LintCheck } from './lint-check.ts';
 
 export const checkUnusedChannels: LintCheck = (model) => {
-  // The channels of a package without a model are for jobs.
-  if (model.processes.size + model.decisions.models.length === 0) return [];
   const { told, asked, taken, isOpen } = channelUsesOf(model);
   return [...model.channels.values()]
-    .filter(({ name, direction }) => {
+    .filter(({ name, direction, task }) => {
+      // Jobs need no model, and the options of their channel apply to them.
+      if (task !== null) return false;
       if (told.has(name) || asked.has(name) || taken.has(name)) return false;
       return direction === 'inbound' || !isOpen;
     })

@@ -7,19 +7,13 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import {
-  isActivity,
-  type FlowNode,
-  type ProcessDefinition,
-  type VariableDeclaration,
-} from '../../model/model.ts';
-import { namesReadIn, readsAll } from '../../model/variables/variable-reads.ts';
-import { localsOf, writesOf } from '../../model/variables/variable-writes.ts';
+import type { FlowNode, ProcessDefinition, VariableDeclaration } from '../../model/model.ts';
+import { namesReadIn, namesWrittenBy, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 
 export const checkUnusedVariables: ProcessCheck = (process) => {
   const nodes = [...process.nodes.values()];
-  if (nodes.some(readsAll)) return [];
+  if (nodes.some((node) => readsAndWrites(node).readsAll)) return [];
   const read = namesReadIn(process);
   return [
     ...[...process.variables.values()].flatMap(
@@ -37,7 +31,7 @@ function unusedDeclaration(
 ): Finding | null {
   if (read.has(name) || process.start.length > 0) return null;
   const isWritten = [...process.nodes.values()]
-    .map(writesOf)
+    .map(namesWrittenBy)
     .some(({ before, after, isOpen }) => isOpen || before.includes(name) || after.includes(name));
   if (isWritten) return null;
   const message = `Nothing writes or reads the variable ${quoteText(name)}, which the process declares; use it or remove the declaration`;
@@ -48,13 +42,15 @@ function unusedResult(process: ProcessDefinition, node: FlowNode, read: Readonly
   const name = resultOf(node);
   // A process that begins by itself may be called, and its variables are its results.
   if (name === null || read.has(name) || process.start.length > 0) return null;
-  if (isActivity(node) && localsOf(node).includes(name)) return null;
+  if (readsAndWrites(node).locals.includes(name)) return null;
   const message = `${labelOf(node)} writes the variable ${quoteText(name)}, and nothing in the process reads it; use it or take the element out`;
   return warning('SUTRA.LINT.VARIABLE_UNUSED', node.place, message);
 }
 
 function resultOf(node: FlowNode): string | null {
-  if (node.kind === 'scriptTask') return node.outputVariable;
-  if (node.kind !== 'businessRuleTask') return null;
-  return node.implementation.kind === 'decision' ? node.outputVariable : null;
+  const result = readsAndWrites(node).writes.find(
+    ({ origin }) =>
+      origin.kind === 'script' || (origin.kind === 'decision' && node.kind === 'businessRuleTask'),
+  );
+  return result?.path[0] ?? null;
 }

@@ -11,6 +11,7 @@ import type { ValueKind } from '../value-kind.ts';
 import { typeOfArithmetic, typeOfNegation } from './arithmetic.ts';
 import { typeOfInvocation } from './calls.ts';
 import { Checker } from './checker.ts';
+import { withoutChoices } from './choices.ts';
 import { inputType, typeOfBetween, typeOfComparison, typeOfEqualityTest, typeOfRange } from './comparison.ts';
 import { checkCondition, typeOfFilter, typeOfIf, typeOfJunction } from './conditions.ts';
 import type { FeelFinding } from './findings.ts';
@@ -92,11 +93,11 @@ function typeOf(node: Expression, checker: Checker): StaticType {
     case 'filter':
       return typeOfFilter(node, checker);
     case 'invocation':
-      return typeOfInvocation(node, checker);
+      return withoutChoices(typeOfInvocation(node, checker));
     case 'arithmetic':
-      return typeOfArithmetic(node, checker);
+      return withoutChoices(typeOfArithmetic(node, checker));
     case 'negation':
-      return typeOfNegation(node, checker);
+      return withoutChoices(typeOfNegation(node, checker));
     case 'comparison':
       return typeOfComparison(node, checker);
     case 'between':

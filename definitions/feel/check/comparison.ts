@@ -4,6 +4,7 @@ import type { Between, Comparison, EqualityTest, Expression, RangeLiteral, Span 
 import { constantOf } from '../compile/constants.ts';
 import type { ValueKind } from '../value-kind.ts';
 import type { Checker } from './checker.ts';
+import { checkChoice } from './choices.ts';
 import { anyType, describe, kindsOf, simple, unionOf, type StaticType } from './static-type.ts';
 
 /** Kinds of values that have an order. */
@@ -36,6 +37,8 @@ export function typeOfComparison(node: Comparison, checker: Checker): StaticType
   const left = checker.typeOf(node.left);
   const right = checker.typeOf(node.right);
   if (operator !== '=' && operator !== '!=') return typeOfOrder(node, left, right, checker);
+  checkChoice(left, node.right, checker);
+  checkChoice(right, node.left, checker);
   if (mayBeEqual(left, right)) return booleanType;
   const isSure = operator === '=' && (isValue(node.left) || isValue(node.right));
   return refuseEquality(node, [left, right], isSure, checker);

@@ -13,10 +13,13 @@ import type { ValueKind } from '../value-kind.ts';
 
 type SimpleKind = Exclude<ValueKind, 'list' | 'range' | 'context' | 'function'>;
 
+/** A choice is one of the values that an enumeration allows. */
+export type Choice = string | number;
+
 export type StaticType =
   | { readonly kind: 'any' }
-  /** `null` is the type of the literal alone. */
-  | { readonly kind: SimpleKind }
+  /** `null` is the type of the literal alone. With `values`, a string or a number is one of them. */
+  | { readonly kind: SimpleKind; readonly values?: readonly Choice[] }
   | { readonly kind: 'list' | 'range'; readonly element: StaticType }
   | ContextType
   | FunctionType
@@ -27,6 +30,10 @@ export interface ContextType {
   readonly entries: ReadonlyMap<string, StaticType>;
   /** Whether there may be entries beside those: `unlikely` where they are allowed, and nobody speaks of them. */
   readonly others: 'impossible' | 'unlikely' | 'possible';
+  /** These entries are always there. If this is absent, all are. */
+  readonly required?: readonly string[];
+  /** The schema allows null in these entries. If this is absent, any entry may be null. */
+  readonly nullable?: readonly string[];
 }
 
 export interface FunctionType {
@@ -62,6 +69,11 @@ export function simple(kind: SimpleKind): StaticType {
 
 export function listOf(element: StaticType): StaticType {
   return { kind: 'list', element };
+}
+
+/** Returns the only values that the type allows, or null if it does not list them. */
+export function choicesOf(type: StaticType): readonly Choice[] | null {
+  return 'values' in type ? type.values : null;
 }
 
 /** The kinds that a value may be of. Null: all. */
@@ -122,6 +134,12 @@ function mergedOf(types: readonly Member[]): Member {
       return mergedContexts(types.filter((type) => type.kind === 'context'));
     case 'function':
       return { kind: 'function', signature: null, parameters: [], result: anyType };
+    case 'string':
+    case 'number': {
+      const choices = types.map(choicesOf);
+      if (choices.includes(null)) return { kind: first.kind };
+      return { kind: first.kind, values: [...new Set(choices.flatMap((each) => each ?? []))] };
+    }
     default:
       return first;
   }
@@ -140,7 +158,7 @@ function mergedContexts(types: readonly ContextType[]): ContextType {
     types.some((type) => type.others === degree),
   );
   const entries = new Map([...names].map((name) => [name, mergedEntry(name, types)]));
-  return { kind: 'context', entries, others: others ?? 'impossible' };
+  return { kind: 'context', entries, others: others ?? 'impossible', required: [] };
 }
 
 function mergedEntry(name: string, types: readonly ContextType[]): StaticType {
@@ -149,7 +167,7 @@ function mergedEntry(name: string, types: readonly ContextType[]): StaticType {
     const entry = entries.get(name);
     if (entry === undefined && others === 'impossible') continue;
     if (entry === undefined || (merged !== null && !isAlike(merged, entry))) return anyType;
-    merged = entry;
+    merged = merged === null || choicesOf(entry) === null ? entry : unionOf([merged, entry]);
   }
   return merged ?? anyType;
 }

@@ -3,6 +3,7 @@ import type { Expression, In } from '../ast.ts';
 import { constantOf } from '../compile/constants.ts';
 import { namesInput } from '../compile/tests.ts';
 import type { Checker } from './checker.ts';
+import { checkChoice } from './choices.ts';
 import { isValue, mayBeEqual, mayHaveOrder } from './comparison.ts';
 import { InputNames } from './names.ts';
 import { anyType, describe, mayBe, membersOf, simple, type StaticType } from './static-type.ts';
@@ -24,6 +25,7 @@ export function checkTests(
   isEither = false,
 ): boolean {
   const inner = checker.within(new InputNames(checker.names, value));
+  for (const test of tests) checkChoice(value, test, checker);
   const failing = tests
     .map((test) => ({ test, type: inner.typeOf(test) }))
     .filter(({ test, type }) => !mayPass(value, type, test));

@@ -1,15 +1,10 @@
-/**
- * What reads variables, by name.
- *
- * R1 Nothing is left out: every expression of a node is found by walking through all of it, and what takes all
- *    variables, or shows them to somebody, is whole.
- */
+/** This file lists the ways in which a node reads variables. Other folders ask `readsAndWrites`. */
 import type { CompiledExpression } from '../../feel.ts';
 import { sendsOf } from '../channel-uses.ts';
-import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
+import { isActivity, type FlowNode } from '../model.ts';
 import { ALL_VARIABLES } from './template-names.ts';
 
-/** All expressions in a part of a model. */
+/** Walks through all of a part of a model, so that an expression in a new place cannot be forgotten. */
 export function expressionsIn(part: unknown): readonly CompiledExpression[] {
   if (typeof part !== 'object' || part === null) return [];
   if (isExpression(part)) return [part];
@@ -54,20 +49,45 @@ export function readsAll(node: FlowNode): boolean {
   }
 }
 
-/** The names that the process reads; what it writes to inside of (`order.total`) counts as read. */
-export function namesReadIn(process: ProcessDefinition): ReadonlySet<string> {
-  const names = new Set<string>();
-  const parts = [...process.nodes.values(), ...process.flows.values()];
-  for (const { names: own } of parts.flatMap(expressionsIn)) own.forEach((name) => names.add(name));
-  for (const node of process.nodes.values()) {
-    decisionInputsOf(node).forEach((name) => names.add(name));
-    if (!isActivity(node)) continue;
-    for (const { to } of [...node.data.inputs, ...node.data.outputs]) {
-      const [name, ...inside] = to.kind === 'variable' ? to.path : [];
-      if (name !== undefined && inside.length > 0) names.add(name);
-    }
-    const item = node.loop?.kind === 'multiInstance' ? node.loop.outputItemVariable : null;
-    if (item !== null) names.add(item);
+/** Aliases are left out because they are written for a message, and conditional events because any turn evaluates them. */
+export function timedExpressionsOf(
+  node: FlowNode,
+): Record<'atBegin' | 'atEnd', readonly CompiledExpression[]> {
+  const atEnd: unknown[] = ['reply' in node ? node.reply : null];
+  if ('outputs' in node) atEnd.push(node.outputs);
+  if (isActivity(node)) atEnd.push(node.data.outputs);
+  const atBegin: unknown[] = [];
+  if (isActivity(node)) atBegin.push(node.data.inputs);
+  if (isActivity(node) && node.loop?.kind === 'multiInstance') {
+    atBegin.push(node.loop.collection, node.loop.cardinality);
+    atEnd.push(node.loop.completionCondition);
   }
-  return names;
+  if ('triggers' in node)
+    atBegin.push(node.triggers.map((each) => (each.kind === 'timer' ? each.timer : null)));
+  switch (node.kind) {
+    case 'serviceTask':
+    case 'businessRuleTask':
+      atBegin.push(
+        node.params,
+        node.headers,
+        node.implementation.kind === 'template' ? node.implementation.template : null,
+      );
+      atEnd.push(node.throws);
+      break;
+    case 'sendTask':
+      atBegin.push(node.send);
+      break;
+    case 'scriptTask':
+      atBegin.push(node.script);
+      break;
+    case 'callActivity':
+      atBegin.push(node.params, node.called);
+      break;
+    case 'endEvent':
+    case 'intermediateThrowEvent':
+      atBegin.push(node.results);
+      break;
+    default:
+  }
+  return { atBegin: expressionsIn(atBegin), atEnd: expressionsIn(atEnd) };
 }

@@ -1,102 +1,168 @@
-/**
- * What each flow node writes into variables, by name.
- *
- * V1 Nothing is left out: what a node may write under names that are not known makes it open.
- * V2 What is local to an activity is listed as well, under the same name; who tells variables apart gives up on a
- *    name that is local anywhere.
- */
+/** This file lists every way in which a node sets a variable. Other folders ask `readsAndWrites`. */
+import type { CompiledExpression } from '../../feel.ts';
 import { COVERAGE_VARIABLES } from '../coverage.ts';
+import type { StoreReference } from '../data-store.ts';
 import {
-  messageTriggersOf,
   isActivity,
-  type Activity,
+  messageTriggersOf,
+  type CallActivity,
   type CatchDefinition,
   type DataMapping,
   type FlowNode,
+  type Implementation,
+  type LoopDefinition,
+  type MultiInstanceLoop,
+  type Rendering,
+  type ServiceTask,
+  type SourceDefinition,
+  type UserTask,
 } from '../model.ts';
 import { RENDERED_TEXT } from './template-names.ts';
 
-export interface Writes {
-  /** Before the node's own work: data inputs, and what a loop counts. */
-  readonly before: readonly string[];
-  /** When it is done. */
-  readonly after: readonly string[];
-  /** When it is done it may write variables of any name. */
-  readonly isOpen: boolean;
+/** An origin says where a written value comes from. */
+export type Origin =
+  | { readonly kind: 'mapping' | 'script'; readonly expression: CompiledExpression }
+  /** The value is one element of the list that the expression gives. */
+  | { readonly kind: 'item'; readonly expression: CompiledExpression }
+  | { readonly kind: 'collected'; readonly loop: MultiInstanceLoop }
+  | { readonly kind: 'message'; readonly source: SourceDefinition }
+  | { readonly kind: 'signal'; readonly name: string }
+  | { readonly kind: 'store'; readonly store: StoreReference }
+  | { readonly kind: 'answer'; readonly task: ServiceTask }
+  | Extract<Implementation, { readonly kind: 'decision' }>
+  | Rendering
+  | { readonly kind: 'person'; readonly task: UserTask }
+  /** The expression reads the variables of the called process. Without one, the value is all of them. */
+  | { readonly kind: 'called'; readonly call: CallActivity; readonly expression: CompiledExpression | null }
+  /** A worker may send variables along with a BPMN error. */
+  | { readonly kind: 'error-report' }
+  /** The engine or a caller of the API gives the value, and the model tells at most its kind. */
+  | { readonly kind: 'string' | 'number' | 'unknown' };
+
+export interface Write {
+  /** The stages follow each other in this order. A loop repeats all but `collect`. */
+  readonly stage: 'input' | 'work' | 'output' | 'collect';
+  /** The path names a variable and properties inside it. If it is empty, each property of the value becomes a variable. */
+  readonly path: readonly string[];
+  readonly origin: Origin;
 }
 
-export function writesOf(node: FlowNode): Writes {
-  const writes = [...occurringAt(node), ...workOf(node)];
-  const names = writes.filter((name) => name !== null);
-  const activity = isActivity(node) ? node : null;
-  const outputs = activity?.data.outputs ?? ('outputs' in node ? node.outputs : []);
-  return {
-    before: activity === null ? [] : [...localsOf(activity), ...targetsOf(activity.data.inputs)],
-    after: [...names, ...targetsOf(outputs), ...collectionsOf(activity)],
-    isOpen: names.length < writes.length,
-  };
+export function writesOf(node: FlowNode): readonly Write[] {
+  const work = [
+    ...messageTriggersOf(node).flatMap(({ source }) => writesOfMessage(source)),
+    ...('triggers' in node ? node.triggers.flatMap(writesOfTrigger) : []),
+    ...writesOfWork(node),
+  ];
+  if (!isActivity(node))
+    return [...work, ...writesOfMappings('outputs' in node ? node.outputs : [], 'output')];
+  const { loop, data } = node;
+  return [
+    ...writesOfLoop(loop),
+    ...writesOfMappings(data.inputs, 'input'),
+    ...work,
+    ...writesOfMappings(data.outputs, 'output'),
+    ...(loop?.kind === 'multiInstance' && loop.outputCollection !== null
+      ? [write(loop.outputCollection, { kind: 'collected', loop }, 'collect')]
+      : []),
+  ];
 }
 
-/** Variables that an activity has of its own. */
-export function localsOf({ loop, data }: Activity): readonly string[] {
+export function localsOf(node: FlowNode): readonly string[] {
+  if (!isActivity(node)) return [];
+  const { loop, data } = node;
   if (loop === null) return data.locals;
   const own = loop.kind === 'multiInstance' ? [loop.itemVariable, loop.outputItemVariable] : [];
   return [...data.locals, 'loopCounter', ...own.filter((name) => name !== null)];
 }
 
-function collectionsOf(activity: Activity | null): readonly string[] {
-  const collection = activity?.loop?.kind === 'multiInstance' ? activity.loop.outputCollection : null;
-  return collection === null ? [] : [collection];
+export function originOf({ from }: DataMapping): Origin {
+  return from.kind === 'store' ? from : { kind: 'mapping', expression: from.expression };
 }
 
-function targetsOf(mappings: readonly DataMapping[]): readonly string[] {
-  return mappings.flatMap(({ to }) => (to.kind === 'variable' ? to.path.slice(0, 1) : []));
+function write(variable: string | null, origin: Origin, stage: Write['stage'] = 'work'): Write {
+  return { stage, path: variable === null ? [] : [variable], origin };
 }
 
-/** By what comes to the node; null: under any name. */
-function occurringAt(node: FlowNode): readonly (string | null)[] {
-  const messages = messageTriggersOf(node).flatMap(({ source }) => [
-    ...(source.mergesPayload ? [null] : []),
-    source.variable,
-    ...(source.rules === undefined ? [] : ['validation']),
-  ]);
-  return 'triggers' in node ? [...messages, ...node.triggers.flatMap(caughtBy)] : messages;
+function writesOfLoop(loop: LoopDefinition | null): readonly Write[] {
+  if (loop === null) return [];
+  const counter = write('loopCounter', { kind: 'number' }, 'input');
+  if (loop.kind === 'standard' || loop.itemVariable === null) return [counter];
+  const item: Origin =
+    loop.collection === null ? { kind: 'unknown' } : { kind: 'item', expression: loop.collection };
+  return [counter, write(loop.itemVariable, item, 'input')];
 }
 
-function caughtBy(trigger: CatchDefinition): readonly (string | null)[] {
+function writesOfMappings(mappings: readonly DataMapping[], stage: Write['stage']): readonly Write[] {
+  return mappings.flatMap((mapping) =>
+    mapping.to.kind === 'variable' ? [{ stage, path: mapping.to.path, origin: originOf(mapping) }] : [],
+  );
+}
+
+function writesOfMessage(source: SourceDefinition): readonly Write[] {
+  const origin: Origin = { kind: 'message', source };
+  return [
+    ...(source.mergesPayload ? [write(null, origin)] : []),
+    write(source.variable, origin),
+    ...(source.rules === undefined ? [] : [write('validation', { kind: 'unknown' })]),
+  ];
+}
+
+function writesOfTrigger(trigger: CatchDefinition): readonly Write[] {
+  const text = (variable: string | null): Write[] =>
+    variable === null ? [] : [write(variable, { kind: 'string' })];
   switch (trigger.kind) {
     case 'signal':
-      return [trigger.variable];
+      return [write(trigger.variable, { kind: 'signal', name: trigger.name })];
     case 'error':
-      // Who reports an error sends variables along.
-      return [null, ...[trigger.codeVariable, trigger.messageVariable].filter((name) => name !== null)];
+      return [
+        write(null, { kind: 'error-report' }),
+        ...text(trigger.codeVariable),
+        ...text(trigger.messageVariable),
+      ];
     case 'escalation':
-      return trigger.codeVariable === null ? [] : [trigger.codeVariable];
+      return text(trigger.codeVariable);
     default:
       return [];
   }
 }
 
-/** By the work itself; null: under any name. */
-function workOf(node: FlowNode): readonly (string | null)[] {
+function writesOfWork(node: FlowNode): readonly Write[] {
   switch (node.kind) {
     case 'serviceTask':
     case 'businessRuleTask':
-      if (node.implementation.kind === 'template' && node.implementation.gives === 'text')
-        return [RENDERED_TEXT, node.outputVariable ?? RENDERED_TEXT];
-      if (node.implementation.kind === 'coverage') return [COVERAGE_VARIABLES[node.implementation.action]];
-      return node.implementation.kind === 'data' ? [] : [node.outputVariable];
+      return writesOfService(node);
     case 'scriptTask':
-      return [node.outputVariable];
-    case 'callActivity':
-      return node.results === null || node.resultsUnderAll !== undefined
-        ? [null]
-        : node.results.map(({ variable }) => variable);
+      return [write(node.outputVariable, { kind: 'script', expression: node.script })];
+    case 'callActivity': {
+      const named = (node.results ?? []).map(({ variable, expression }) =>
+        write(variable, { kind: 'called', call: node, expression }),
+      );
+      const takesAll = node.results === null || node.resultsUnderAll !== undefined;
+      return takesAll ? [...named, write(null, { kind: 'called', call: node, expression: null })] : named;
+    }
     case 'userTask':
-      return [null];
+      return [write(null, { kind: 'person', task: node })];
     case 'subProcess':
-      return node.variant.kind === 'adHoc' ? [null] : [];
+      return node.variant.kind === 'adHoc' ? [write(null, { kind: 'unknown' })] : [];
     default:
       return [];
+  }
+}
+
+function writesOfService(task: ServiceTask): readonly Write[] {
+  const { implementation, outputVariable } = task;
+  switch (implementation.kind) {
+    case 'data':
+      return [];
+    case 'coverage':
+      return [write(COVERAGE_VARIABLES[implementation.action], { kind: 'unknown' })];
+    case 'decision':
+      return [write(outputVariable, implementation)];
+    case 'template':
+      if (implementation.gives === 'variables') return [write(outputVariable, implementation)];
+      return [RENDERED_TEXT, outputVariable ?? RENDERED_TEXT].map((name) => write(name, implementation));
+    case 'channel':
+    case 'registered':
+      return [write(outputVariable, { kind: 'answer', task })];
   }
 }

@@ -10,8 +10,7 @@ import {
   type ProcessDefinition,
   type SubProcess,
 } from '../../model/model.ts';
-import { expressionsIn } from '../../model/variables/variable-reads.ts';
-import { writesOf } from '../../model/variables/variable-writes.ts';
+import { expressionsOf, namesWrittenBy } from '../../model/variables/reads-and-writes.ts';
 import type { GraphDraft } from './graph.ts';
 import { hasOrKeeps, qChild, type ReadContext } from './read/context.ts';
 
@@ -102,7 +101,7 @@ function isShared(
   if (context.isOriginalFormat) return true;
   if (!isDeclared || process.start.length > 0) return false;
   return [...process.nodes.values()].every((node) => {
-    const { before, after, isOpen } = writesOf(node);
+    const { before, after, isOpen } = namesWrittenBy(node);
     return (
       enclosingIdsOf(graph, node.id).includes(id) ||
       !(isOpen || before.includes(name) || after.includes(name))
@@ -116,7 +115,7 @@ function messageVariablesOf(
   isOriginalFormat: boolean,
 ): readonly MessageVariable[] {
   const readers = isOriginalFormat
-    ? [...nodes.values(), ...flows.values()].flatMap(expressionsIn)
+    ? expressionsOf({ nodes, flows })
     : [...nodes.values()].flatMap((node) =>
         node.kind === 'serviceTask' && node.implementation.kind === 'template'
           ? [node.implementation.template]

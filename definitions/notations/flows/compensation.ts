@@ -23,7 +23,7 @@ export function compensationOf(flow: Flow): FlowCompensation {
   const throws = new Map<CompensateStep, readonly string[]>();
   const keptNames = new Map<Step, readonly string[]>();
   const transient = new Set(
-    flow.variables.flatMap(({ name, isTransient }) => (isTransient ? [name.text] : [])),
+    flow.variables.flatMap(({ name, isTransient }) => (isTransient === true ? [name.text] : [])),
   );
   let isNested = false;
   const visit = (steps: Steps, tryIds: readonly string[], isInBlock: boolean): void => {

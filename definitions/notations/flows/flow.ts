@@ -10,6 +10,7 @@
 import type { Written } from '../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../data/xml/translated-document.ts';
 import type { RetryKey } from '../../model/retry.ts';
+import type { VariableFlags } from './variable-flags.ts';
 
 export interface Flow {
   /** The id of the process. */
@@ -30,12 +31,9 @@ export type Audit = Written;
 export type Steps = readonly Step[];
 
 /** `variables: { order: { type: context, sensitive: true } }`. BPMN: `q:variable`. */
-export interface FlowVariable {
+export interface FlowVariable extends VariableFlags {
   readonly name: Written;
   readonly type: Written | null;
-  readonly isSensitive: boolean;
-  readonly isTransient: boolean;
-  readonly isSubjectKey?: boolean;
 }
 
 /** `name: =expression`. */

@@ -8,6 +8,7 @@ import { changedMeanings } from '../changed-meanings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
 import type { CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
+import { checkShownValues } from '../sensitive-names.ts';
 import { compileSavedPackage } from '../standard-names.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
@@ -35,7 +36,13 @@ export function lintFiles(
   const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings });
   if (model === null) return sortFindings(findings);
   const ofModel = lintModel(model, { operator: operator ?? null });
-  const all = [...findings, ...changed, ...ofModel, ...readScenarios(files, model).findings];
+  const all = [
+    ...findings,
+    ...changed,
+    ...ofModel,
+    ...checkShownValues(model.processes),
+    ...readScenarios(files, model).findings,
+  ];
   return sortFindings(markNewCodes(model, all));
 }
 

@@ -66,6 +66,14 @@ describe('expressions of a process whose variables are all known', () => {
       decided('=«total > 5', script('=1 + 1')),
       [`warning ${NAME}`],
     ],
+    [
+      'with what an event assigns',
+      decided(
+        '=seen',
+        '<intermediateCatchEvent id="#"><dataOutputAssociation><assignment><from>=true</from><to>seen</to></assignment></dataOutputAssociation><timerEventDefinition><timeDuration>PT1S</timeDuration></timerEventDefinition></intermediateCatchEvent>',
+      ),
+      [],
+    ],
     ['with the answer of a call', decided('=score.value > 5', call('<q:output variable="score"/>')), []],
     [
       'with what a call does not answer to',
@@ -155,14 +163,10 @@ ${inside('<q:loop collection="«=5" item="line"/>').replace('«=', '=«')}
 describe('expressions of a process in which any variable can be made', () => {
   const opening: readonly (readonly [string, string])[] = [
     ['a call without q:output', call('')],
-    ['a script that may give any context', script('=order')],
+    ['a script that may give any context', script('=context merge([order])')],
     ['a script that gives a context with other entries', script('=context put({}, order.id, 1)')],
     ['a user task', '<userTask id="#"/>'],
     ['a called process', `<callActivity id="#" calledElement="p"/>`],
-    [
-      'a call whose error is caught',
-      `${call('<q:output variable="x"/>')}<boundaryEvent id="late" attachedToRef="#"><errorEventDefinition/></boundaryEvent>${flow('be', 'late', 'e')}`,
-    ],
     [
       'a signal without q:output',
       '<intermediateCatchEvent id="#"><signalEventDefinition signalRef="sig"/></intermediateCatchEvent>',
@@ -174,6 +178,14 @@ describe('expressions of a process in which any variable can be made', () => {
       const { model = '' } = decided('=anything > 5 and order.nothing > "a"', node);
       return [`by ${title}: names say nothing`, { model: signal + model }, []];
     }),
+    [
+      'by a call whose error is caught: names say nothing after the error',
+      decided(
+        '=anything > 5',
+        `${call('<q:output variable="x"/>')}<boundaryEvent id="late" attachedToRef="#"><errorEventDefinition/></boundaryEvent>${flow('bg', 'late', 'g')}`,
+      ),
+      [],
+    ],
     [
       'by whoever starts it: names say nothing',
       {

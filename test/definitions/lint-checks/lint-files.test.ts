@@ -40,6 +40,8 @@ ${flow('s', 'f')}${flow('f', 'a')}${flow('f', 'b')}${flow('a', 'm1')}${flow('b',
 <serviceTask id="c" implementation="channel:work"><extensionElements><q:param name="a" expression="1"/><q:output variable="t"/><q:timeout duration="PT5S"/><q:retry maxAttempts="2"/></extensionElements></serviceTask>
 <intermediateCatchEvent id="t"><timerEventDefinition id="td"><timeDuration>="5 minutes"</timeDuration></timerEventDefinition></intermediateCatchEvent>
 ${flow('w', 'v')}${flow('v', 'u')}${flow('u', 'r')}${flow('r', 'c')}${flow('c', 't')}`,
+  secret: `<extensionElements><q:variables><q:variable name="salary" sensitive="true"/></q:variables></extensionElements>
+<scriptTask id="y"><script>={yearly: salary * 12}</script></scriptTask>`,
   undo: `<startEvent id="s"/><endEvent id="e"><compensateEventDefinition/></endEvent>${flow('s', 'e')}`,
   unasked: `<startEvent id="s"/><task id="a"/><task id="h" isForCompensation="true"/>${flow('s', 'a')}
 <boundaryEvent id="b" attachedToRef="a"><compensateEventDefinition/></boundaryEvent><association sourceRef="b" targetRef="h"/>`,

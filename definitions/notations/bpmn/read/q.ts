@@ -192,6 +192,7 @@ export function readVariables(
         type: attributeOf(variable, 'type'),
         isSensitive: attributeOf(variable, 'sensitive') === 'true',
         isTransient: attributeOf(variable, 'transient') === 'true',
+        ...(attributeOf(variable, 'sensitive') === 'false' && { isOpen: true }),
         ...(isSubjectKey && { isSubjectKey }),
       };
       return [name, Object.freeze(declaration)] as const;

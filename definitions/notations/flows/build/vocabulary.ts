@@ -14,18 +14,17 @@ import type {
   FlowVariable,
   Pair,
 } from '../flow.ts';
+import { byFlag } from '../variable-flags.ts';
 import { flag, made } from './context.ts';
 
 export function variablesOf(make: ElementMaker, variables: readonly FlowVariable[]): readonly XmlElement[] {
   const [first] = variables;
   if (first === undefined) return [];
-  const each = variables.map(({ name, type, isSensitive, isTransient, isSubjectKey = false }) =>
+  const each = variables.map(({ name, type, ...flags }) =>
     make.q('variable', name, {
       name,
       type,
-      sensitive: flag(isSensitive, name.place),
-      transient: flag(isTransient, name.place),
-      subjectKey: flag(isSubjectKey, name.place),
+      ...byFlag('attribute', ({ field }) => (field in flags ? made(name.place, String(flags[field])) : null)),
     }),
   );
   return [make.q('variables', first.name, {}, each)];

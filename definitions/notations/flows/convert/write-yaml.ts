@@ -30,6 +30,7 @@ import type {
   Verb,
 } from '../flow.ts';
 import { USER_TASK_KEYS } from '../flow.ts';
+import { variableFlags } from '../variable-flags.ts';
 import { WrittenIds } from './write-ids.ts';
 
 type Yaml = string | number | boolean | null | readonly Yaml[] | ReadonlyMap<string, Yaml>;
@@ -409,18 +410,10 @@ function thrown({ code, when }: { readonly code: Written; readonly when: Written
   return mapping(['code', code.text], ['when', feel(when)]);
 }
 
-function variable({
-  name,
-  type,
-  isSensitive,
-  isTransient,
-  isSubjectKey,
-}: FlowVariable): readonly [string, Yaml] {
+function variable({ name, type, ...flags }: FlowVariable): readonly [string, Yaml] {
   const settings = shortIfOne('type', [
     ['type', text(type)],
-    ['sensitive', isSensitive ? true : undefined],
-    ['transient', isTransient ? true : undefined],
-    ['subject-key', isSubjectKey],
+    ...variableFlags.map(({ key, field }) => [key, flags[field]] as const),
   ]);
   return [name.text, settings];
 }

@@ -3,8 +3,8 @@
  *
  * Q1 What is not in it does not exist, and a flow that uses it is refused.
  */
-import type { Written } from '../../../data/xml/source-text.ts';
 import type { FlowVariable, Verb } from '../flow.ts';
+import { byFlag, readVariableFlags } from '../variable-flags.ts';
 import { entriesOf, form, mapped, optional, required, shortOr } from './forms.ts';
 import { flag, id, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
 import { choose, forEach, parallel, repeat } from './part-verbs.ts';
@@ -54,28 +54,14 @@ const rows: Readonly<Record<FlowVerb, VerbRow>> = {
 
 export const verbRows: ReadonlyMap<string, VerbRow> = new Map(Object.entries(rows));
 
-interface VariableSettings {
-  readonly type: Written | null;
-  readonly isSensitive: boolean;
-  readonly isTransient: boolean;
-  readonly isSubjectKey?: boolean;
-}
-
-const variableSettings: Kind<VariableSettings> = shortOr<VariableSettings>(
-  mapped(name, (type) => ({ type, isSensitive: false, isTransient: false })),
+const variableSettings = shortOr<Omit<FlowVariable, 'name'>>(
+  mapped(name, (type) => ({ type })),
   mapped(
     form({
       type: optional(name, 'It has no effect, and gets a warning.'),
-      sensitive: optional(flag, 'Whether the value is hidden from operators.'),
-      transient: optional(flag, 'Whether the value is dropped when the instance waits.'),
-      'subject-key': optional(flag, 'Whether its value names a person, whose instances can be erased by it.'),
+      ...byFlag('key', ({ about }) => optional(flag, about)),
     }),
-    ({ type, sensitive, transient, 'subject-key': isSubjectKey }) => ({
-      type,
-      isSensitive: sensitive === true,
-      isTransient: transient === true,
-      ...(isSubjectKey === true && { isSubjectKey }),
-    }),
+    (values) => ({ type: values.type, ...readVariableFlags(({ key }) => values[key]) }),
   ),
 );
 

@@ -21,6 +21,7 @@ import { Report } from '../../../bpmn/report.ts';
 import { TemplateDirectory } from '../../../templates/template-directory.ts';
 import type { Flow, FlowVariable } from '../../flow.ts';
 import type { FlowCode } from '../../read/value.ts';
+import { readVariableFlags } from '../../variable-flags.ts';
 import { noteChanges } from './notes.ts';
 import { readProcessSteps } from './scope.ts';
 import { attribute, auditIn, type BpmnSource, required } from './source.ts';
@@ -94,9 +95,10 @@ function readVariables(source: BpmnSource, process: XmlElement): readonly FlowVa
       .map((variable) => ({
         name: required(source, variable, 'name'),
         type: attribute(source, variable, 'type'),
-        isSensitive: attributeOf(variable, 'sensitive') === 'true',
-        isTransient: attributeOf(variable, 'transient') === 'true',
-        ...(attributeOf(variable, 'subjectKey') === 'true' && { isSubjectKey: true }),
+        ...readVariableFlags((flag) => {
+          const written = attributeOf(variable, flag.attribute);
+          return written === null ? null : written === 'true';
+        }),
       })),
   );
 }

@@ -1,0 +1,114 @@
+/** TypeScript declarations for the variables of a process, from the types that lint follows through it. */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { variablesOf } from '../../definitions/checks/expressions/process-variables.ts';
+import { PackageFacts } from '../../definitions/checks/types/package-facts.ts';
+import { VariableTypes } from '../../definitions/checks/types/variable-types.ts';
+import type { ContextType, StaticType } from '../../definitions/feel/check/static-type.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import type { Origin } from '../../definitions/model/variables/reads-and-writes.ts';
+
+const UNKNOWN = 'unknown';
+/** Types share their parts and may contain themselves, so one type spells out at most this many objects. */
+const MAX_OBJECTS = 100;
+
+export class VariableDeclarations {
+  readonly #facts: PackageFacts;
+  readonly #typesOf: (process: ProcessDefinition) => VariableTypes;
+  /** These maps have the name under which the schema of each channel is declared. */
+  readonly #byChannel = new Map<string, string>();
+  readonly #byType = new Map<StaticType, string>();
+  #objectCount = 0;
+
+  constructor(model: PackageModel, typeOfFolder: (folder: string | null) => string) {
+    this.#facts = new PackageFacts(model);
+    this.#typesOf = VariableTypes.ofPackage(this.#facts);
+    for (const { name, schemaName } of model.channels.values()) {
+      const type = this.#facts.payloads.of(name, null);
+      this.#byChannel.set(name, typeOfFolder(schemaName));
+      if (type.kind === 'context' && type.entries.size > 0) this.#byType.set(type, typeOfFolder(schemaName));
+    }
+  }
+
+  /** Every variable is optional, because an instance may not have come to the step that writes it. */
+  linesOf(process: ProcessDefinition): string[] {
+    const types = this.#typesOf(process);
+    const { types: named, isComplete } = variablesOf(process, this.#facts.payloads);
+    const written = new Map([...named.keys()].map((name) => [name, new Set<string>()]));
+    const merged = new Map<string, Set<string>>();
+    for (const write of [...process.nodes.keys()].flatMap((id) => types.graph.at(id).writes)) {
+      const { origin } = write;
+      const isMerged = write.path.length === 0;
+      const channel = isMerged ? null : channelOf(origin);
+      for (const {
+        path: [name = '', ...inside],
+        value,
+      } of types.fieldsOf(write).fields) {
+        const members = getOrAdd(isMerged ? merged : written, name, () => new Set<string>());
+        this.#objectCount = 0;
+        if (channel !== null) members.add(this.#byChannel.get(channel) ?? UNKNOWN);
+        else if (inside.length > 0 || !(value.isDeclared || isComplete)) members.add(UNKNOWN);
+        else for (const member of this.#membersOf(value.type, origin)) members.add(member);
+      }
+    }
+    // A variable that a step names keeps that step's type, also if a form or a merged result may change it.
+    for (const [name, members] of merged)
+      if ((written.get(name)?.size ?? 0) === 0) written.set(name, members);
+    const lines = [...written].map(
+      ([name, members]) => `${JSON.stringify(name)}?: ${unionText([...members])};`,
+    );
+    return isComplete ? lines : [...lines, '[name: string]: unknown;'];
+  }
+
+  /** An expression gives null if a value is missing, and so does a run of a loop that is ended early. */
+  #membersOf(type: StaticType, origin: Origin): readonly string[] {
+    if (origin.kind === 'collected' && origin.loop.completionCondition !== null && type.kind === 'list') {
+      return [`(${unionText([this.#text(type.element, []), 'null'])})[]`];
+    }
+    const isCertain = ['item', 'collected', 'number'].includes(origin.kind);
+    return [this.#text(type, []), ...(isCertain ? [] : ['null'])];
+  }
+
+  #text(type: StaticType, outer: readonly StaticType[]): string {
+    switch (type.kind) {
+      case 'string':
+      case 'number':
+      case 'boolean':
+      case 'null':
+        return type.values?.map((value) => JSON.stringify(value)).join(' | ') ?? type.kind;
+      case 'list': {
+        const element = this.#text(type.element, outer);
+        return element.includes('|') ? `(${element})[]` : `${element}[]`;
+      }
+      case 'union':
+        return unionText(type.members.map((member) => this.#text(member, outer)));
+      case 'context':
+        return this.#byType.get(type) ?? this.#objectText(type, outer);
+      default:
+        return UNKNOWN;
+    }
+  }
+
+  #objectText(type: ContextType, outer: readonly StaticType[]): string {
+    this.#objectCount += 1;
+    if (outer.includes(type) || this.#objectCount > MAX_OBJECTS) return UNKNOWN;
+    const members = [...type.entries].map(([name, entry]) => {
+      const mark = type.required?.includes(name) === false ? '?' : '';
+      const nulls = type.nullable?.includes(name) === false ? [] : ['null'];
+      return `${JSON.stringify(name)}${mark}: ${unionText([this.#text(entry, [...outer, type]), ...nulls])}`;
+    });
+    const others = type.others === 'possible' || members.length === 0 ? ['[name: string]: unknown'] : [];
+    return `{ ${[...members, ...others].join('; ')} }`;
+  }
+}
+
+/** Returns the channel whose schema the whole value has passed. */
+function channelOf(origin: Origin): string | null {
+  if (origin.kind === 'message') return origin.source.channel;
+  if (origin.kind !== 'answer' || origin.task.implementation.kind !== 'channel') return null;
+  return (origin.task.responseSource ?? origin.task.implementation).channel;
+}
+
+function unionText(members: readonly string[]): string {
+  return members.length === 0 || members.includes(UNKNOWN) ? UNKNOWN : [...new Set(members)].join(' | ');
+}

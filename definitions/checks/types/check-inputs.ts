@@ -1,0 +1,145 @@
+/** Reports a request that cannot satisfy the schema of its channel, and would therefore fail at run time. */
+import type { Finding } from '../../../base/engine-error.ts';
+import { nearestName } from '../../../base/nearest-name.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import type { Expression } from '../../feel/ast.ts';
+import { choiceFault, listChoices } from '../../feel/check/choices.ts';
+import {
+  choicesOf,
+  describe,
+  kindsOf,
+  mayBe,
+  type ContextType,
+  type StaticType,
+} from '../../feel/check/static-type.ts';
+import type { ValueKind } from '../../feel/value-kind.ts';
+import { sendsOf } from '../../model/channel-uses.ts';
+import type { FlowNode, ParamDefinition } from '../../model/model.ts';
+import { derived, type Known } from './known.ts';
+import type { VariableTypes } from './variable-types.ts';
+
+/** Schemas may contain themselves, so a comparison needs bounds. */
+const MAX_DEPTH = 6;
+const MAX_FAULTS = 5;
+
+export function checkInputs(node: FlowNode, types: VariableTypes): readonly Finding[] {
+  const isCall = 'implementation' in node && (node.job?.type ?? null) === null;
+  const calls =
+    isCall && node.implementation.kind === 'channel'
+      ? [{ channel: node.implementation.channel, body: null }]
+      : [];
+  // The task of a template sends the rendered text.
+  const requests = 'implementation' in node ? calls : sendsOf(node);
+  return requests.flatMap(({ channel, body }) => {
+    if (channel === null) return [];
+    const wanted = types.facts.typeOfRequest(channel);
+    if (wanted.kind === 'any') return [];
+    const params = isCall ? node.params : [];
+    const given =
+      body === null ? bodyOf(params, node, types) : types.evaluate(body, types.graph.beginOf(node));
+    const comparison = new Comparison(types, given.mayBeReplaced);
+    if (params.length > 0 && given.type.kind === 'context' && wanted.kind === 'context') {
+      comparison.compareFields(
+        given.type,
+        wanted,
+        [],
+        new Map(params.map(({ name, expression }) => [name, expression.tree])),
+      );
+    } else comparison.compare(given.type, wanted, [], body?.tree);
+    return comparison.faults.slice(0, MAX_FAULTS).map((fault): Finding => ({
+      code: 'SUTRA.PACKAGE.INPUT_MISMATCH',
+      severity: 'warning',
+      message: `The input of ${quoteText(node.id)} does not fit the schema of channel ${quoteText(channel)}: ${fault}.`,
+      place: node.place,
+    }));
+  });
+}
+
+/** A request without parameters carries all visible variables. */
+function bodyOf(params: readonly ParamDefinition[], node: FlowNode, types: VariableTypes): Known {
+  const site = types.graph.beginOf(node);
+  if (params.length === 0) return types.allAt(site);
+  const values = new Map(params.map(({ name, expression }) => [name, types.evaluate(expression, site)]));
+  const entries = new Map([...values].map(([name, { type }]) => [name, type]));
+  return derived({ kind: 'context', entries, others: 'impossible' }, [...values.values()]);
+}
+
+class Comparison {
+  readonly faults: string[] = [];
+  readonly #types: VariableTypes;
+  readonly #mayHaveMoreFields: boolean;
+
+  constructor(types: VariableTypes, mayHaveMoreFields: boolean) {
+    this.#types = types;
+    this.#mayHaveMoreFields = mayHaveMoreFields;
+  }
+
+  /** @param written the expression that gives the value, if the request spells it out */
+  compare(given: StaticType, wanted: StaticType, path: readonly string[], written?: Expression): void {
+    if (
+      given === wanted ||
+      path.length > MAX_DEPTH ||
+      this.faults.length >= MAX_FAULTS ||
+      this.#types.facts.isExhausted
+    )
+      return;
+    const subject = path.length === 0 ? 'it' : quoteText(path.join('.'));
+    const kinds = kindsOf(given)?.map(kindInJson);
+    const literalFault = written === undefined ? null : choiceFault(wanted, written);
+    const allowed = new Set(choicesOf(wanted));
+    if (kinds !== undefined && !mayBe(wanted, ...kinds))
+      this.faults.push(`${subject} is ${describe(given)}, and must be ${describe(wanted)}`);
+    else if (literalFault !== null) this.faults.push(`for ${subject}, ${literalFault}`);
+    else if (allowed.size > 0 && choicesOf(given)?.some((choice) => allowed.has(choice)) === false)
+      this.faults.push(`${subject} is never one of ${listChoices([...allowed])}`);
+    else if (given.kind === 'list' && wanted.kind === 'list')
+      this.compare(given.element, wanted.element, [...path, '*']);
+    else if (given.kind === 'context' && wanted.kind === 'context') {
+      const entries = written?.kind === 'context' ? written.entries : [];
+      this.compareFields(given, wanted, path, new Map(entries.map(({ key, value }) => [key.name, value])));
+    }
+  }
+
+  compareFields(
+    given: ContextType,
+    wanted: ContextType,
+    path: readonly string[],
+    written: ReadonlyMap<string, Expression>,
+  ): void {
+    this.#types.facts.spend(given.entries.size + wanted.entries.size);
+    const named = (name: string): string => quoteText([...path, name].join('.'));
+    const isComplete = written.size > 0 || (given.others !== 'possible' && !this.#mayHaveMoreFields);
+    for (const name of isComplete ? (wanted.required ?? []) : []) {
+      if (!given.entries.has(name)) this.faults.push(`${named(name)} is required, and missing`);
+    }
+    const present = new Set(given.required ?? given.entries.keys());
+    for (const [name, type] of given.entries) {
+      if (this.faults.length >= MAX_FAULTS) return;
+      const entry = wanted.entries.get(name);
+      if (entry === undefined) {
+        const isRefused = wanted.others === 'impossible' && present.has(name);
+        if (!isRefused && (wanted.others !== 'unlikely' || !written.has(name))) continue;
+        // An open schema accepts a misspelt optional field, and the worker then never sees its value.
+        const meant = nearestName(
+          name,
+          [...wanted.entries.keys()].filter((key) => !given.entries.has(key)),
+        );
+        if (isRefused || meant !== null)
+          this.faults.push(
+            `the schema has no field ${named(name)}${meant === null ? '' : `, but has ${named(meant)}`}`,
+          );
+      } else if (
+        written.get(name)?.kind === 'null' &&
+        kindsOf(entry) !== null &&
+        wanted.nullable?.includes(name) === false
+      ) {
+        this.faults.push(`${named(name)} is null, and must be ${describe(entry)}`);
+      } else this.compare(type, entry, [...path, name], written.get(name));
+    }
+  }
+}
+
+/** JSON carries a date, a time or a duration as a string. */
+function kindInJson(kind: ValueKind): ValueKind {
+  return ['number', 'boolean', 'list', 'context'].includes(kind) ? kind : 'string';
+}

@@ -1,0 +1,63 @@
+/** What lint knows of a value, and how it combines the values that several writes may have left in one variable. */
+import { anyType, unionOf, type ContextType, type StaticType } from '../../feel/check/static-type.ts';
+
+export interface Known {
+  readonly type: StaticType;
+  /** A schema, a form or a decision stands behind the type. Such a type outlasts a step that may write any variable. */
+  readonly isDeclared: boolean;
+  /** Such a step has run since, so the value may have gained fields. */
+  readonly mayBeReplaced: boolean;
+  /** The value was computed through this many expressions. */
+  readonly depth: number;
+}
+
+export const unknown: Known = { type: anyType, isDeclared: false, mayBeReplaced: false, depth: 0 };
+
+export function declared(type: StaticType): Known {
+  return { ...unknown, type, isDeclared: type.kind !== 'any' };
+}
+
+export function derived(type: StaticType, sources: readonly Known[]): Known {
+  return {
+    type,
+    isDeclared: sources.some(({ isDeclared }) => isDeclared),
+    mayBeReplaced: sources.some(({ mayBeReplaced }) => mayBeReplaced),
+    depth: sources.reduce((most, { depth }) => Math.max(most, depth), 0),
+  };
+}
+
+/** A field is a value that is written at a path. An empty path stands for the whole. */
+export interface Field {
+  readonly path: readonly string[];
+  readonly value: Known;
+}
+
+export const emptyContext: ContextType = { kind: 'context', entries: new Map(), others: 'impossible' };
+/** A longer path is written by no author, and would only deepen the recursion. */
+const MAX_PATH_LENGTH = 20;
+
+/** Returns the type of a value in which the path may have been assigned. As at run time, null becomes a context. */
+export function withField(
+  base: StaticType | undefined,
+  path: readonly string[],
+  type: StaticType,
+): StaticType {
+  const [name, ...rest] = path;
+  if (name === undefined) return base === undefined ? type : unionOf([base, type]);
+  const context = contextOf(base);
+  if (context === null || path.length > MAX_PATH_LENGTH) return anyType;
+  const before =
+    context.entries.get(name) ?? (context.others === 'possible' && rest.length > 0 ? anyType : undefined);
+  const entries = new Map(context.entries).set(name, withField(before, rest, type));
+  return {
+    kind: 'context',
+    entries,
+    others: context.others,
+    required: context.required ?? [...context.entries.keys()],
+  };
+}
+
+function contextOf(type: StaticType | undefined): ContextType | null {
+  if (type === undefined || type.kind === 'null') return emptyContext;
+  return type.kind === 'context' ? type : null;
+}

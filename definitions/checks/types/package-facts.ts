@@ -1,0 +1,88 @@
+/** The facts about a package that the types of all its variables rest on, and the bound on the work of following them. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { checkExpression } from '../../feel/check/check-expression.ts';
+import { anyType, type StaticType } from '../../feel/check/static-type.ts';
+import type { CallActivity, ProcessDefinition, ServiceTask } from '../../model/model.ts';
+import type { PackageModel } from '../../model/package-model.ts';
+import { transportKindOf } from '../../notations/channels/transports.ts';
+import { PayloadTypes } from '../expressions/payload-types.ts';
+import { WriteGraph } from './write-graph.ts';
+
+export type TypedParts = Pick<PackageModel, 'channels' | 'schemas' | 'forms' | 'processes'>;
+
+/** One unit is one visit of a point. A flow of 500 steps that each read the start message takes a quarter of this. */
+const MAX_WORK = 4_000_000;
+/** Nothing is known of a value that is computed through more expressions, which keeps the stack and the types shallow. */
+export const MAX_DEPTH = 40;
+
+export class PackageFacts {
+  readonly parts: TypedParts;
+  readonly payloads: PayloadTypes;
+  /** This many look-ups are running inside each other. */
+  depth = 0;
+  #work = 0;
+  readonly #graphs = new Map<ProcessDefinition, WriteGraph>();
+  readonly #calls = new Map<ProcessDefinition | undefined, (readonly [ProcessDefinition, CallActivity])[]>();
+
+  constructor(parts: TypedParts) {
+    this.parts = parts;
+    this.payloads = new PayloadTypes(parts.channels, parts.schemas, 'full');
+    for (const process of parts.processes.values()) {
+      for (const node of process.nodes.values()) {
+        if (node.kind === 'callActivity')
+          getOrAdd(this.#calls, this.calledBy(node), () => []).push([process, node]);
+      }
+    }
+  }
+
+  get isExhausted(): boolean {
+    return this.#work > MAX_WORK;
+  }
+
+  spend(units: number): void {
+    this.#work += units;
+  }
+
+  graphOf(process: ProcessDefinition): WriteGraph {
+    return getOrAdd(this.#graphs, process, () => new WriteGraph(process));
+  }
+
+  /** Returns the called process if it is a fixed one of this package. */
+  calledBy({ called, binding }: CallActivity): ProcessDefinition | undefined {
+    return called.kind === 'process' && typeof binding === 'string'
+      ? this.parts.processes.get(called.processId)
+      : undefined;
+  }
+
+  callsOf(process: ProcessDefinition): readonly (readonly [ProcessDefinition, CallActivity])[] {
+    return this.#calls.get(process) ?? [];
+  }
+
+  /** A pull channel checks a request against its `task: input`, and a local one against its own schema. */
+  typeOfRequest(name: string): StaticType {
+    const channel = this.parts.channels.get(name);
+    const kind = transportKindOf(channel);
+    if (kind?.hasWorkers === true) return this.payloads.ofInput(name);
+    const isJson = (channel?.codec ?? 'json') === 'json';
+    return kind?.isRemote === false && isJson && channel?.routesIssues !== true
+      ? this.payloads.of(name, null)
+      : anyType;
+  }
+
+  typeOfAnswer({ implementation, responseSource, job }: ServiceTask): StaticType {
+    if (responseSource !== null) return this.payloads.ofSource(responseSource);
+    if (
+      implementation.kind !== 'channel' ||
+      (job !== undefined && (job.type !== null || job.code !== undefined))
+    )
+      return anyType;
+    const channel = this.parts.channels.get(implementation.channel);
+    const kind = transportKindOf(channel);
+    // The schema of a local channel describes the request.
+    if (kind === undefined || !(kind.hasWorkers || kind.isRemote)) return anyType;
+    const body = this.payloads.of(implementation.channel, null);
+    const result = channel?.connector?.result ?? null;
+    if (result === null || body.kind === 'any') return body;
+    return checkExpression(result.tree, { names: new Map([['body', body]]), unknownNames: 'nothing' }).type;
+  }
+}

@@ -1,0 +1,350 @@
+/**
+ * Follows types through a process: a variable has the types of the writes that can reach the place where it is read.
+ *
+ * T1 A type that comes from a schema, a form or a decision outlasts a step that may write any variable. Any other type does
+ *    not, because an author often sets a first value that a worker replaces.
+ * T2 Workers of Camunda's models commonly return whole variables, so there no type outlasts such a step.
+ * T3 A value that depends on itself, as in a loop or a recursive call, is unknown while it is worked out.
+ */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { CompiledExpression } from '../../feel.ts';
+import { checkExpression } from '../../feel/check/check-expression.ts';
+import { anyType, elementOf, listOf, mayBe, simple, unionOf } from '../../feel/check/static-type.ts';
+import type { CallActivity, MultiInstanceLoop, ProcessDefinition } from '../../model/model.ts';
+import { takesAnyVariables } from '../expressions/process-variables.ts';
+import { typeOfDecision } from './decision-types.ts';
+import { fieldsOfTask, type Fields } from './form-types.ts';
+import { declared, derived, unknown, withField, type Field, type Known } from './known.ts';
+import { MAX_DEPTH, type PackageFacts } from './package-facts.ts';
+import { reachedFrom, type PlacedWrite, type Site, type WriteGraph } from './write-graph.ts';
+
+/** A variable is `missing` if nothing can have set it, and `unlisted` if only a step that may write any variable can. */
+export type Variable = Known | 'missing' | 'unlisted';
+
+interface Caller {
+  readonly types: VariableTypes;
+  readonly call: CallActivity;
+}
+
+/** No variable has this name, so looking it up tells whether variables of any name can be there. */
+const NO_NAME = '';
+
+export class VariableTypes {
+  readonly facts: PackageFacts;
+  readonly graph: WriteGraph;
+  readonly #callers: () => readonly Caller[];
+  readonly #startsWithAny: boolean;
+  readonly #isOfCamunda: boolean;
+  /** The callers are being asked for these names, and a process may be its own caller. */
+  readonly #asking = new Set<string>();
+  readonly #fields = new Map<PlacedWrite, Fields>();
+  readonly #called = new Map<CallActivity, VariableTypes>();
+  readonly #stack: readonly ProcessDefinition[];
+
+  /** Returns the types of each process, however it was started. */
+  static ofPackage(facts: PackageFacts): (process: ProcessDefinition) => VariableTypes {
+    const all = new Map<ProcessDefinition, VariableTypes>();
+    const callersOf = (process: ProcessDefinition): Caller[] =>
+      facts.callsOf(process).map(([caller, call]) => ({ types: typesOf(caller), call }));
+    const typesOf = (process: ProcessDefinition): VariableTypes =>
+      getOrAdd(all, process, () => new VariableTypes(facts, process, () => callersOf(process), []));
+    return typesOf;
+  }
+
+  /** @param outer the calling processes, if these are the types within one particular call */
+  private constructor(
+    facts: PackageFacts,
+    process: ProcessDefinition,
+    callers: () => readonly Caller[],
+    outer: readonly ProcessDefinition[],
+  ) {
+    this.facts = facts;
+    this.graph = facts.graphOf(process);
+    this.#callers = callers;
+    this.#stack = [...outer, process];
+    this.#isOfCamunda = process.isCamunda7 === true || process.hasCamunda8Variables === true;
+    this.#startsWithAny = this.#isOfCamunda || (outer.length === 0 && takesAnyVariables(process));
+  }
+
+  get end(): Site {
+    const { id } = this.graph.process;
+    return { points: [this.graph.at(id).worked], scopeId: id };
+  }
+
+  /** Returns the types inside the called process, or null if that process is not known or calls itself. */
+  inside(call: CallActivity): VariableTypes | null {
+    const process = this.facts.calledBy(call);
+    if (process === undefined || this.#stack.includes(process)) return null;
+    return getOrAdd(
+      this.#called,
+      call,
+      () => new VariableTypes(this.facts, process, () => [{ types: this, call }], this.#stack),
+    );
+  }
+
+  lookUp(name: string, site: Site): Variable {
+    return this.#bounded<Variable>(unknown, () => this.#lookUp(name, site));
+  }
+
+  /** Tells whether variables that the model does not name can be there. */
+  isOpenAt(site: Site): boolean {
+    return this.lookUp(NO_NAME, site) !== 'missing';
+  }
+
+  evaluate({ tree, dialect, names, text }: CompiledExpression, site: Site): Known {
+    this.facts.spend(text.length);
+    const read = new Map(names.map((name) => [name, orUnknown(this.lookUp(name, site))]));
+    const types = new Map([...read].map(([name, { type }]) => [name, type]));
+    const value = derived(checkExpression(tree, { names: types, unknownNames: 'nothing', dialect }).type, [
+      ...read.values(),
+    ]);
+    return value.depth < MAX_DEPTH ? { ...value, depth: value.depth + 1 } : unknown;
+  }
+
+  /** Lists the variables that the model names, whether or not they can be there at a given site. */
+  names(): ReadonlySet<string> {
+    const { writesByName, process } = this.graph;
+    const names = new Set([
+      ...process.variables.keys(),
+      ...[...writesByName.keys()].flatMap((name) => name ?? []),
+    ]);
+    for (const { write } of writesByName.get(undefined) ?? []) {
+      for (const { path } of write === null ? [] : this.fieldsOf(write).fields) names.add(path[0] ?? NO_NAME);
+    }
+    for (const { call } of this.#callers()) for (const { name } of call.params ?? []) names.add(name);
+    this.facts.spend(names.size);
+    return names;
+  }
+
+  /** Returns all variables at the site as one context. */
+  allAt(site: Site): Known {
+    const { fields, isOpen } = this.#variablesAt(site);
+    const entries = new Map(fields.map(({ path: [name = ''], value }) => [name, value.type]));
+    const inherits = this.#callers().some(({ call }) => passesAll(call));
+    const others = isOpen || inherits ? 'possible' : 'impossible';
+    return derived(
+      { kind: 'context', entries, others, required: [] },
+      fields.map(({ value }) => value),
+    );
+  }
+
+  /** Returns what the write sets, by paths that begin with a variable. */
+  fieldsOf(write: PlacedWrite): Fields {
+    const known = this.#fields.get(write);
+    if (known !== undefined) return known;
+    const { path } = write;
+    const pending = path.length === 0 ? anyFields : { fields: [{ path, value: unknown }], isOpen: false };
+    this.#fields.set(write, pending);
+    const fields = this.#bounded(pending, () =>
+      path.length === 0
+        ? this.#merged(write)
+        : { fields: [{ path, value: this.#valueOf(write) }], isOpen: false },
+    );
+    this.#fields.set(write, fields);
+    return fields;
+  }
+
+  #bounded<Result>(otherwise: Result, find: () => Result): Result {
+    const { facts } = this;
+    if (facts.isExhausted || facts.depth > 2 * MAX_DEPTH) return otherwise;
+    facts.depth += 1;
+    const result = find();
+    facts.depth -= 1;
+    return result;
+  }
+
+  #variablesAt(site: Site): Fields {
+    const names = new Set([
+      ...this.names(),
+      ...this.graph.scopesAround(site.scopeId).flatMap((id) => [...this.graph.at(id).locals]),
+    ]);
+    const fields = [...names].flatMap((name) => {
+      const value = this.lookUp(name, site);
+      return typeof value === 'string' ? [] : [{ path: [name], value }];
+    });
+    return { fields, isOpen: this.isOpenAt(site) };
+  }
+
+  #lookUp(name: string, site: Site): Variable {
+    const scopes = this.graph.scopesAround(site.scopeId);
+    const { writes, reachesStart } = this.#writesReaching(name, site, scopes);
+    const given = reachesStart ? this.#given(name) : [];
+    const fields: Field[] = given.flatMap((value) =>
+      typeof value === 'string' ? [] : [{ path: [name], value }],
+    );
+    let isOpen = given.includes('unlisted') || (reachesStart && this.#startsWithAny);
+    let mayBeReplaced = isOpen && fields.length === 0;
+    for (const write of writes) {
+      const written = this.fieldsOf(write);
+      this.facts.spend(written.fields.length);
+      const own = written.fields.filter(({ path }) => path[0] === name);
+      fields.push(...own);
+      if (own.length > 0 || !written.isOpen) continue;
+      isOpen = true;
+      mayBeReplaced ||= write.origin.kind !== 'error-report';
+    }
+    if (fields.length === 0) {
+      if (scopes.some((id) => this.graph.at(id).locals.has(name))) return unknown;
+      return isOpen ? 'unlisted' : 'missing';
+    }
+    const value = this.#combined(fields, isOpen);
+    if (isOpen && (!value.isDeclared || (this.#isOfCamunda && mayBeReplaced))) return unknown;
+    return mayBeReplaced ? { ...value, mayBeReplaced } : value;
+  }
+
+  #combined(fields: readonly Field[], isOpen: boolean): Known {
+    const wholes = fields.flatMap(({ path, value }) => (path.length === 1 ? [value.type] : []));
+    let type = wholes.length > 0 || isOpen ? unionOf(wholes) : simple('null');
+    for (const { path, value } of fields) {
+      if (path.length === 1) continue;
+      this.facts.spend(fields.length + (type.kind === 'context' ? type.entries.size : 0));
+      type = this.facts.isExhausted ? anyType : withField(type, path.slice(1), value.type);
+    }
+    return derived(
+      type,
+      fields.map(({ value }) => value),
+    );
+  }
+
+  /** Walks backwards from the site, and stops on each path at the first write that replaces the whole variable. */
+  #writesReaching(
+    name: string,
+    site: Site,
+    scopes: readonly string[],
+  ): { readonly writes: ReadonlySet<PlacedWrite>; readonly reachesStart: boolean } {
+    const { graph } = this;
+    const isVisible = (write: PlacedWrite | null): write is PlacedWrite =>
+      write !== null && (write.path[0] ?? name) === name && scopes.includes(graph.holderOf(write, name));
+    const writes = new Set<PlacedWrite>();
+    const seen = new Set(site.points);
+    for (const { write, previous } of seen) {
+      if (isVisible(write)) {
+        writes.add(write);
+        if (alwaysReplaces(write)) continue;
+      }
+      for (const point of previous) seen.add(point);
+    }
+    const others = [name, undefined]
+      .flatMap((key) => graph.writesByName.get(key) ?? [])
+      .filter((point) => !seen.has(point));
+    const mayRace = graph.hasParallelPaths && others.length > 0;
+    const ordered = mayRace ? [reachedFrom(site.points, 'previous'), reachedFrom(site.points, 'next')] : [];
+    const isUntimed = site.points.some((point) => graph.untimed.has(point));
+    for (const point of others) {
+      const isBeside = mayRace && !ordered.some((points) => points.has(point));
+      if ((isBeside || isUntimed || graph.untimed.has(point)) && isVisible(point.write))
+        writes.add(point.write);
+    }
+    this.facts.spend(
+      ordered.reduce(
+        (sum, { size }) => sum + size,
+        seen.size + (writes.size + others.length) * scopes.length,
+      ),
+    );
+    return { writes, reachesStart: seen.has(graph.at(graph.process.id).begun) };
+  }
+
+  /** Returns what each caller passes under the name. */
+  #given(name: string): readonly Variable[] {
+    if (this.#asking.has(name)) return ['unlisted'];
+    this.#asking.add(name);
+    const given = this.#callers().flatMap(({ types, call }) => {
+      const site = types.graph.beginOf(call);
+      const named = (call.params ?? []).filter((param) => param.name === name);
+      return [
+        ...named.map(({ expression }) => types.evaluate(expression, site)),
+        ...(passesAll(call) ? [types.lookUp(name, site)] : []),
+      ];
+    });
+    this.#asking.delete(name);
+    return given;
+  }
+
+  #merged(write: PlacedWrite): Fields {
+    const { origin } = write;
+    if (origin.kind === 'person') return fieldsOfTask(origin.task, this.facts.parts.forms);
+    if (origin.kind === 'called') {
+      const called = this.inside(origin.call);
+      return called === null ? anyFields : called.#variablesAt(called.end);
+    }
+    const value = this.#valueOf(write);
+    const { type } = value;
+    if (type.kind !== 'context') return { fields: [], isOpen: mayBe(type, 'context') };
+    const fields = [...type.entries].map(([name, entry]) => ({
+      path: [name],
+      value: { ...value, type: entry },
+    }));
+    return { fields, isOpen: type.others === 'possible' };
+  }
+
+  #valueOf({ origin, site }: PlacedWrite): Known {
+    switch (origin.kind) {
+      case 'string':
+      case 'number':
+        return derived(simple(origin.kind), []);
+      case 'template':
+        return origin.gives === 'text' ? derived(simple('string'), []) : unknown;
+      case 'mapping':
+      case 'script':
+        return this.evaluate(origin.expression, site);
+      case 'item': {
+        const list = this.evaluate(origin.expression, site);
+        return derived(elementOf(list.type), [list]);
+      }
+      case 'collected':
+        return this.#collected(origin.loop, site);
+      case 'message':
+        return declared(this.facts.payloads.ofSource(origin.source));
+      case 'answer':
+        return declared(this.facts.typeOfAnswer(origin.task));
+      case 'decision': {
+        const { decision, call } = origin;
+        if (decision === null || typeof call?.binding === 'object') return unknown;
+        return declared(
+          typeOfDecision(
+            call === undefined ? decision : (decision.byCamunda ?? decision),
+            call?.form ?? null,
+          ),
+        );
+      }
+      case 'called': {
+        const called = this.inside(origin.call);
+        if (called === null) return unknown;
+        return origin.expression === null
+          ? called.allAt(called.end)
+          : called.evaluate(origin.expression, called.end);
+      }
+      default:
+        return unknown;
+    }
+  }
+
+  #collected({ outputElement, outputItemVariable }: MultiInstanceLoop, site: Site): Known {
+    const item =
+      outputElement === undefined
+        ? orUnknown(this.lookUp(outputItemVariable ?? NO_NAME, site))
+        : this.evaluate(outputElement, site);
+    return derived(listOf(item.type), [item]);
+  }
+}
+
+const anyFields: Fields = { fields: [], isOpen: true };
+
+function orUnknown(variable: Variable): Known {
+  return typeof variable === 'string' ? unknown : variable;
+}
+
+function passesAll({ params, paramsUnderAll }: CallActivity): boolean {
+  return params === null || paramsUnderAll !== undefined;
+}
+
+/** A node that can end in several ways need not make each of its writes. */
+function alwaysReplaces({ path, node, origin, stage }: PlacedWrite): boolean {
+  if (path.length !== 1) return false;
+  if (stage !== 'work') return true;
+  if ('triggers' in node && node.triggers.length > 1) return false;
+  return (
+    origin.kind !== 'message' ||
+    (!origin.source.mergesPayload && (node.kind === 'receiveTask' || 'triggers' in node))
+  );
+}

@@ -1,0 +1,83 @@
+/**
+ * `readsAndWrites` is the one description of what a node does with variables. Lint, the generated types and the search
+ * for sensitive names all build on it, so a new way to set a variable is added once.
+ */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { CompiledExpression } from '../../feel.ts';
+import type { FlowNode, ProcessDefinition } from '../model.ts';
+import { decisionInputsOf, expressionsIn, readsAll, timedExpressionsOf } from './variable-reads.ts';
+import { localsOf, writesOf, type Write } from './variable-writes.ts';
+
+export { originOf, type Origin, type Write } from './variable-writes.ts';
+
+export interface ReadsAndWrites {
+  /** These are all of the node's expressions. Those that have a fixed time are in `atBegin` or `atEnd` too. */
+  readonly expressions: readonly CompiledExpression[];
+  readonly atBegin: readonly CompiledExpression[];
+  readonly atEnd: readonly CompiledExpression[];
+  /** The node's decision takes these variables by their names. */
+  readonly decisionInputs: readonly string[];
+  /** The node passes all visible variables on, or shows them to a person. */
+  readonly readsAll: boolean;
+  /** These variables exist only inside the activity: its data, and those of its loop. */
+  readonly locals: readonly string[];
+  /** The writes are listed in the order in which they happen. */
+  readonly writes: readonly Write[];
+}
+
+export function readsAndWrites(node: FlowNode): ReadsAndWrites {
+  return {
+    expressions: expressionsIn(node),
+    decisionInputs: decisionInputsOf(node),
+    readsAll: readsAll(node),
+    locals: localsOf(node),
+    writes: writesOf(node),
+    ...timedExpressionsOf(node),
+  };
+}
+
+export interface WrittenNames {
+  /** These are set before the node's own work: its locals, and the targets of its inputs. */
+  readonly before: readonly string[];
+  readonly after: readonly string[];
+  /** When it is done, the node may write variables of any name. */
+  readonly isOpen: boolean;
+}
+
+/** Several checks ask about every node once for each variable. */
+const writtenNames = new WeakMap<FlowNode, WrittenNames>();
+
+/** Sums up a node's writes for checks that go by names alone. */
+export function namesWrittenBy(node: FlowNode): WrittenNames {
+  return getOrAdd(writtenNames, node, () => {
+    const { locals, writes } = readsAndWrites(node);
+    const variableOf = ({ path }: Write): readonly string[] => path.slice(0, 1);
+    return {
+      before: [...locals, ...writes.filter(({ stage }) => stage === 'input').flatMap(variableOf)],
+      after: writes.filter(({ stage }) => stage !== 'input').flatMap(variableOf),
+      isOpen: writes.some(({ path }) => path.length === 0),
+    };
+  });
+}
+
+export function expressionsOf({
+  nodes,
+  flows,
+}: Pick<ProcessDefinition, 'nodes' | 'flows'>): readonly CompiledExpression[] {
+  return [
+    ...[...nodes.values()].flatMap((node) => readsAndWrites(node).expressions),
+    ...[...flows.values()].flatMap(({ condition }) => condition ?? []),
+  ];
+}
+
+/** A variable also counts as read if a property inside it is written, or if a loop collects it. */
+export function namesReadIn(process: ProcessDefinition): ReadonlySet<string> {
+  const indirect = [...process.nodes.values()].flatMap((node) => {
+    const { decisionInputs, writes } = readsAndWrites(node);
+    const changed = writes.flatMap(({ path }) => (path.length > 1 ? path.slice(0, 1) : []));
+    const collected =
+      'loop' in node && node.loop?.kind === 'multiInstance' ? node.loop.outputItemVariable : null;
+    return [...decisionInputs, ...changed, ...(collected === null ? [] : [collected])];
+  });
+  return new Set([...expressionsOf(process).flatMap(({ names }) => names), ...indirect]);
+}

@@ -1,0 +1,253 @@
+/** Which names of a package's data derive from which others. The rules are those of sensitive-names.ts. */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import type { CompiledExpression } from '../feel.ts';
+import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
+import { ALL_VARIABLES } from '../feel/camunda/names.ts';
+import { sendsOf } from '../model/channel-uses.ts';
+import type { StoreReference } from '../model/data-store.ts';
+import { REDACTED_VALUES } from '../model/messaging.ts';
+import { isActivity, type FlowNode, type HeaderDefinition, type ParamDefinition } from '../model/model.ts';
+import { originOf, readsAndWrites, type Origin, type Write } from '../model/variables/reads-and-writes.ts';
+import { ANY_PART } from '../model/variables/template-names.ts';
+
+/** This stands for variables whose names nobody can tell. No variable has this name. */
+export const ANYTHING = '*';
+/** An expression mentions this if it makes text of whatever a value holds. */
+export const DISSOLVED = ANY_PART;
+/** This stands for the channel of a send that computes its destination. */
+const ANY_CHANNEL = '*';
+
+/** The `names` get their values from the `reads`. Things that are no variables have a colon in their names. */
+export interface Derivation {
+  readonly reads: readonly string[];
+  readonly names: readonly string[];
+  /** The names are those of a request or a message, and no variable gets the value. */
+  readonly isOutward?: true;
+  /** The fields of a message or signal become variables here. */
+  readonly isMerged?: true;
+  /** The value is the same as one that was read, so it can be recognised. */
+  readonly isCopy?: boolean;
+}
+
+/** Returns the names and all that derives from them. */
+export function spread(names: readonly string[], derivations: readonly Derivation[]): ReadonlySet<string> {
+  const reached = new Set(names);
+  const byRead = new Map<string, Derivation[]>();
+  for (const derivation of derivations) {
+    for (const name of derivation.reads) getOrAdd(byRead, name, () => []).push(derivation);
+  }
+  // A set's iterator also visits the names that are added meanwhile.
+  for (const name of reached) {
+    for (const derivation of byRead.get(name) ?? []) derivation.names.forEach((each) => reached.add(each));
+  }
+  return reached;
+}
+
+export function derivationsAt(node: FlowNode): readonly Derivation[] {
+  return [
+    ...readsAndWrites(node).writes.flatMap((write) => ofWrite(write, node)),
+    ...ofStores(node),
+    ...ofRequests(node),
+  ];
+}
+
+/** Only the end of a path counts, because the values around it hold it under that name. */
+function ofWrite({ path, origin }: Write, node: FlowNode): readonly Derivation[] {
+  const name = path.at(-1);
+  if (origin.kind === 'message' || origin.kind === 'signal') {
+    const carriers =
+      origin.kind === 'signal'
+        ? [`signal:${origin.name}`]
+        : [origin.source.channel, ANY_CHANNEL].map((each) => `channel:${each}`);
+    if (name === undefined)
+      return [
+        { reads: carriers.map((carrier) => `any:${carrier}`), names: [ANYTHING] },
+        { reads: carriers, names: [], isMerged: true },
+      ];
+    if (origin.kind === 'signal') return [{ reads: carriers, names: [name] }];
+    // Where the message has come, `payload` stands for it too.
+    return origin.source.mergesPayload
+      ? []
+      : [
+          { reads: carriers, names: [name] },
+          { reads: [name], names: ['payload'], isOutward: true },
+        ];
+  }
+  const reads = readsOf(origin, node);
+  const expression = 'expression' in origin ? origin.expression : null;
+  if (name !== undefined)
+    return [{ reads, names: [name], isCopy: expression !== null && isPath(expression.tree) }];
+  // Only a context that is spelled out tells the names of the variables that it becomes.
+  return [{ reads, names: expression?.tree.kind === 'context' ? keysIn(expression) : [ANYTHING] }];
+}
+
+function readsOf(origin: Origin, node: FlowNode): readonly string[] {
+  const mentioned = (expression: CompiledExpression | null): string[] =>
+    expression === null ? [] : [...mentionsOf(expression)];
+  switch (origin.kind) {
+    case 'mapping':
+    case 'script':
+    case 'item':
+    case 'called':
+      return mentioned(origin.expression);
+    case 'collected': {
+      const { outputItemVariable, outputElement = null } = origin.loop;
+      return [...(outputItemVariable === null ? [] : [outputItemVariable]), ...mentioned(outputElement)];
+    }
+    case 'store':
+      return storeNames(origin.store);
+    case 'template':
+      // What a redactor hides has no name of its own, so any text may hold it.
+      return [...(origin.gives === 'text' ? [REDACTED_VALUES] : []), ...mentioned(origin.template)];
+    case 'decision': {
+      const given = ('implementation' in node ? node.params : []).flatMap(({ expression }) =>
+        mentioned(expression),
+      );
+      const inputs = (origin.decision?.inputs ?? []).map(({ name }) => name);
+      // A decision of another deployment may read any variable.
+      return [...given, ...inputs, ...(origin.call === undefined ? [] : [DISSOLVED])];
+    }
+    default:
+      return [];
+  }
+}
+
+function ofStores(node: FlowNode): readonly Derivation[] {
+  const mappings = isActivity(node)
+    ? [...node.data.inputs, ...node.data.outputs]
+    : 'outputs' in node
+      ? node.outputs
+      : [];
+  return mappings.flatMap((mapping) =>
+    mapping.to.kind === 'store'
+      ? [{ reads: readsOf(originOf(mapping), node), names: storeNames(mapping.to.store) }]
+      : [],
+  );
+}
+
+function storeNames({ store, field }: StoreReference): readonly string[] {
+  return field === null ? [`store:${store}`] : [`store:${store}`, field];
+}
+
+/** A request without a body or parameters carries the variables under their own names, so nothing derives there. */
+function ofRequests(node: FlowNode): readonly Derivation[] {
+  const sends = sendsOf(node).flatMap(({ channel, body, headers }) => [
+    ...ofBody(body, `channel:${channel ?? ANY_CHANNEL}`),
+    ...headers.map(ofHeader),
+  ]);
+  if (node.kind === 'callActivity') return (node.params ?? []).map(ofParam);
+  if ('results' in node)
+    return [
+      ...sends,
+      ...node.results.flatMap((result) =>
+        result.kind === 'signal' ? ofBody(result.body, `signal:${result.name}`) : [],
+      ),
+    ];
+  if (!('implementation' in node)) return sends;
+  // The operands of another engine's code go into a header, as text.
+  const hasOperands = node.job?.code?.operands.some(({ expression }) => expression !== null) === true;
+  const isRendered = node.implementation.kind === 'template';
+  return [
+    ...node.params.map((param): Derivation =>
+      isRendered ? ofParam(param) : { ...ofParam(param), isOutward: true },
+    ),
+    ...node.headers.map(ofHeader),
+    ...(hasOperands ? [{ reads: [DISSOLVED], names: ['header'], isOutward: true } as const] : []),
+    ...sends,
+  ];
+}
+
+function ofBody(body: CompiledExpression | null, carrier: string): readonly Derivation[] {
+  if (body === null) return [];
+  const reads = [...mentionsOf(body)];
+  if (body.tree.kind !== 'context') return [{ reads, names: [carrier, `any:${carrier}`] }];
+  return [
+    { reads, names: [carrier] },
+    { reads, names: keysIn(body), isOutward: true },
+  ];
+}
+
+function ofHeader({ value }: HeaderDefinition): Derivation {
+  return { reads: [...mentionsOf(value)], names: ['header'], isOutward: true };
+}
+
+function ofParam({ name, expression }: ParamDefinition): Derivation {
+  return { reads: [...mentionsOf(expression)], names: [name], isCopy: isPath(expression.tree) };
+}
+
+function isPath(node: Expression): boolean {
+  return node.kind === 'name' || (node.kind === 'path' && isPath(node.source));
+}
+
+/** Returns the keys of the contexts that the expression spells out, because they may become variables. */
+function keysIn(expression: CompiledExpression): readonly string[] {
+  const keys: string[] = [];
+  visit(expression.tree, (node) => {
+    if (node.kind === 'context') keys.push(...node.entries.map(({ key }) => key.name));
+  });
+  return keys;
+}
+
+const mentionedNames = new WeakMap<CompiledExpression, ReadonlySet<string>>();
+
+/** Every name, property and text in the expression: whatever it can read by name, and more. */
+export function mentionsOf(expression: CompiledExpression): ReadonlySet<string> {
+  const known = mentionedNames.get(expression);
+  if (known !== undefined) return known;
+  const names = new Set<string>();
+  visit(expression.tree, (node) => {
+    if (node.kind === 'name') names.add(node.name === ALL_VARIABLES ? DISSOLVED : node.name);
+    else if (node.kind === 'path') names.add(node.property.name);
+    else if (node.kind === 'string') names.add(node.value);
+    else if (node.kind === 'invocation' && dissolves(node)) names.add(DISSOLVED);
+  });
+  mentionedNames.set(expression, names);
+  return names;
+}
+
+/** Functions in whose result what was inside a context has no names any more. */
+const DISSOLVING: ReadonlySet<string> = new Set(['string', 'get entries', 'get value', 'to json']);
+/** Of these `string` makes a text that holds nothing else. */
+const SCALARS: ReadonlySet<Expression['kind']> = new Set([
+  'number',
+  'string',
+  'boolean',
+  'null',
+  'at',
+  'arithmetic',
+  'negation',
+  'comparison',
+  'between',
+  'in',
+  'conjunction',
+  'disjunction',
+  'instance-of',
+]);
+const SCALAR_FUNCTIONS: ReadonlySet<string> = new Set([
+  'now',
+  'today',
+  'date',
+  'time',
+  'date and time',
+  'duration',
+  'number',
+  'count',
+  'sum',
+]);
+
+function dissolves({ callee, arguments: given }: Extract<Expression, { kind: 'invocation' }>): boolean {
+  if (callee.kind !== 'name' || !DISSOLVING.has(callee.name)) return false;
+  const [from, key] = argumentValues(given);
+  if (callee.name === 'get value') return key?.kind !== 'string';
+  return callee.name === 'get entries' || from === undefined || !isScalar(from);
+}
+
+function isScalar(node: Expression): boolean {
+  if (node.kind !== 'invocation') return SCALARS.has(node.kind);
+  return node.callee.kind === 'name' && SCALAR_FUNCTIONS.has(node.callee.name);
+}
+
+function visit(node: Expression, look: (node: Expression) => void): void {
+  look(node);
+  for (const child of childExpressions(node)) visit(child, look);
+}

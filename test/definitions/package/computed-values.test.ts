@@ -1,0 +1,56 @@
+/** Which variables are hidden because they are computed from a sensitive one, and what lint says where they are not. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { lintFiles } from '../../../definitions/package/lint/lint.ts';
+import { compilePackage } from '../../../definitions/package/package.ts';
+
+const pay = `variables: { salary: { sensitive: true }, isSenior: { sensitive: false } }
+steps:
+  - set: { yearly: =salary * 12, copy: =salary, isSenior: =salary > 9000, label: =string(staff.id) }
+  - set: { staff.bonus: =yearly / 10, title: '=if isSenior then "Senior" else "Junior"' }
+  - { call: book, input: { amount: =yearly }, output: booking }
+  - { for-each: part, in: '=[yearly / 2]', collect: { nets: net }, steps: [{ flow: tax, input: { gross: =part }, output: { net: =rest } }] }`;
+
+function filesWith(settings) {
+  return Object.entries({
+    'package.yaml': `labels: { tenant: acme, module: hr, version: '1' }\n${settings}`,
+    'channels.yaml': 'channels: [{ name: book, transport: pull }]',
+    'flows/pay.yaml': pay,
+    'flows/tax.yaml': 'steps: [{ set: { rest: =gross * 0.6 } }]',
+  }).map(([path, text]) => ({ path, content: Buffer.from(text) }));
+}
+
+const hiddenWith = (settings) => compilePackage(filesWith(settings)).model.processes.get('pay').hiddenNames;
+
+test('edition 4 hides what is computed through assignments, loops and called flows, and nothing that follows an open variable', () => {
+  assert.deepEqual(hiddenWith('edition: 4').toSorted(), [
+    'bonus',
+    'copy',
+    'gross',
+    'net',
+    'nets',
+    'part',
+    'rest',
+    'yearly',
+  ]);
+  assert.deepEqual(lintFiles(filesWith('edition: 4')), []);
+});
+
+test('any other package shows computed values, and lint says so without counting it', () => {
+  assert.equal(hiddenWith(''), undefined);
+  const findings = lintFiles(filesWith(''));
+  assert.ok(findings.every(({ code, isAdvice }) => code === 'SUTRA.LINT.SENSITIVE_VALUE_SHOWN' && isAdvice));
+  assert.deepEqual(findings.map(({ message }) => message.split('"')[1]).toSorted(), [
+    'bonus',
+    'nets',
+    'part',
+    'rest',
+    'yearly',
+  ]);
+});
+
+test('a computed variable cannot be searchable where it is hidden', () => {
+  const codesWith = (settings) => compilePackage(filesWith(settings)).findings.map(({ code }) => code);
+  assert.deepEqual(codesWith('searchable: [yearly]'), []);
+  assert.deepEqual(codesWith('searchable: [yearly]\nedition: 4'), ['SUTRA.PACKAGE.SEARCHABLE_SENSITIVE']);
+});
