@@ -32,7 +32,8 @@ export function runServices(
 ): Pick<Services, 'runs' | 'runChannels' | 'schedules' | 'replays'> {
   const published = (): Promise<void> => deployer.published();
   const ceilings = packageCeilings(settings);
-  const channels = new RunChannels({ database, registry, ceilings, published });
+  const { refusesMisplacedJobs } = settings.run;
+  const channels = new RunChannels({ database, registry, ceilings, published, refusesMisplacedJobs, log });
   const shared = {
     database,
     channels,
@@ -43,6 +44,7 @@ export function runServices(
   };
   const adding: RunsOptions = {
     sink: pull.sink,
+    log,
     deferred: (channel, delayMs) => pull.dispatcher.deferred(channel, delayMs),
     newBudget: () => new TurnBudget(simulation?.nowMs() ?? Date.now(), settings.feel),
     ...shared,
@@ -51,7 +53,7 @@ export function runServices(
   return {
     runChannels: channels,
     runs,
-    schedules: new Schedules({ runs, due: (atMs) => scheduleLoop.noticeDue(atMs), log, ...adding }),
+    schedules: new Schedules({ runs, due: (atMs) => scheduleLoop.noticeDue(atMs), ...adding }),
     replays: new Replays({ registry, turns: intake.tasks, published, ...shared }),
   };
 }

@@ -1,47 +1,38 @@
 /**
- * Adds the jobs of `sutra_enqueue`. Each is parsed and added by the route that adds a step, so both ways take the same fields.
+ * Adds the jobs of `sutra_enqueue`. They have the same fields as the jobs that come over HTTP.
  *
  * J1 A job gets a run of its own, as from the SDKs. Its key, or else its row's id, makes each of the three commits safe to
  *    repeat, and the row goes last.
  * J2 Jobs that are taken together reach the step writer in their order, and share its commits.
  */
 import { EngineError } from '../base/engine-error.ts';
-import { InvariantError } from '../base/invariant-error.ts';
 import { parseExactJson } from '../definitions/data/values/exact-json.ts';
 import type { ReplayedLetter, SentJob } from '../engine/intake/dead-letters.ts';
 import { takeWithinRate } from '../engine/intake/sent-messages.ts';
+import type { Scope } from '../engine/ports/scope.ts';
 import type { StepRequest } from '../engine/runs/runs.ts';
+import type { RunHead } from '../engine/store/runs/runs.ts';
 import { deleteSent, type SentRow } from '../engine/store/send-queue.ts';
 import type { SentOutcome, SentPort } from '../engine/turns/ports.ts';
-import type { Caller } from './api/http/access.ts';
 import { requireJson } from './api/http/json-body.ts';
-import type { RestRoute } from './api/rest/rest-route.ts';
-import { runRoutes } from './api/rest/runs/runs.ts';
+import type { RestBody } from './api/rest/rest-route.ts';
+import { stepBody } from './api/rest/runs/step-fields.ts';
 import type { Services } from './api/services.ts';
 
 /** Each takes a pooled connection for its run. A guess. */
 const MAX_TOGETHER = 32;
 
-/** The database has checked the sender's grant. */
-const GRANTED: Caller = { principal: null, authority: null, authorize: () => {}, scope: () => null };
-
 interface CheckedJob extends Pick<SentJob, 'tenant' | 'module'> {
-  /** As the route has parsed it. */
   readonly step: StepRequest & { readonly idempotencyKey: string };
 }
 
 export class SentJobs implements SentPort {
   readonly #services: Services;
-  readonly #route: RestRoute;
+  readonly #body: RestBody<StepRequest>;
 
   constructor(services: Services) {
-    // `take` counts the jobs itself, in their order.
-    const route = runRoutes({ ...services, rate: null }).find(
-      ({ operationId }) => operationId === 'enqueueStep',
-    );
-    if (route === undefined) throw new InvariantError('no route adds a step');
     this.#services = services;
-    this.#route = route;
+    this.#body = stepBody(services.tasks.limits);
   }
 
   take(rows: readonly SentRow[]): Promise<readonly SentOutcome[]> {
@@ -61,8 +52,8 @@ export class SentJobs implements SentPort {
     }
     let results: readonly PromiseSettledResult<unknown>[];
     try {
-      const runs = await Promise.all(jobs.map((job) => this.#runOf(job)));
-      results = await Promise.allSettled(jobs.map((job, index) => this.#addStep(runs[index] ?? '', job)));
+      const placed = await Promise.all(jobs.map(async (job) => ({ run: await this.#runOf(job), job })));
+      results = await Promise.allSettled(placed.map(({ run, job }) => this.#addStep(run, job)));
     } catch (error) {
       return [{ error }];
     }
@@ -77,8 +68,8 @@ export class SentJobs implements SentPort {
   /** For the replay of a dead letter. @throws EngineError of the refusal */
   async add(sent: SentJob): Promise<ReplayedLetter> {
     const job = await this.#check(sent);
-    const runId = await this.#runOf(job);
-    return { instanceId: runId, isDuplicate: await this.#addStep(runId, job) };
+    const run = await this.#runOf(job);
+    return { instanceId: run.id, isDuplicate: await this.#addStep(run, job) };
   }
 
   /** Before the run is made, so that a refused job leaves none behind. */
@@ -89,36 +80,33 @@ export class SentJobs implements SentPort {
       const message = `The job has ${body.length} bytes; sutra.codec.max-payload-bytes is ${limit}.`;
       throw new EngineError('SUTRA.CODEC.PAYLOAD_TOO_LARGE', message, { attributes: { limit } });
     }
-    const step = this.#route.body?.parse(requireJson(parseExactJson(body))) as StepRequest;
+    const step = this.#body.parse(requireJson(parseExactJson(body)));
     if (step.after !== null) throw fieldInvalid('after', 'cannot be used: the job has a run of its own');
     if (step.channel !== channel) throw fieldInvalid('channel', 'is not that of the dead letter');
-    runs.check(await runChannels.forStep({ tenant, module, channel }), step.input, step.priority);
+    const { served } = await runChannels.forNewJob({ tenant, module, channel }, this.#reachOf(tenant));
+    runs.check(served, step.input, step.priority);
     return { tenant, module, step: { ...step, idempotencyKey: step.idempotencyKey ?? id } };
   }
 
-  async #runOf({ tenant, module, step: { channel, idempotencyKey: key } }: CheckedJob): Promise<string> {
+  async #runOf({ tenant, module, step: { channel, idempotencyKey: key } }: CheckedJob): Promise<RunHead> {
     const { runs } = this.#services;
     const { run } = await runs.create({ tenant, module, name: channel, idempotencyKey: `${channel} ${key}` });
-    // Read now, or the step of a run that another replica has made would wait for it, and lose its place (J2).
-    return (await runs.head(run.id)).id;
+    return runs.head(run.id);
   }
 
-  /** True: the run had the step already. */
-  async #addStep(runId: string, { step }: CheckedJob): Promise<boolean> {
-    const call = {
-      caller: GRANTED,
-      scope: null,
-      params: { id: runId },
-      query: {},
-      body: step,
-      headers: {},
-      signal: new AbortController().signal,
-      readBody: () => Promise.resolve(Buffer.alloc(0)),
-      releaseBody: () => {},
-    };
-    const { status } = await this.#route.handle(call, this.#services);
-    await this.#services.runs.finish(runId);
-    return status === 200;
+  /** Returns true if the run had the step already. The database has checked the sender's grant. */
+  async #addStep(run: RunHead, { step }: CheckedJob): Promise<boolean> {
+    const { runs } = this.#services;
+    const { isDuplicate } = await runs.enqueue(run, step, this.#reachOf(run.tenant));
+    await runs.finish(run.id);
+    return isDuplicate;
+  }
+
+  /** A database role has no scope. Under authentication, another tenant's package must neither refuse its job nor be named. */
+  #reachOf(tenant: string): Scope {
+    return this.#services.settings.auth.mode === 'required'
+      ? [{ tenant, module: null, channels: null }]
+      : null;
   }
 }
 

@@ -1,6 +1,7 @@
 /** The commands of runs, schedules, published contracts and replays. Their lists are in `list-commands.ts`. */
 import { readFileSync } from 'node:fs';
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { processEnvironment } from '../../config/load.ts';
 import { parseExactJsonFile } from '../../definitions/data/values/exact-json.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { isRow, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
@@ -34,6 +35,8 @@ interface EnqueueOptions extends ModuleOptions {
   readonly timeout?: string;
   readonly delay?: string;
   readonly runAt?: string;
+  readonly debounce?: string;
+  readonly maxWait?: string;
 }
 
 interface ScheduleOptions extends ModuleOptions, Pick<EnqueueOptions, 'retry' | 'timeout'> {
@@ -57,7 +60,11 @@ export function runCommands(): readonly Command[] {
     .action((id: string, step: string | undefined, options: OperateOptions) =>
       step === undefined
         ? runAndShow(options, (client) => readRun(client, id), formatRun)
-        : runAndShow(options, (client) => client.get(`/sutra/runs/${id}/steps/${step}`), formatStep),
+        : runAndShow(
+            options,
+            (client) => client.get(`/sutra/runs/${id}/steps/${step}`).then(noteWarnings),
+            formatStep,
+          ),
     );
   const finish = operateCommand('run finish')
     .description('Say that a run gets no further step.')
@@ -102,6 +109,8 @@ function enqueueCommand(): Command {
     .addOption(
       new Option('--run-at <time>', 'wait until then, such as 2027-05-01T09:30:00Z').conflicts('delay'),
     )
+    .option('--debounce <key>', 'with --delay: replace the job with this key that has not begun')
+    .option('--max-wait <duration>', 'with --debounce: the longest wait (default: ten times the delay)')
     .addOption(retryOption().conflicts('maxAttempts'))
     .option('--max-attempts <number>', 'attempts, the first included', count)
     .option('--timeout <duration>', 'the longest that one attempt may take, such as PT5M')
@@ -122,6 +131,8 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
     timeout,
     delay,
     runAt,
+    debounce: key,
+    maxWait,
   } = options;
   // As the SDKs do: jobs of different channels often have the same key, such as an order's id.
   const runKey = idempotencyKey === undefined ? undefined : `${channel} ${idempotencyKey}`;
@@ -138,9 +149,23 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
     timeout,
     delay,
     runAt,
+    debounce: (key ?? maxWait) === undefined ? undefined : { key, maxWait },
   });
+  noteWarnings(step);
   if (options.run === undefined) await client.post(`/sutra/runs/${runId}/finish`);
-  return { runId, stepId: step['id'], duplicate: step['duplicate'] };
+  return {
+    runId,
+    stepId: step['id'],
+    duplicate: step['duplicate'],
+    ...('warnings' in step && { warnings: step['warnings'] }),
+  };
+}
+
+/** Prints the warnings of an answer on standard error, and returns the answer. */
+function noteWarnings(answer: Row): Row {
+  for (const warning of rowsOf(answer, 'warnings'))
+    note(`warning ${shown(warning, 'code')}: ${onOneLine(shown(warning, 'message'))}`);
+  return answer;
 }
 
 function scheduleCommands(): readonly Command[] {
@@ -156,7 +181,7 @@ function scheduleCommands(): readonly Command[] {
       const { cron, timeZone, overlap, input = {}, retry, timeout, tenant, module } = options;
       const body = { cron, timeZone, overlap, channel, input, retry, timeout, tenant, module };
       const format = (row: Row): string => `set ${name}; its next job is at ${shown(row, 'nextAt')}`;
-      return runAndShow(options, (client) => client.put(pathOf(name), body), format);
+      return runAndShow(options, (client) => client.put(pathOf(name), body).then(noteWarnings), format);
     });
   const remove = withModule(operateCommand('schedule delete'))
     .description('Delete a schedule. The jobs that it has added go on.')
@@ -199,13 +224,13 @@ function replayCommand(): Command {
 }
 
 function contractCommands(): readonly Command[] {
-  const publish = operateCommand('contract publish')
-    .description('Publish a contract without a package.')
+  const publish = withModule(operateCommand('contract publish'))
+    .description('Publish a contract without a package. A tenant or module in the file goes first.')
     .argument('<file>', 'JSON, as POST /admin/contracts takes it', contractFile)
-    .action((contract: Row, options: OperateOptions) =>
+    .action((contract: Row, { tenant, module, ...options }: ModuleOptions) =>
       runAndShow(
         options,
-        (client) => client.post('/admin/contracts', contract),
+        (client) => client.post('/admin/contracts', { tenant, module, ...contract }),
         (row) => `published ${onOneLine(shown(row, 'channel'))}`,
       ),
     );
@@ -226,10 +251,17 @@ function withInput(command: Command): Command {
   );
 }
 
+/** The variables are not given to commander, because `--run` would then conflict with them as it does with the flags. */
 function withModule(command: Command): Command {
-  return command
-    .option('--tenant <name>', "default: the caller's only tenant, else default")
-    .option('--module <name>', "default: the caller's only module, else default");
+  for (const [label, variable] of Object.entries({ tenant: 'ENGINE_TENANT', module: 'ENGINE_MODULE' })) {
+    command
+      .option(`--${label} <name>`, `default: $${variable}, else the caller's only ${label}, else default`)
+      .hook('preAction', () => {
+        const value = processEnvironment()[variable] ?? '';
+        if (value !== '' && command.getOptionValue(label) === undefined) command.setOptionValue(label, value);
+      });
+  }
+  return command;
 }
 
 function jsonOf(bytes: Uint8Array): unknown {
@@ -288,9 +320,11 @@ function formatStep(step: Row, nowMs: number): string {
     'at most': 'maxAttempts',
   };
   const after = rowOf(step, 'after');
+  const later = rowOf(step, 'replacedBy');
   const facts: Fact[] = [
     ...factsOf(step, names),
     ['after', after === null ? [] : [`${shown(after, 'stepId')} ${shown(after, 'status')}`]],
+    ['replaced by', later === null ? [] : [`${shown(later, 'runId')} ${shown(later, 'id')}`]],
     ['result', (step['result'] ?? null) === null ? [] : formatJson(step['result']).split('\n')],
   ];
   return withTables(facts, [rowsOf(step, 'executions'), executionColumns(nowMs)]);

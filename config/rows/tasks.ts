@@ -85,4 +85,12 @@ export const taskRows = {
       'A task whose lock has run out so often in a row without an outcome turns terminal instead of being handed out ' +
       'once more: it seems to kill its workers. Unset: never.',
   },
+  'sutra.run.refuse-misplaced-jobs': {
+    field: 'run.refusesMisplacedJobs',
+    kind: 'boolean',
+    default: 'false',
+    meaning:
+      'Refuse a [job whose channel only another module declares](runs.md#misplaced-jobs). Otherwise the job gets a warning, ' +
+      "and runs without that channel's rules.",
+  },
 } as const satisfies SettingRows;

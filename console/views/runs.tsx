@@ -6,7 +6,7 @@ import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { Action, DetailsButton } from '../components/action.tsx';
 import { shortId } from '../components/format.ts';
-import { Card, Facts, Page, Tabs } from '../components/layout.tsx';
+import { Card, Facts, Notice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PagedTable, FilteredTable } from '../components/table.tsx';
 import { Json, ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
@@ -36,6 +36,8 @@ interface Step {
   lastError: string | null;
   executions: readonly Attempt[];
   result?: unknown;
+  replacedBy?: { runId: string };
+  warnings?: readonly { code: string; message: string }[];
   endedAt: string | null;
 }
 
@@ -161,15 +163,30 @@ function Steps({ url }: { url: string }) {
         [
           'Step',
           (row) => (
-            <TwoLines below={shortId(row.id)}>
-              <strong>{row.channel}</strong>
-            </TwoLines>
+            <>
+              <TwoLines below={shortId(row.id)}>
+                <strong>{row.channel}</strong>
+              </TwoLines>
+              {row.warnings?.map(({ code, message }) => (
+                <Notice key={code} tone="warn">
+                  {message}
+                </Notice>
+              ))}
+            </>
           ),
         ],
         [
           'State',
           (row) => (
-            <TwoLines below={row.lastError}>
+            <TwoLines
+              below={
+                row.replacedBy ? (
+                  <a href={path`/console/runs/${row.replacedBy.runId}`}>Replaced by a later job</a>
+                ) : (
+                  row.lastError
+                )
+              }
+            >
               <State {...row} />
             </TwoLines>
           ),

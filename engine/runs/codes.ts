@@ -52,6 +52,28 @@ export const runCodes = {
       "A step's channel is not a pull channel, has a name that no channel can have, or is a contract whose package has retired.",
     remedy: 'Nothing was changed. Name another channel, or deploy or publish the contract again.',
   },
+  'SUTRA.RUN.CHANNEL_ELSEWHERE': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      "The job's module does not declare its channel, but another module does, whose rules the job does not get. It is a warning, unless sutra.run.refuse-misplaced-jobs is set.",
+    remedy:
+      "Give the tenant and module that the message names, or declare the channel in the job's own module.",
+  },
+  'SUTRA.RUN.INPUT_DIFFERS': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning:
+      'A warning: an earlier job has this idempotency key, but another input or channel. No job was added.',
+    remedy: 'If this is other work, add it again with a key of its own.',
+  },
+  'SUTRA.RUN.AFTER_DEBOUNCED': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning:
+      'A job cannot wait for one that has debounce, because a job of another run may replace that one.',
+    remedy: "Nothing was changed. Let the debounced job's handler add the next job.",
+  },
   'SUTRA.RUN.TOO_MANY_CHANNELS': {
     httpStatus: 409,
     retry: 'after-change',

@@ -18,14 +18,20 @@ import { packageSteps, type TaskCeilings } from '../../definitions/package/packa
 import { recordContracts } from '../deployments/contract-versions.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
+import { isInScope, type Scope } from '../ports/scope.ts';
 import { findContracts } from '../store/contracts.ts';
 import type { Database } from '../store/driver/database.ts';
 import { requireFormat } from '../store/format/format.ts';
 import { filesOf, insertRunChannel, lockRunChannels } from '../store/runs/channels.ts';
+import type { Log } from '../telemetry/observe.ts';
 import { channelPackage, type ChannelAddress, type ContractDraft } from './channel-package.ts';
+import type { JobWarning } from './refusals.ts';
 
 /** Each is a compiled package in every replica. A guess. */
 export const MAX_RUN_CHANNELS = 1_000;
+
+/** A thousand tenants may have deployed the same package, and a warning names only the first few. */
+const MAX_NAMED_MODULES = 3;
 
 export interface ServedChannel {
   readonly model: PackageModel;
@@ -37,6 +43,8 @@ export interface RunChannelsOptions {
   readonly database: Database;
   readonly registry: Pick<DeploymentRegistry, 'live' | 'sync' | 'keep'>;
   readonly ceilings: TaskCeilings;
+  readonly refusesMisplacedJobs: boolean;
+  readonly log: Log;
   /** Has this replica, and soon the others, serve what was stored. */
   readonly published: () => Promise<void>;
 }
@@ -44,6 +52,9 @@ export interface RunChannelsOptions {
 export class RunChannels {
   readonly #options: RunChannelsOptions;
   readonly #indexes = new WeakMap<readonly LiveDeployment[], ReadonlyMap<string, ServedChannel>>();
+  readonly #declarations = new WeakMap<object, ReadonlyMap<string, readonly ChannelAddress[]>>();
+  /** The log tells of misplaced jobs once for each channel, so that a busy producer does not flood it. */
+  readonly #logged = new WeakSet<ChannelDefinition>();
   /** Channels that are being made, so that a burst of first steps makes one once. */
   readonly #making = new Map<string, Promise<ServedChannel>>();
 
@@ -54,10 +65,34 @@ export class RunChannels {
   /** The pull channels of all modules, as they are now, but for those that were made for a step. */
   async declared(): Promise<readonly ServedChannel[]> {
     await this.#options.registry.sync();
-    return [...this.#index().values()].filter(
-      ({ channel, source }) =>
-        source !== 'step' && channel.transport === pull.name && channel.name !== ANY_JOB_TYPE,
-    );
+    return [...this.#index().values()].filter(isDeclared);
+  }
+
+  /**
+   * Finds the channel for a job or a schedule that a caller adds, and says if the caller probably meant another module.
+   * @throws EngineError SUTRA.RUN.CHANNEL_ELSEWHERE, and the errors of `forStep`
+   */
+  async forNewJob(
+    address: ChannelAddress,
+    reach: Scope,
+  ): Promise<{ readonly served: ServedChannel; readonly warnings: readonly JobWarning[] }> {
+    if (this.#options.refusesMisplacedJobs) await this.#refuseMisplaced(address, reach);
+    const served = await this.forStep(address);
+    const warnings = this.warningsFor(address, reach);
+    if (warnings[0] !== undefined && !this.#logged.has(served.channel)) {
+      this.#logged.add(served.channel);
+      this.#options.log.warn('job.misplaced', { notice: warnings[0].message, ...address });
+    }
+    return { served, warnings };
+  }
+
+  /** Warns if the channel is not declared at this address, but is in another module within `reach`. */
+  warningsFor(address: ChannelAddress, reach: Scope): readonly JobWarning[] {
+    const index = this.#index();
+    if ((index.get(keyOf(address))?.source ?? 'step') !== 'step') return [];
+    const declarations = getOrAdd(this.#declarations, index, () => declarationsOf(index));
+    const others = declarations.get(address.channel)?.filter((other) => isInScope(reach, other)) ?? [];
+    return others.length === 0 ? [] : [declaredElsewhere(address, others)];
   }
 
   /** @throws EngineError SUTRA.RUN.CHANNEL_INVALID, SUTRA.RUN.TOO_MANY_CHANNELS */
@@ -85,6 +120,15 @@ export class RunChannels {
     if (this.#options.registry.live().some(isActive))
       throw conflict(address, 'is declared by the active package of the module');
     return this.#store(address, draft);
+  }
+
+  async #refuseMisplaced(address: ChannelAddress, reach: Scope): Promise<void> {
+    if (this.#index().has(keyOf(address)) && this.warningsFor(address, reach).length === 0) return;
+    // Another replica may have deployed a package a moment ago, in this module or in another.
+    await this.#options.registry.sync();
+    const [warning] = this.warningsFor(address, reach);
+    if (warning === undefined) return;
+    throw new EngineError(warning.code, warning.message, { attributes: { channel: address.channel } });
   }
 
   async #make(address: ChannelAddress): Promise<ServedChannel> {
@@ -153,6 +197,31 @@ function indexOf(live: readonly LiveDeployment[]): ReadonlyMap<string, ServedCha
     }
   }
   return index;
+}
+
+function isDeclared({ channel, source }: ServedChannel): boolean {
+  return source !== 'step' && channel.transport === pull.name && channel.name !== ANY_JOB_TYPE;
+}
+
+/** Lists, for the name of each pull channel, the modules that declare it. */
+function declarationsOf(index: ReadonlyMap<string, ServedChannel>): Map<string, ChannelAddress[]> {
+  const declarations = new Map<string, ChannelAddress[]>();
+  for (const { model, channel } of [...index.values()].filter(isDeclared)) {
+    getOrAdd(declarations, channel.name, () => []).push({ channel: channel.name, ...model.identity });
+  }
+  return declarations;
+}
+
+function declaredElsewhere(
+  { tenant, module, channel }: ChannelAddress,
+  others: readonly ChannelAddress[],
+): JobWarning {
+  const named = others.slice(0, MAX_NAMED_MODULES).map((other) => `${other.tenant}/${other.module}`);
+  const more = others.length > named.length ? ` and ${others.length - named.length} more` : '';
+  const message =
+    `the channel ${quoteText(channel)} is declared in ${named.join(', ')}${more}, and a job in ${tenant}/${module} ` +
+    "gets none of its rules; give the job that package's tenant and module";
+  return { code: 'SUTRA.RUN.CHANNEL_ELSEWHERE', message };
 }
 
 function rankOf({ state, generatedFor }: LiveDeployment): number {

@@ -1,15 +1,18 @@
 /** Runs: groups of durable steps that need no process model. See docs/reference/runs.md. Callers check the scope. */
-import { createHmac, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { sha256 } from '../../base/sha256.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
+import type { Scope } from '../ports/scope.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Transaction } from '../store/driver/database.ts';
 import { withFormat } from '../store/format/format.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { findCancellableSteps } from '../store/runs/cancel.ts';
+import type { Debounce } from '../store/runs/debounce.ts';
 import {
   findRun,
   insertRun,
@@ -19,13 +22,14 @@ import {
   type RunHead,
   type RunKeys,
 } from '../store/runs/runs.ts';
-import { endSteps, type StepDependency } from '../store/runs/steps.ts';
+import { endSteps } from '../store/runs/steps.ts';
 import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
 import { cancelAttempt } from '../tasks/end-attempt.ts';
-import { canonicalJson } from './canonical-json.ts';
-import { runNotFound } from './refusals.ts';
+import type { Log } from '../telemetry/observe.ts';
+import { runNotFound, type JobWarning } from './refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
+import { stepKeyOf, type KeyedRequest } from './step-key.ts';
 import { stepOrder, type Budget, type StepOrder } from './step-order.ts';
 import { stepTask, type TaskMaking, type TaskWishes } from './step-task.ts';
 import { StepWriter, type AddedStep, type StepWriterOptions } from './step-writer.ts';
@@ -38,23 +42,25 @@ const CANCEL_PAUSE_MS = 50;
 
 export interface NewRun extends Pick<RunHead, 'tenant' | 'module' | 'name'> {
   readonly idempotencyKey: string | null;
+  /** The header's key counts if the body has none. It names one run for each name. */
+  readonly headerKey?: string | null;
 }
 
-export interface StepRequest extends Pick<
-  TaskWishes,
-  'input' | 'maxAttempts' | 'retry' | 'timeoutMs' | 'delayMs' | 'runAtMs' | 'trace'
-> {
-  readonly channel: string;
-  /** Null: the channel's. */
+export interface StepRequest
+  extends KeyedRequest, Pick<TaskWishes, 'maxAttempts' | 'retry' | 'timeoutMs' | 'trace'> {
+  /** A step without a priority gets that of its channel. */
   readonly priority: number | null;
-  /** Null: one is derived from the operation. */
-  readonly idempotencyKey: string | null;
-  readonly after: StepDependency | null;
+  readonly debounce?: Debounce | null;
+}
+
+export interface EnqueuedStep extends Omit<AddedStep, 'hasOtherInput'> {
+  readonly warnings: readonly JobWarning[];
 }
 
 export interface RunsOptions extends TaskMaking, StepWriterOptions {
   readonly channels: RunChannels;
   readonly newBudget: () => Budget;
+  readonly log: Log;
   /** Tasks have become fetchable; by channel. */
   readonly released: (counts: ReadonlyMap<string, number>) => void;
 }
@@ -71,13 +77,15 @@ export class Runs {
 
   async create({
     idempotencyKey,
+    headerKey = null,
     ...named
   }: NewRun): Promise<{ readonly run: RunRow; readonly isDuplicate: boolean }> {
     const { database } = this.#options;
     const head = { id: newId(), keySecret: randomBytes(32), ...named };
-    const keys = idempotencyKey === null ? null : runKeys(named.name, idempotencyKey);
+    const key = idempotencyKey ?? headerKey;
+    const keys = key === null ? null : runKeys(named.name, key, idempotencyKey === null);
     // Again only if another run has the key, or the retention deletes the earlier run at this very moment.
-    for (let storedKey = idempotencyKey; ; storedKey = keys?.apart ?? null) {
+    for (let storedKey = key; ; storedKey = keys?.apart ?? null) {
       // Release 0.1.0 would complete a step's task without telling its run.
       const createdAt = await withFormat(database, 2, 'a run', (runner) =>
         insertRun(runner, head, keys, storedKey),
@@ -110,20 +118,32 @@ export class Runs {
     return this.#remember(head);
   }
 
-  /** @throws EngineError SUTRA.RUN.* */
-  async enqueue(
-    run: RunHead,
-    request: StepRequest,
-  ): Promise<AddedStep & { readonly idempotencyKey: string }> {
-    const { channel, input, after } = request;
-    const served = await this.#options.channels.forStep({ tenant: run.tenant, module: run.module, channel });
+  /**
+   * @param reach the modules in which the caller could have meant the channel
+   * @throws EngineError SUTRA.RUN.*
+   */
+  async enqueue(run: RunHead, request: StepRequest, reach: Scope): Promise<EnqueuedStep> {
+    const { channel, input, after, debounce = null } = request;
+    const address = { tenant: run.tenant, module: run.module, channel };
+    const { served, warnings } = await this.#options.channels.forNewJob(address, reach);
     const order = this.check(served, input, request.priority);
-    const idempotencyKey = request.idempotencyKey ?? derivedKey(run, request);
-    const task = stepTask(this.#options, served, run, { ...request, ...order, idempotencyKey });
+    // A derived key would take a change back to an earlier input for a repetition, and keep the input in between.
+    const ownKey = debounce === null ? null : newId();
+    const key = stepKeyOf(run, { ...request, headerKey: request.headerKey ?? ownKey });
+    const task = stepTask(this.#options, served, run, { ...request, ...order, idempotencyKey: key.given });
     // Release 0.2.0 would forget the time when it releases the step.
     if (after !== null && task.time !== null)
       await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
-    return { idempotencyKey, ...(await this.#writer.add(task, after)) };
+    const { hasOtherInput, ...added } = await this.#writer.add({
+      task,
+      key,
+      after,
+      debounce: debounce && { ...debounce, key: hashOf(run.tenant, run.module, channel, debounce.key) },
+    });
+    if (!hasOtherInput) return { warnings, ...added };
+    this.#options.log.warn('job.input-differs', { runId: run.id, stepId: added.id, ...address });
+    const message = `no job was added on ${quoteText(channel)}: job ${added.id} has the same idempotency key, but its input or channel differs`;
+    return { warnings: [...warnings, { code: 'SUTRA.RUN.INPUT_DIFFERS', message }], ...added };
   }
 
   /** Returns the place that such a step would have in its queue. @throws EngineError SUTRA.RUN.INPUT_INVALID */
@@ -179,28 +199,13 @@ export function jobKeyOf(name: string, key: string): string | null {
   return key.startsWith(`${name} `) ? key.slice(name.length + 1) : null;
 }
 
-function runKeys(name: string, given: string): RunKeys {
-  return {
-    given,
-    apart: sha256(JSON.stringify([name, given])).toString('hex'),
-    ofJob: jobKeyOf(name, given),
-  };
+function runKeys(name: string, given: string, isOfHeader: boolean): RunKeys {
+  const ofJob = jobKeyOf(name, given);
+  return { given, apart: hashOf(name, given), ofJob, isPerName: isOfHeader || ofJob !== null };
 }
 
-/** The same operation in the same run has the same key, whatever the order of its input's fields. */
-function derivedKey({ id, keySecret }: RunHead, request: StepRequest): string {
-  const { channel, after, input, delayMs = null, runAtMs = null } = request;
-  // A step without a time keeps the key that earlier releases derive.
-  const time = (delayMs ?? runAtMs) === null ? [] : [delayMs, runAtMs];
-  const operation = canonicalJson([
-    id,
-    channel,
-    after?.stepId ?? null,
-    after?.status ?? null,
-    input,
-    ...time,
-  ]);
-  return createHmac('sha256', keySecret).update(operation).digest('hex');
+function hashOf(...parts: readonly string[]): string {
+  return sha256(JSON.stringify(parts)).toString('hex');
 }
 
 /** Cancels the steps whose rows no turn has. */

@@ -33,8 +33,8 @@ import {
   type StoredSchedule,
 } from '../store/runs/schedules.ts';
 import { insertSteps } from '../store/runs/steps.ts';
-import type { Log } from '../telemetry/observe.ts';
 import { runCodes } from './codes.ts';
+import type { JobWarning } from './refusals.ts';
 import type { Runs, RunsOptions } from './runs.ts';
 import { stepTask, type StepTask } from './step-task.ts';
 import { stepOf } from './step-writer.ts';
@@ -52,7 +52,6 @@ export interface SchedulesOptions extends RunsOptions {
   readonly runs: Pick<Runs, 'check'>;
   /** A schedule is due at that time of the database. */
   readonly due: (atMs: number) => void;
-  readonly log: Log;
 }
 
 export class Schedules {
@@ -63,11 +62,15 @@ export class Schedules {
   }
 
   /** Creates or replaces one. The caller checks the scope of the request. @throws EngineError SUTRA.SCHEDULE.*, SUTRA.RUN.* */
-  async put(request: ScheduleRequest, scope: Scope): Promise<ShownSchedule & { readonly isNew: boolean }> {
+  async put(
+    request: ScheduleRequest,
+    scope: Scope,
+  ): Promise<ShownSchedule & { readonly isNew: boolean; readonly warnings: readonly JobWarning[] }> {
     const { database, channels, runs, due } = this.#options;
     const { tenant, module, name, channel, input } = request;
     const cron = cronOf(request);
-    runs.check(await channels.forStep({ tenant, module, channel }), input, request.terms.priority);
+    const { served, warnings } = await channels.forNewJob({ tenant, module, channel }, scope);
+    runs.check(served, input, request.terms.priority);
     const id = newId();
     // Release 0.2.0 would neither fire it nor give its input a new encryption key.
     const stored = await withFormat(database, 3, 'a schedule', async (runner) => {
@@ -85,7 +88,7 @@ export class Schedules {
       throw new EngineError('SUTRA.SCHEDULE.NAME_TAKEN', message, { attributes: { name } });
     });
     if (stored.nextAt !== null) due(stored.nextAt.getTime());
-    return { isNew: stored.id === id, ...stored };
+    return { isNew: stored.id === id, warnings, ...stored };
   }
 
   /** Adds the job of a schedule that is due (S1). `gone`: it is not due any more. `busy`: it is being changed. */

@@ -64,6 +64,7 @@ import * as instanceOutcomes from './migrations/0038-instance-outcomes.ts';
 import * as dataStores from './migrations/0039-data-stores.ts';
 import * as brokerWaiting from './migrations/0040-broker-waiting.ts';
 import * as format4 from './migrations/0041-format-4.ts';
+import * as jobKeys from './migrations/0042-job-keys.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -115,6 +116,7 @@ export const migrations: readonly Migration[] = [
   dataStores,
   brokerWaiting,
   format4,
+  jobKeys,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

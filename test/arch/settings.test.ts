@@ -30,7 +30,7 @@ it('omitted fields get their defaults, unless a default would delete what the pr
   assert.deepEqual(completeSettings({ dataDir, history }), {
     ...settings,
     instance: { ...settings.instance, maxRetentionMs: Infinity },
-    run: { retentionMs: SPAN_MAX_MS, idleRetentionMs: SPAN_MAX_MS },
+    run: { ...settings.run, retentionMs: SPAN_MAX_MS, idleRetentionMs: SPAN_MAX_MS },
     audit: { ...settings.audit, retentionMs: SPAN_MAX_MS },
   });
   assert.equal(completeSettings(settings), settings);

@@ -138,7 +138,8 @@ print(job.run_id, job.id)`;
       const [steps, step] = [`/sutra/runs/${job.runId}/steps`, { channel: 'idle', input: 1 }];
       assert.deepEqual(await post(steps, key, step), [200, job.id]);
       assert.deepEqual(await post(steps, `${key}x`, { ...step, idempotencyKey: key }), [200, job.id]);
-      assert.deepEqual(await post(steps, `${key}x`, step), [400, undefined]);
+      // A header that is too long for a key names another job, which the finished run does not take.
+      assert.deepEqual(await post(steps, `${key}x`, step), [409, undefined]);
     });
   });
 }

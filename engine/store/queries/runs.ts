@@ -85,6 +85,7 @@ export interface StepRow {
   readonly idempotencyKey: string;
   readonly status: 'WAITING' | 'QUEUED' | 'RUNNING' | 'RETRY_SCHEDULED' | StepOutcome;
   readonly after: StepDependency | null;
+  readonly replacedBy: { readonly id: string; readonly runId: string } | null;
   readonly attempts: number;
   readonly maxAttempts: number;
   /** From when a worker can get it. Null: it runs, waits for another step, or has ended. */
@@ -110,6 +111,7 @@ SELECT s.id, s.position, s.channel, s.idempotency_key AS "idempotencyKey",
     ELSE 'QUEUED'
   END AS status,
   CASE WHEN s.after_id IS NOT NULL THEN json_build_object('stepId', s.after_id, 'status', s.after_status) END AS after,
+  s.replaced_by AS "replacedBy",
   COALESCE(t.generation, s.attempts) AS attempts, GREATEST(s.max_attempts, t.failures + t.retries) AS "maxAttempts",
   CASE WHEN t.state = 'open' AND NOT t.held AND t.lock_owner IS NULL THEN t.visible_at END AS "dueAt",
   s.terms, t.last_error AS "lastError", s.content_type AS "contentType", ${result} AS result, s.created_at AS "createdAt",

@@ -26,15 +26,17 @@ export interface RunKeys {
   readonly apart: string;
   /** The job's own key, which `sutra enqueue` of 0.2.0 gave its run. Null: `given` has not the form of a job's. */
   readonly ofJob: string | null;
+  /** A run of another name is never the earlier run. That holds for the key of a job, and for a key from a header. */
+  readonly isPerName: boolean;
 }
 
-/** Uses `run_key` and `run_step_key`. $1 to $3 are tenant, module and name; $4 to $6 are the `RunKeys`. */
+/** Uses `run_key` and `run_step_key`. $1 to $3 are tenant, module and name; $4 to $7 are the `RunKeys`. */
 const EARLIER_RUN = `
 SELECT id
 FROM run
 WHERE tenant = $1::text AND module = $2::text AND idempotency_key = ANY (ARRAY[$4::text, $5::text, $6::text])
   AND CASE idempotency_key
-    WHEN $4 THEN name = $3::text OR NOT ($6 IS NOT NULL OR (is_finished AND step_count = 1 AND starts_with($4, name || ' ')))
+    WHEN $4 THEN name = $3::text OR NOT ($7::boolean OR (is_finished AND step_count = 1 AND starts_with($4, name || ' ')))
     WHEN $6 THEN name = $3 AND step_count = 1
       AND EXISTS (SELECT FROM run_step AS s WHERE s.run_id = run.id AND s.idempotency_key = $6 OFFSET 0)
     ELSE true
@@ -44,7 +46,7 @@ export const INSERT_RUN: Statement = {
   name: 'insert_run',
   text: `
 INSERT INTO run (id, tenant, module, name, idempotency_key, key_secret)
-SELECT $7::uuid, $1::text, $2::text, $3::text, $8::text, $9::bytea
+SELECT $8::uuid, $1::text, $2::text, $3::text, $9::text, $10::bytea
 WHERE $4::text IS NULL OR NOT EXISTS (${EARLIER_RUN})
 ON CONFLICT (tenant, module, idempotency_key) WHERE idempotency_key IS NOT NULL DO NOTHING
 RETURNING created_at AS "createdAt"`,
@@ -73,8 +75,16 @@ export async function findRun(
   return (await runner.run<{ id: string }>(FIND_RUN, keyValues(run, keys)))[0]?.id ?? null;
 }
 
-function keyValues({ tenant, module, name }: RunHead, keys: RunKeys | null): (string | null)[] {
-  return [tenant, module, name, keys?.given ?? null, keys?.apart ?? null, keys?.ofJob ?? null];
+function keyValues({ tenant, module, name }: RunHead, keys: RunKeys | null): (string | boolean | null)[] {
+  return [
+    tenant,
+    module,
+    name,
+    keys?.given ?? null,
+    keys?.apart ?? null,
+    keys?.ofJob ?? null,
+    keys?.isPerName ?? false,
+  ];
 }
 
 /** Uses the primary key. */

@@ -28,16 +28,23 @@ export interface KnownStep {
   readonly id: string;
   readonly runId: string;
   readonly idempotencyKey: string;
+  readonly channel: string;
+  /** A key from a header holds only for this channel. It is null for a key that holds for the whole run. */
+  readonly keyChannel: string | null;
+  readonly inputHash: string | null;
+  /** Release 0.2.0 added the step. */
+  readonly isLegacy?: boolean;
 }
 
 /** Uses `run_step_key`. */
 export const FIND_STEPS_BY_KEY: Statement = {
   name: 'find_steps_by_key',
   text: `
-SELECT s.id, k.run_id AS "runId", k.idempotency_key AS "idempotencyKey"
+SELECT s.id, k.run_id AS "runId", k.idempotency_key AS "idempotencyKey", s.channel, s.key_channel AS "keyChannel",
+  s.input_hash AS "inputHash", s.terms -> 'policyVersion' IS NULL AS "isLegacy"
 FROM unnest($1::uuid[], $2::text[]) AS k (run_id, idempotency_key)
 CROSS JOIN LATERAL (
-  SELECT id
+  SELECT id, channel, key_channel, input_hash, terms
   FROM run_step
   WHERE run_step.run_id = k.run_id AND run_step.idempotency_key = k.idempotency_key
   OFFSET 0
@@ -46,7 +53,7 @@ CROSS JOIN LATERAL (
 
 export function findStepsByKey(
   runner: StatementRunner,
-  keys: readonly Omit<KnownStep, 'id'>[],
+  keys: readonly Pick<KnownStep, 'runId' | 'idempotencyKey'>[],
 ): Promise<readonly KnownStep[]> {
   return runner.run<KnownStep>(FIND_STEPS_BY_KEY, [
     keys.map((key) => key.runId),
@@ -59,13 +66,14 @@ export interface StepStanding {
   readonly runId: string;
   /** Null: it has an open task. */
   readonly outcome: StepOutcome | null;
+  readonly isDebounced: boolean;
 }
 
 /** Uses the primary keys. */
 export const READ_STEP_OUTCOMES: Statement = {
   name: 'read_step_outcomes',
   text: `
-SELECT s.id, s.run_id AS "runId",
+SELECT s.id, s.run_id AS "runId", s.debounce_since IS NOT NULL AS "isDebounced",
   CASE WHEN (SELECT t.state FROM external_task AS t WHERE t.id = s.id) IS DISTINCT FROM 'open' THEN s.outcome END AS outcome
 FROM run_step AS s
 WHERE s.id = ANY ($1::uuid[])`,
@@ -75,7 +83,6 @@ export const readStepOutcomes = returningRows<StepStanding, [ids: readonly strin
 
 export interface NewStep extends KnownStep {
   readonly position: number;
-  readonly channel: string;
   readonly after: StepDependency | null;
   /** `skipped`: it gets no task. */
   readonly start: 'now' | 'waiting' | 'skipped';
@@ -94,6 +101,8 @@ const NEW_STEPS = new RowParameters<NewStep>({
   start: ['text', (step) => step.start],
   terms: ['jsonb', (step) => JSON.stringify(step.terms)],
   max_attempts: ['integer', (step) => step.maxAttempts],
+  key_channel: ['text', (step) => step.keyChannel],
+  input_hash: ['text', (step) => step.inputHash],
 });
 
 /** Uses `run_pkey`. */
@@ -102,9 +111,10 @@ export const INSERT_STEPS: Statement = {
   text: `
 WITH added AS (
   INSERT INTO run_step (id, run_id, position, idempotency_key, channel, after_id, after_status, is_waiting, terms,
-    max_attempts, outcome, ended_at)
+    max_attempts, key_channel, input_hash, outcome, ended_at)
   SELECT s.id, s.run_id, s.position, s.idempotency_key, s.channel, s.after_id, s.after_status, s.start = 'waiting', s.terms,
-    s.max_attempts, CASE WHEN s.start = 'skipped' THEN 'SKIPPED' END, CASE WHEN s.start = 'skipped' THEN now() END
+    s.max_attempts, s.key_channel, s.input_hash,
+    CASE WHEN s.start = 'skipped' THEN 'SKIPPED' END, CASE WHEN s.start = 'skipped' THEN now() END
   FROM ${NEW_STEPS.text('many').rows} AS s
   RETURNING run_id, position
 )

@@ -5,6 +5,7 @@ import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';
 import { serviceOf } from '../../../definitions/model/service-policy.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
 import { contractDigest, contractDocumentOf } from '../../../definitions/package/contract-document.ts';
+import type { JobWarning } from '../../../engine/runs/refusals.ts';
 import { splitVersion, type ReplayPreview, type Upgrade } from '../../../engine/runs/replay.ts';
 import type { ServedChannel } from '../../../engine/runs/run-channels.ts';
 import type { Execution, StepRow } from '../../../engine/store/queries/runs.ts';
@@ -14,8 +15,9 @@ import { backoffView } from './service-view.ts';
 type View = Record<string, unknown>;
 
 export function stepView(
-  { position: _, terms, contentType, result, ...step }: StepRow,
+  { position: _, terms, contentType, result, replacedBy, ...step }: StepRow,
   executions: readonly Execution[],
+  warnings: readonly JobWarning[],
 ): View {
   return {
     ...step,
@@ -23,7 +25,14 @@ export function stepView(
     policyVersion: terms.policyVersion ?? null,
     executions: executions.map(executionView),
     ...resultView(contentType, result),
+    ...(replacedBy === null ? {} : { replacedBy }),
+    ...warningsView(warnings),
   };
+}
+
+/** An answer has the field `warnings` only if there are any. */
+export function warningsView(warnings: readonly JobWarning[]): View {
+  return warnings.length === 0 ? {} : { warnings };
 }
 
 function executionView({ taskId: _, ...execution }: Execution): View {

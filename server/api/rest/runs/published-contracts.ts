@@ -173,12 +173,16 @@ const testRoute = defineRoute({
     runs.check(served, body.input, null);
     const { run } = await runs.create({ tenant, module, name: 'contract-test', idempotencyKey: null });
     const defaults = { idempotencyKey: null, after: null, timeoutMs: null, priority: null };
-    const step = await runs.enqueue(await runs.head(run.id), {
-      channel,
-      input: body.input,
-      maxAttempts: 1,
-      ...defaults,
-    });
+    const step = await runs.enqueue(
+      await runs.head(run.id),
+      {
+        channel,
+        input: body.input,
+        maxAttempts: 1,
+        ...defaults,
+      },
+      scope,
+    );
     await runs.finish(run.id);
     return jsonAnswer(201, { runId: run.id, stepId: step.id });
   },

@@ -6,6 +6,7 @@ import { traceOf } from '../../../../base/trace-context.ts';
 import { nameViolation, type Violation } from '../../../../channels/pull/task-limits.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
+import type { ChannelAddress } from '../../../../engine/runs/channel-package.ts';
 import { runNotFound, stepNotFound } from '../../../../engine/runs/refusals.ts';
 import { jobKeyOf } from '../../../../engine/runs/runs.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
@@ -19,7 +20,7 @@ import {
 import type { RunHead } from '../../../../engine/store/runs/runs.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
-import { stepView } from '../../views/run-view.ts';
+import { stepView, warningsView } from '../../views/run-view.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -27,9 +28,9 @@ import { object, orNull, refuse } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { name } from '../tasks/task-requests.ts';
 import { moduleFields, moduleOf, withoutChannels } from './run-fields.ts';
-import { headerKeyOf, stepRequest } from './step-fields.ts';
+import { headerKeyOf, stepBody } from './step-fields.ts';
 
-type Deps = Pick<Services, 'database' | 'runs' | 'tasks' | 'rate'>;
+type Deps = Pick<Services, 'database' | 'runs' | 'runChannels' | 'tasks' | 'rate'>;
 
 /** Of each step in a run's view, and of one step alone. */
 const LISTED_EXECUTIONS = 10;
@@ -49,7 +50,7 @@ const newRun = object({
   name,
   ...moduleFields,
   idempotencyKey: orNull(z.string()).describe(
-    "1 to 255 characters. Default: the header `Idempotency-Key`. For a single job, write `<name> <the job's key>`; the limit is then that of the job's key.",
+    "1 to 255 characters. Default: the header `Idempotency-Key`, which holds for each name. For a single job, write `<name> <the job's key>`; the limit is then that of the job's key.",
   ),
 }).check((context) => {
   const { name: runName, idempotencyKey: key } = context.value;
@@ -80,9 +81,8 @@ const createRoute = defineRoute({
     requirePlace(withoutChannels(scope), place);
     // Its steps are counted. A job over the limit is refused here already, and leaves no empty run.
     rate?.check(place.tenant);
-    const idempotencyKey =
-      body.idempotencyKey ?? headerKeyOf(headers, (key) => runKeyViolation(body.name, key));
-    const { run, isDuplicate } = await runs.create({ ...body, ...place, idempotencyKey });
+    const headerKey = headerKeyOf(headers, (key) => runKeyViolation(body.name, key));
+    const { run, isDuplicate } = await runs.create({ ...body, ...place, headerKey });
     return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...run });
   },
 });
@@ -150,6 +150,7 @@ const readRoutes: readonly RestRoute[] = [
         stepView(
           step,
           executions.filter(({ taskId }) => taskId === step.id),
+          services.runChannels.warningsFor({ channel: step.channel, ...run }, scope),
         ),
       );
       return jsonAnswer(200, { ...run, steps, nextCursor });
@@ -168,7 +169,7 @@ const readRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('The step.', 'Step') },
     codes: [...RUN_CODES, 'SUTRA.RUN.STEP_NOT_FOUND'],
     handle: async ({ params, scope }, services) =>
-      jsonAnswer(200, await shownStep(services, await stepIn(services, scope, params))),
+      jsonAnswer(200, await shownStep(services, scope, await stepIn(services, scope, params))),
   }),
 ];
 
@@ -212,7 +213,7 @@ const cancelRoutes: readonly RestRoute[] = [
       const step = await afterCommit(stepIn(services, scope, params));
       if (step.status === 'SUCCEEDED' || step.status === 'SKIPPED')
         throw ended(`step ${step.id} is ${step.status}`);
-      return jsonAnswer(200, await afterCommit(shownStep(services, step)));
+      return jsonAnswer(200, await afterCommit(shownStep(services, scope, step)));
     },
   }),
 ];
@@ -229,7 +230,7 @@ function enqueueRoute(deps: Deps): RestRoute {
     tag: 'runs',
     summary: 'Adds a step: an external task with the same id, for any worker of its channel.',
     params: runParams,
-    body: jsonBody('EnqueueStepRequest', stepRequest(deps.tasks.limits)),
+    body: stepBody(deps.tasks.limits),
     answers: {
       200: jsonDoc('The run has a step with this key; nothing was added.', 'AddedStep'),
       201: jsonDoc('Added.', 'AddedStep'),
@@ -241,6 +242,8 @@ function enqueueRoute(deps: Deps): RestRoute {
       'SUTRA.RUN.FULL',
       'SUTRA.RUN.INPUT_INVALID',
       'SUTRA.RUN.CHANNEL_INVALID',
+      'SUTRA.RUN.CHANNEL_ELSEWHERE',
+      'SUTRA.RUN.AFTER_DEBOUNCED',
       'SUTRA.RUN.TOO_MANY_CHANNELS',
       'SUTRA.INTAKE.CAPACITY',
       'SUTRA.TENANT.RATE_EXCEEDED',
@@ -250,12 +253,13 @@ function enqueueRoute(deps: Deps): RestRoute {
       const run = await runIn(deps, scope, id);
       requirePlace(scope, { tenant: run.tenant, module: run.module, channel: step.channel });
       deps.rate?.take(run.tenant);
-      const { isDuplicate, ...added } = await deps.runs.enqueue(run, {
-        trace: traceOf(headers),
-        ...step,
-        idempotencyKey: step.idempotencyKey ?? headerKeyOf(headers, nameViolation),
+      const request = { trace: traceOf(headers), headerKey: headerKeyOf(headers, nameViolation), ...step };
+      const { isDuplicate, warnings, ...added } = await deps.runs.enqueue(run, request, scope);
+      return jsonAnswer(isDuplicate ? 200 : 201, {
+        duplicate: isDuplicate,
+        ...added,
+        ...warningsView(warnings),
       });
-      return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...added });
     },
   });
 }
@@ -271,16 +275,25 @@ async function stepIn(
   deps: Deps,
   scope: Scope,
   ids: { readonly id: string; readonly stepId: string },
-): Promise<StepRow> {
+): Promise<StepRow & ChannelAddress> {
   const { tenant, module } = await runIn(deps, scope, ids.id);
   const step = await readStep(deps.database, ids.id, ids.stepId);
   if (step === null || !isInScope(scope, { tenant, module, channel: step.channel }))
     throw stepNotFound(ids.id, ids.stepId);
-  return step;
+  return { tenant, module, ...step };
 }
 
-async function shownStep({ database }: Deps, step: StepRow): Promise<unknown> {
-  return stepView(step, step.attempts === 0 ? [] : await listExecutions(database, [step.id], MAX_EXECUTIONS));
+async function shownStep(
+  { database, runChannels }: Deps,
+  scope: Scope,
+  { tenant, module, ...step }: StepRow & ChannelAddress,
+): Promise<unknown> {
+  const executions = step.attempts === 0 ? [] : await listExecutions(database, [step.id], MAX_EXECUTIONS);
+  return stepView(
+    step,
+    executions,
+    runChannels.warningsFor({ tenant, module, channel: step.channel }, scope),
+  );
 }
 
 /** Null: all channels of the run's module. */

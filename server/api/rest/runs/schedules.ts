@@ -5,6 +5,7 @@ import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { deleteSchedule, listSchedules, OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import { warningsView } from '../../views/run-view.ts';
 import * as about from '../concerns.ts';
 import { pathParameter } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -45,17 +46,24 @@ export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly Res
     body: jsonBody('SetScheduleRequest', request),
     answers: { 200: jsonDoc('Replaced.', 'Schedule'), 201: jsonDoc('Created.', 'Schedule') },
     codes: [
-      ...['SUTRA.SCHEDULE.INVALID', 'SUTRA.SCHEDULE.TOO_MANY', 'SUTRA.SCHEDULE.NAME_TAKEN'],
-      ...['SUTRA.RUN.INPUT_INVALID', 'SUTRA.RUN.CHANNEL_INVALID', 'SUTRA.RUN.TOO_MANY_CHANNELS'],
-      ...['SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.AMBIGUOUS', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+      'SUTRA.SCHEDULE.INVALID',
+      'SUTRA.SCHEDULE.TOO_MANY',
+      'SUTRA.SCHEDULE.NAME_TAKEN',
+      'SUTRA.RUN.INPUT_INVALID',
+      'SUTRA.RUN.CHANNEL_INVALID',
+      'SUTRA.RUN.CHANNEL_ELSEWHERE',
+      'SUTRA.RUN.TOO_MANY_CHANNELS',
+      'SUTRA.OPERATE.ID_INVALID',
+      'SUTRA.TENANT.AMBIGUOUS',
+      'SUTRA.STORE.OLD_REPLICA_RUNNING',
     ],
     auditDetail: ({ body: { channel, cron } }) => ({ channel, cron: cron.slice(0, 500) }),
     handle: async ({ params: { name }, body, scope }, { schedules }) => {
       const { retry, timeout: timeoutMs, priority, ...fields } = body;
       const schedule = { name, terms: { retry, timeoutMs, priority }, ...fields, ...moduleOf(body, scope) };
       requirePlace(scope, schedule);
-      const { isNew, ...stored } = await schedules.put(schedule, scope);
-      return jsonAnswer(isNew ? 201 : 200, stored);
+      const { isNew, warnings, ...stored } = await schedules.put(schedule, scope);
+      return jsonAnswer(isNew ? 201 : 200, { ...stored, ...warningsView(warnings) });
     },
   });
   return [putRoute, listRoute, deleteRoute];
@@ -72,9 +80,10 @@ const listRoute = defineRoute({
   query: { ...q.filters(lists.schedules), ...q.paging() },
   answers: { 200: jsonDoc('A page of schedules.', 'SchedulePage') },
   codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-  handle: async ({ scope, query: { limit, cursor, ...filter } }, { database }) => {
+  handle: async ({ scope, query: { limit, cursor, ...filter } }, { database, runChannels }) => {
     const { rows, nextCursor } = await listSchedules(database, { scope, ...filter }, { limit, cursor });
-    return jsonAnswer(200, { schedules: rows, nextCursor });
+    const schedules = rows.map((row) => ({ ...row, ...warningsView(runChannels.warningsFor(row, scope)) }));
+    return jsonAnswer(200, { schedules, nextCursor });
   },
 });
 

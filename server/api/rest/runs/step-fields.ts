@@ -3,12 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import { z } from 'zod';
 import { parseInstant } from '../../../../base/iso8601.ts';
 import { isUuid } from '../../../../base/new-id.ts';
-import {
-  checkField,
-  countViolation,
-  type TaskLimits,
-  type Violation,
-} from '../../../../channels/pull/task-limits.ts';
+import { sha256 } from '../../../../base/sha256.ts';
+import { countViolation, type TaskLimits, type Violation } from '../../../../channels/pull/task-limits.ts';
 import { PRESET_NAMES } from '../../../../definitions/model/backoff.ts';
 import { parseRetry, type RetrySettings } from '../../../../definitions/model/retry.ts';
 import type { StepRequest } from '../../../../engine/runs/runs.ts';
@@ -16,11 +12,24 @@ import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Call } from '../../http/route.ts';
 import { object, orNull, refuse } from '../request-fields.ts';
+import { jsonBody, type RestBody } from '../rest-route.ts';
 import { count, duration, name } from '../tasks/task-requests.ts';
 import { anyValue, attemptCount, attemptTimeout } from './run-fields.ts';
 
 /** Ten years. */
 export const MAX_DELAY_MS = 3_660 * 86_400_000;
+
+/** Without `maxWait`, a key that never comes to rest still gets its job after this many delays. */
+const DELAYS_PER_MAX_WAIT = 10;
+
+const wait = duration({ min: 0, max: MAX_DELAY_MS, maxKey: null });
+
+const debounceSettings = object({
+  key: name.describe('The job replaces the one of its channel that has this key and has not begun.'),
+  maxWait: orNull(wait).describe(
+    `It counts from the first job that was replaced. Default: ${DELAYS_PER_MAX_WAIT} times the delay.`,
+  ),
+});
 
 const stepId = z.string().refine(isUuid, 'must be the id of a step').toLowerCase();
 
@@ -85,15 +94,21 @@ export function jobFields(limits: TaskLimits) {
   };
 }
 
-export function stepRequest(limits: TaskLimits): z.ZodType<StepRequest> {
+/** The route that adds a step and `sutra_enqueue` both read their JSON with this, so they take the same fields. */
+export function stepBody(limits: TaskLimits): RestBody<StepRequest> {
+  return jsonBody('EnqueueStepRequest', stepRequest(limits));
+}
+
+function stepRequest(limits: TaskLimits): z.ZodType<StepRequest> {
   return object({
     ...jobFields(limits),
     idempotencyKey: orNull(name).describe(
-      'Default: the header `Idempotency-Key`, else derived from the channel, `after`, `delay`, `runAt` and the input.',
+      'Default: the header `Idempotency-Key`, which holds for each channel. Else it is derived from the channel, `after`, `delay`, `runAt` and the input.',
     ),
     after: orNull(dependency).describe("A step's id alone stands for its success."),
     maxAttempts: orNull(attemptCount(limits)),
-    delay: orNull(duration({ min: 0, max: MAX_DELAY_MS, maxKey: null })),
+    delay: orNull(wait),
+    debounce: orNull(debounceSettings),
     runAt: orNull(instant).describe('No worker gets it before this time.'),
   })
     .check((context) => {
@@ -102,8 +117,17 @@ export function stepRequest(limits: TaskLimits): z.ZodType<StepRequest> {
         refuse(context, { reason: 'cannot stand beside delay; give one of them' }, 'runAt');
       if (value.retry !== null && value.maxAttempts !== null)
         refuse(context, { reason: 'cannot stand beside retry; set retry.attempts' }, 'maxAttempts');
+      if (value.debounce === null) return;
+      if (value.after !== null) refuse(context, { reason: 'cannot stand beside after' }, 'debounce');
+      if (value.delay === null) refuse(context, { reason: 'needs a delay, such as PT10S' }, 'debounce');
+      else if ((value.debounce.maxWait ?? Infinity) < value.delay)
+        refuse(context, { reason: 'must not be shorter than the delay' }, 'debounce', 'maxWait');
     })
-    .transform(({ timeout: timeoutMs, delay: delayMs, runAt: runAtMs, ...step }) => ({
+    .transform(({ timeout: timeoutMs, delay: delayMs, runAt: runAtMs, debounce, ...step }) => ({
+      debounce: debounce && {
+        key: debounce.key,
+        maxWaitMs: debounce.maxWait ?? (delayMs ?? 0) * DELAYS_PER_MAX_WAIT,
+      },
       timeoutMs,
       delayMs,
       runAtMs,
@@ -112,8 +136,8 @@ export function stepRequest(limits: TaskLimits): z.ZodType<StepRequest> {
 }
 
 /**
- * The key of the header `Idempotency-Key`, for a body that has none. Null: it is absent or empty.
- * @throws EngineError SUTRA.EXTERNAL_TASK.REQUEST_INVALID
+ * Returns the key of the header `Idempotency-Key`, or null if it is absent or empty. Release 0.2.0 took any header, so one that
+ * cannot be stored as a key is replaced by its hash.
  */
 export function headerKeyOf(
   headers: Call['headers'],
@@ -124,6 +148,5 @@ export function headerKeyOf(
   // A header arrives with one character for each byte, and must equal the same key in JSON.
   const bytes = Buffer.from(header, 'latin1');
   const key = isUtf8(bytes) ? bytes.toString() : header;
-  checkField('the header Idempotency-Key', violationOf(key));
-  return key;
+  return violationOf(key) === null ? key : sha256(key).toString('hex');
 }

@@ -25,6 +25,8 @@ export const REPLAY_SAFETIES = ['ALLOWED', 'FORBIDDEN'] as const;
 const duration: Schema = { type: 'string', format: 'duration' };
 const nextCursor = orNull(text);
 
+const warnings = listOf(object({ code: text, message: text }));
+
 const policy = {
   retryPolicy: orNull(object(backoffFields(duration))),
   timeout: orNull(duration),
@@ -75,6 +77,7 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
       description: 'ENQUEUED, SKIPPED, or the code with which the job was refused.',
     },
     lastRunId: orNull(uuid),
+    'warnings?': warnings,
     createdAt: instant,
     updatedAt: instant,
   }),
@@ -82,7 +85,7 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
   DeletedSchedule: object({ deleted: flag }),
   RunPage: page('runs', 'RunSummary'),
   Run: object({ ...run, steps: listOf(schemaRef('Step')), nextCursor }),
-  AddedStep: object({ id: uuid, duplicate: flag, idempotencyKey: text }),
+  AddedStep: object({ id: uuid, duplicate: flag, idempotencyKey: text, 'warnings?': warnings }),
   Step: object({
     id: uuid,
     channel: text,
@@ -99,6 +102,8 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
     },
     lastError: orNull(text),
     executions,
+    'replacedBy?': object({ id: uuid, runId: uuid }, 'The later job with the same debounce key.'),
+    'warnings?': warnings,
     'result?': anyJson,
     'resultBase64?': text,
     'resultContentType?': text,

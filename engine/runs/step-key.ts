@@ -1,0 +1,89 @@
+/**
+ * Decides whether a request repeats a step of its run.
+ *
+ * A key in the body names one step of the run. The header `Idempotency-Key` names one step on each channel, because programs
+ * send the same header with all requests of one operation. The first step that has a key is stored under that very text, as
+ * release 0.3.0 stores and finds it. Another step with the same text is stored under a hash.
+ */
+import { createHmac } from 'node:crypto';
+import { sha256 } from '../../base/sha256.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
+import type { RunHead } from '../store/runs/runs.ts';
+import type { KnownStep, StepDependency } from '../store/runs/steps.ts';
+import { canonicalJson } from './canonical-json.ts';
+import type { TaskWishes } from './step-task.ts';
+
+export interface KeyedRequest extends Pick<TaskWishes, 'input' | 'delayMs' | 'runAtMs'> {
+  readonly channel: string;
+  /** The key of the body. Without it and without `headerKey`, a key is derived from the operation. */
+  readonly idempotencyKey: string | null;
+  readonly headerKey?: string | null;
+  readonly after: StepDependency | null;
+}
+
+export interface StepKey extends Pick<KnownStep, 'channel' | 'keyChannel' | 'inputHash'> {
+  readonly given: string;
+  /** The step is stored under this key if a different step has `given`. */
+  readonly apart: string;
+  /** Release 0.2.0 ignored the header, and stored the step under this derived key. */
+  readonly legacy: string | null;
+}
+
+export function stepKeyOf(run: RunHead, request: KeyedRequest): StepKey {
+  const { channel, input, idempotencyKey, headerKey = null } = request;
+  const given = idempotencyKey ?? headerKey;
+  if (given === null) {
+    const derived = derivedKey(run, request);
+    return { channel, given: derived, apart: derived, legacy: null, keyChannel: null, inputHash: null };
+  }
+  const keyChannel = idempotencyKey === null ? channel : null;
+  return {
+    channel,
+    given,
+    apart: sha256(JSON.stringify([keyChannel, given])).toString('hex'),
+    legacy: keyChannel === null ? null : derivedKey(run, request),
+    keyChannel,
+    inputHash: keyedHash(run, [channel, input]),
+  };
+}
+
+/** Lists every key under which the step that a request repeats may be stored. */
+export function storedForms({ given, apart, legacy }: StepKey): readonly string[] {
+  return [...new Set([given, apart, legacy ?? given])];
+}
+
+/** Returns the step that the request repeats, or else the key under which its own step is to be stored. */
+export function findRepeated(
+  key: StepKey,
+  find: (stored: string) => KnownStep | undefined,
+): KnownStep | string {
+  const first = find(key.given);
+  if (first !== undefined && isSameStep(key, first)) return first;
+  const legacy = key.legacy === null ? undefined : find(key.legacy);
+  if (legacy?.isLegacy === true) return legacy;
+  return first === undefined ? key.given : (find(key.apart) ?? key.apart);
+}
+
+/** Releases before 0.4.0 stored no hash of the input, so only the channel of their steps can be compared. */
+export function hasOtherInput(key: StepKey, earlier: KnownStep): boolean {
+  if (key.inputHash === null) return false;
+  return earlier.inputHash === null ? earlier.channel !== key.channel : earlier.inputHash !== key.inputHash;
+}
+
+function isSameStep(key: StepKey, known: KnownStep): boolean {
+  const areBothOfBodies = key.keyChannel === null && known.keyChannel === null;
+  return areBothOfBodies || (known.keyChannel ?? known.channel) === key.channel;
+}
+
+/** The same operation in the same run has the same key, whatever the order of its input's fields. */
+function derivedKey(run: RunHead, request: KeyedRequest): string {
+  const { channel, after, input, delayMs = null, runAtMs = null } = request;
+  // A step without a time keeps the key that earlier releases derive.
+  const time = (delayMs ?? runAtMs) === null ? [] : [delayMs, runAtMs];
+  return keyedHash(run, [run.id, channel, after?.stepId ?? null, after?.status ?? null, input, ...time]);
+}
+
+/** A plain hash would let a reader confirm a guess at the input. */
+function keyedHash({ keySecret }: RunHead, value: Value): string {
+  return createHmac('sha256', keySecret).update(canonicalJson(value)).digest('hex');
+}
