@@ -31,7 +31,7 @@ import { encodeTask } from './api/rest/tasks/task-json.ts';
 import { FUNCTION_FAILED, hasRetry } from './call-retry.ts';
 import type { RegisteredFunction, RegisteredTask } from './registered-function.ts';
 import { bpmnErrorOf, isBpmnError } from './thrown-bpmn-error.ts';
-import { requireWhole, UnwritableError } from './whole-result.ts';
+import { isUnusableResult, requireWhole } from './whole-result.ts';
 
 export interface RegisteredWorkerOptions {
   readonly functions: Readonly<Record<string, RegisteredFunction>>;
@@ -231,7 +231,7 @@ export class RegisteredWorker implements Service {
             ...lock,
             message: failure.message,
             details: null,
-            retries: fault instanceof UnwritableError ? 0 : null,
+            retries: isUnusableResult(fault) ? 0 : null,
             retryTimeoutMs: null,
           }),
     );

@@ -19,6 +19,11 @@ export class BpmnError extends Error {
     super(message);
     this.bpmnErrorCode = bpmnErrorCode;
     this.variables = variables;
+    // To `instanceof` this is also the SDK's class, so it has that class's members. A subclass may have its own of these names.
+    for (const [name, value] of Object.entries({ code: bpmnErrorCode, errorMessage: message || null })) {
+      if (!(name in this))
+        Object.defineProperty(this, name, { value, writable: true, configurable: true, enumerable: true });
+    }
   }
 }
 

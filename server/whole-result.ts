@@ -1,11 +1,18 @@
 /** Holds what a `registered:` function returns to the SDK's rule: JSON must not lose its content. */
 import { asError } from '../base/as-error.ts';
+import { EngineError } from '../base/engine-error.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
+import { isTooLarge } from '../worker/attempt/verdict.ts';
 import { wholeJson } from '../worker/http/whole-json.ts';
 
 /** Its task is not retried: the function has done its work, and would return the same again. */
-export class UnwritableError extends Error {
+class UnwritableError extends Error {
   override readonly name = 'UnwritableError';
+}
+
+/** The result cannot be written or is too large, so a retry would repeat the work in vain. */
+export function isUnusableResult(fault: unknown): boolean {
+  return fault instanceof UnwritableError || (fault instanceof EngineError && isTooLarge(fault));
 }
 
 /** @throws UnwritableError */

@@ -1,13 +1,25 @@
 /** `sutra-engine/worker`: a worker for Sutra's tasks, and a client that makes them. They run on Node, Deno and Bun, and depend on nothing. */
 export { Worker, type WorkerEvents } from './worker.ts';
-export { Client, type TypedClient } from './client/typed-client.ts';
+export {
+  Client,
+  type ClientConstructor,
+  type PackageClient,
+  type TypedClient,
+} from './client/typed-client.ts';
 export type { Handlers, PackageTypes, TypedHandler } from './package-types.ts';
 export type {
   CallOptions,
+  CancelOptions,
+  ChangedInstance,
+  CompleteOptions,
+  Debounce,
   DecideOptions,
   Enqueued,
   EnqueueOptions,
   Instance,
+  InstanceFilter,
+  InstancePage,
+  InstanceSummary,
   Retry,
   Run,
   RunPage,
@@ -17,11 +29,18 @@ export type {
   SchedulePage,
   SendOptions,
   Sent,
+  Signalled,
+  SignalOptions,
   Started,
   StartOptions,
   Step,
   StepReference,
+  UserTask,
+  UserTaskDetail,
+  UserTaskFilter,
+  UserTaskPage,
   WaitOptions,
+  Warning,
 } from './client/client-types.ts';
 export type { ChannelOptions, ClientOptions, WorkerOptions } from './options.ts';
 export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './http/auth.ts';
@@ -55,4 +74,5 @@ export type { TlsOptions } from './http/any-port.ts';
 export type { HeaderSource } from './http/http-call.ts';
 export type { StandardSchemaV1 } from './standard-schema.ts';
 export { stopOnSignals, type SignalSource, type StopOptions, type Stoppable } from './node.ts';
-export type { SqlTransaction, TransactionClient, TransactionOptions } from './client/transaction-client.ts';
+export type { AnyTransaction, SqlTransaction } from './client/sql-libraries.ts';
+export type { TransactionClient, TransactionOptions } from './client/transaction-client.ts';

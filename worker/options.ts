@@ -4,6 +4,7 @@
  * O1 A wrong option is refused with a message that names it, all of them at once. Nothing is lowered or guessed.
  */
 import type { Classify } from './attempt/outcome.ts';
+import type { Place } from './client/client-types.ts';
 import { parseDuration } from './duration.ts';
 import { WorkerOptionsError } from './errors.ts';
 import { fetchAnyPort, fetchWithTls, tlsProblem, type TlsOptions } from './http/any-port.ts';
@@ -98,6 +99,9 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
 }
 
 export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KEYS)[number]> {
+  /** Calls that name no tenant or module of their own use these. Give the labels of your package. */
+  readonly tenant?: string;
+  readonly module?: string;
   /** ISO-8601: of one request. A channel may hold a request for 30 seconds. Default: PT40S. */
   readonly callTimeout?: string;
   /** ISO-8601: how long a call is repeated while the engine is unavailable. Default: PT30S. */
@@ -107,6 +111,7 @@ export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KE
 }
 
 export interface ClientSettings extends Connection {
+  readonly place: Place;
   readonly stringify: Stringify;
   readonly callTimeoutMs: number;
   readonly retryForMs: number;
@@ -236,7 +241,8 @@ export function readOptions(options: unknown): Settings {
 /** @throws WorkerOptionsError */
 export function readClientOptions(options: unknown): ClientSettings {
   const reader = new OptionsReader(isObject(options) ? options : {});
-  reader.refuseUnknown([...CONNECTION_KEYS, 'callTimeout', 'retryFor', 'transport']);
+  reader.refuseUnknown([...CONNECTION_KEYS, 'callTimeout', 'retryFor', 'transport', 'tenant', 'module']);
+  const [tenant, module] = [reader.name('tenant'), reader.name('module')];
   const connection = readConnection(reader);
   const callTimeoutMs = reader.duration('callTimeout', 1) ?? 40_000;
   const retryForMs = reader.duration('retryFor', 0) ?? 30_000;
@@ -246,6 +252,7 @@ export function readClientOptions(options: unknown): ClientSettings {
   return {
     ...connection,
     stringify: connection.stringify ?? ((value) => wholeJson(value, logToConsole)),
+    place: { ...(tenant !== null && { tenant }), ...(module !== null && { module }) },
     callTimeoutMs,
     retryForMs,
     send: mayUseNode ? nodeHttp(connection.baseUrl) : null,

@@ -15,6 +15,10 @@ export interface PackageTypes {
   readonly variables: object;
   /** The variables of the processes that can be started by their id. */
   readonly starts: object;
+  /** For the id of each user task, this has the variables that complete it. */
+  readonly userTasks?: object;
+  /** Its keys are the names of the signals that the package catches. */
+  readonly signals?: object;
 }
 
 export type InputOf<Channel> = Channel extends { readonly input: infer Input } ? Input : never;

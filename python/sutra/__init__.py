@@ -1,6 +1,7 @@
 """A worker for Sutra's tasks, and a client that makes them. Only the standard library is needed."""
 
 from ._auth import AccessToken, ClientCredentials
+from ._job import Debounce
 from .client import Client, Enqueued, Sent
 from .errors import (
     AbortedError,
@@ -15,6 +16,7 @@ from .errors import (
     WithdrawnError,
 )
 from .task import Context, Event, Handler, Query, QueryHandler, Task, TaskResult
+from .transaction import TransactionClient
 from .worker import Health, Worker
 
 __all__ = [
@@ -26,6 +28,7 @@ __all__ = [
     "ClientCredentials",
     "Context",
     "DeadlineError",
+    "Debounce",
     "DrainError",
     "Enqueued",
     "Event",
@@ -40,6 +43,7 @@ __all__ = [
     "StepFailedError",
     "Task",
     "TaskResult",
+    "TransactionClient",
     "WithdrawnError",
     "Worker",
 ]

@@ -18,9 +18,17 @@ REVOKED = "SUTRA.WORKER.REVOKED"
 
 def is_refusal(error: CallError) -> bool:
     """The engine has changed nothing and says why. A proxy's page, 401, 429 and 5xx say nothing about a task."""
+    # A proxy that limits the size of a body would refuse every repetition too.
+    if error.status == 413:
+        return True
     return error.code == "SUTRA.CREDENTIAL.DENIED" or (
-        error.code is not None and error.status in (400, 404, 409, 413, 415, 422)
+        error.code is not None and error.status in (400, 404, 409, 415, 422)
     )
+
+
+def is_too_large(error: CallError) -> bool:
+    """A report was refused for its size. Another attempt would repeat the work only to be refused again."""
+    return error.status == 413 or str(error.attributes.get("causeCode")).endswith(("TOO_LARGE", "TOO_MANY_VALUES"))
 
 
 def is_json_type(content_type: str) -> bool:

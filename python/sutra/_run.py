@@ -10,7 +10,7 @@ import threading
 from collections.abc import Callable
 from contextlib import suppress
 
-from ._engine import Json, is_refusal
+from ._engine import Json, is_refusal, is_too_large
 from ._lock import Lock, loss_of
 from ._report import Classify, Report, failure_report, log, report_of
 from ._time import Duration, Signal, seconds_of, spawn
@@ -150,7 +150,7 @@ class Run:
         """The lock is still ours, and the engine does not take the report. It is told that, in the plainest form."""
         log.warning("task %s: its %s was refused: %s", self.task.id, report.call, refusal.code)
         if report.call != "failure":
-            kind = NonRetryableError if refusal.status == 400 else RetryableError
+            kind = NonRetryableError if refusal.status == 400 or is_too_large(refusal) else RetryableError
             failure = kind(f"the engine refused the {report.call}: {refusal}", details="")
             return self._report(failure_report(self.task, failure, refusal), is_held)
         plain = {

@@ -4,9 +4,10 @@ import base64
 import json
 import ssl
 import uuid
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from functools import lru_cache
 from time import monotonic, sleep
 from typing import Any, Literal
 from urllib.parse import quote, urlencode
@@ -14,12 +15,12 @@ from urllib.parse import quote, urlencode
 from ._auth import Auth
 from ._engine import Engine, Headers, Json, dumps, is_json_type, present, strange
 from ._http import Answer
+from ._job import Debounce, attempt_fields, time_fields
+from ._job import Retry as Retry
 from ._report import log
-from ._time import Backoff, Duration, iso, seconds_of
+from ._time import Backoff, Duration, seconds_of
 from .errors import CallError, StepFailedError
-
-Retry = int | str | Mapping[str, int | float | Duration]
-"""A number of attempts, a preset, or some of `preset`, `attempts`, `delay`, `multiplier`, `max_delay` and `jitter`."""
+from .transaction import TransactionClient
 
 _EMPTY: Json = {}
 
@@ -40,12 +41,15 @@ class Enqueued:
     id: str
     run_id: str
     duplicate: bool = False
+    warnings: Sequence[Json] = field(default=(), compare=False, kw_only=True)
+    """Each has a `code` and a `message`. The client also logs them."""
 
 
 class Client:
     """Every call has an idempotency key, and is repeated for `retry_for` while the engine is unavailable.
 
     A method raises `CallError` if the engine refuses it or gives no answer. One client can serve many threads.
+    Calls that name no `tenant` or `module` of their own use the client's. Give the labels of your package.
     """
 
     def __init__(
@@ -53,6 +57,8 @@ class Client:
         base_url: str,
         *,
         auth: Auth | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
         call_timeout: Duration = "PT40S",
         retry_for: Duration = "PT30S",
         headers: Headers | None = None,
@@ -63,6 +69,7 @@ class Client:
         self._engine = Engine(base_url, auth, headers, tls, parse_json, stringify)
         self._timeout = seconds_of(call_timeout, "call_timeout", 0.001)
         self._retry_for = seconds_of(retry_for, "retry_for")
+        self._own_place = present(tenant=tenant, module=module)
 
     def close(self) -> None:
         """Closes its idle connections."""
@@ -75,14 +82,26 @@ class Client:
         if not path.startswith("/"):
             raise ValueError("send takes the path of a channel, such as /channels/orders")
         given = {name.lower(): text for name, text in (headers or {}).items()}
-        key = given.get("idempotency-key") if idempotency_key is None else idempotency_key
+        key = _usable_key(given.get("idempotency-key")) if idempotency_key is None else idempotency_key
         answer = self._call(path, self._engine.encode(body), {**given, **_key_header(key)})
         if instance_id := answer.headers["sutra-instance-id"]:
             is_json = is_json_type(answer.headers["content-type"] or "")
             reply = self._engine.parse_json(answer.body) if is_json else answer.body
-            return Sent(instance_id, "sutra-duplicate" in answer.headers, None, reply)
-        fields = self._fields(answer)
-        return Sent(fields["instanceId"], fields["duplicate"], fields.get("status"))
+            sent = Sent(instance_id, "sutra-duplicate" in answer.headers, None, reply)
+        else:
+            fields = self._fields(answer)
+            sent = Sent(fields["instanceId"], fields["duplicate"], fields.get("status"))
+        # Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
+        if sent.duplicate and idempotency_key is None and key:
+            _warn_once(
+                f"a message to {path} was dropped as a duplicate, whatever its body; "
+                "the Idempotency-Key among its headers counts as its key"
+            )
+        return sent
+
+    def in_transaction(self, transaction: object, *, schema: str | None = None) -> TransactionClient:
+        """Makes work through psycopg or SQLAlchemy: it begins if their transaction commits, and otherwise never."""
+        return TransactionClient(transaction, schema, self._own_place, self._engine.stringify)
 
     def start(
         self,
@@ -95,7 +114,7 @@ class Client:
         module: str | None = None,
     ) -> str:
         """Starts a process at its start event without a trigger. Returns the instance's id."""
-        path = f"/sutra/processes/{quote(process_id, '')}/start?{urlencode(present(tenant=tenant, module=module))}"
+        path = f"/sutra/processes/{quote(process_id, '')}/start?{urlencode(self._place(tenant, module))}"
         body = self._engine.encode(present(variables=variables, businessKey=business_key))
         return str(self._fields(self._call(path, body, _key_header(idempotency_key)))["instanceId"])
 
@@ -106,11 +125,92 @@ class Client:
         """Returns the instance once it has ended or failed; see its `status`. Raises `TimeoutError`."""
         return _poll(lambda: self.get_instance(instance_id), ("running",), timeout)
 
+    def find_instances(
+        self,
+        key: str,
+        *,
+        process_id: str | None = None,
+        status: Literal["running", "failed", "completed", "terminated"] | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Json:
+        """Finds instances by their business key, or open ones by an alias. Returns `instances` and `nextCursor`."""
+        # Without a key the route would list every instance, which the caller might then cancel.
+        if not key:
+            raise ValueError("find_instances takes a key, such as A-1")
+        query = present(key=key, processId=process_id, status=status, limit=limit, cursor=cursor)
+        return self._json(f"/sutra/instances?{urlencode(query | self._place(tenant, module))}")
+
+    def cancel_instance(self, instance_id: str, *, reason: str | None = None) -> Json:
+        """Ends an instance where it is, without compensation."""
+        return self._json(f"/sutra/instances/{quote(instance_id, '')}/cancel", present(reason=reason))
+
+    def send_signal(
+        self, name: str, payload: object = None, *, idempotency_key: str | None = None, tenant: str | None = None
+    ) -> Json:
+        """Sends a signal to every instance of the tenant that waits for it now, and to its start events."""
+        query = present(tenant=self._place(tenant, None).get("tenant"))
+        path = f"/sutra/signals/{quote(name, '')}?{urlencode(query)}"
+        return self._fields(self._call(path, self._engine.encode(payload), _key_header(idempotency_key)))
+
+    def list_user_tasks(
+        self,
+        *,
+        process_id: str | None = None,
+        instance_id: str | None = None,
+        element_id: str | None = None,
+        assignee: str | None = None,
+        assigned: bool | None = None,
+        candidate_user: str | None = None,
+        candidate_group: str | None = None,
+        mine: bool | None = None,
+        due_before: str | None = None,
+        due_after: str | None = None,
+        order: Literal["created", "due", "priority"] | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+    ) -> Json:
+        """Returns a page: `userTasks` and `nextCursor`."""
+        query = present(
+            processId=process_id,
+            instanceId=instance_id,
+            elementId=element_id,
+            assignee=assignee,
+            candidateUser=candidate_user,
+            candidateGroup=candidate_group,
+            dueBefore=due_before,
+            dueAfter=due_after,
+            order=order,
+            limit=limit,
+            cursor=cursor,
+        )
+        flags = {name: json.dumps(value) for name, value in present(assigned=assigned, mine=mine).items()}
+        return self._json(f"/sutra/user-tasks?{urlencode(query | flags | self._place(tenant, module))}")
+
+    def get_user_task(self, task_id: str) -> Json:
+        return self._json(f"/sutra/user-tasks/{quote(task_id, '')}")
+
+    def complete_user_task(
+        self,
+        task_id: str,
+        variables: Mapping[str, Any] | None = None,
+        *,
+        user: str | None = None,
+        rows: Mapping[str, Sequence[int | None]] | None = None,
+    ) -> Json:
+        """The engine checks the variables against the task's form."""
+        body = present(variables=variables, user=user, rows=rows)
+        return self._json(f"/sutra/user-tasks/{quote(task_id, '')}/complete", body)
+
     def create_run(
         self, name: str, *, idempotency_key: str | None = None, tenant: str | None = None, module: str | None = None
     ) -> str:
         """Returns the run's id."""
-        body = present(name=name, tenant=tenant, module=module, idempotencyKey=_key_or_new(idempotency_key))
+        body = present(name=name, idempotencyKey=_key_or_new(idempotency_key), **self._place(tenant, module))
         return str(self._json("/sutra/runs", body)["id"])
 
     def enqueue(
@@ -124,6 +224,7 @@ class Client:
         after_status: Literal["SUCCEEDED", "FAILED"] = "SUCCEEDED",
         delay: Duration | None = None,
         run_at: datetime | str | None = None,
+        debounce: Debounce | None = None,
         retry: Retry | None = None,
         max_attempts: int | None = None,
         timeout: Duration | None = None,
@@ -133,14 +234,12 @@ class Client:
     ) -> Enqueued:
         """Adds a durable job for the workers of `channel`. Without `run_id` it gets a finished run of its own."""
         body = present(
-            idempotencyKey=idempotency_key,
+            # The engine derives no key for a debounced job, and a repeated request must not replace a later job.
+            idempotencyKey=_key_or_new(idempotency_key) if debounce else idempotency_key,
             after=after and {"stepId": after, "status": after_status},
             maxAttempts=max_attempts,
-            delay=_duration(delay, "delay"),
-            runAt=_instant(run_at),
-            retry=_retry(retry),
-            timeout=_duration(timeout, "timeout"),
-            priority=priority,
+            **time_fields(delay, run_at, debounce),
+            **attempt_fields(retry, timeout, priority),
         )
         if after is None and after_status != "SUCCEEDED":
             log.warning("after_status has no effect without after, so the job waits for nothing")
@@ -150,10 +249,14 @@ class Client:
         # Jobs of different channels often have the same key, such as an order's id.
         run_key = idempotency_key and f"{channel} {idempotency_key}"
         run = run_id or self.create_run(channel, idempotency_key=run_key, tenant=tenant, module=module)
-        step = self._json(f"{_run_path(run)}/steps", body)
+        step = _log_warnings(self._json(f"{_run_path(run)}/steps", body))
         if not run_id:
             self.finish_run(run)
-        return Enqueued(step["id"], run, step["duplicate"])
+        return Enqueued(step["id"], run, step["duplicate"], warnings=step.get("warnings", ()))
+
+    def cancel_job(self, job: Enqueued) -> Json:
+        """Cancels a job unless it has succeeded or was replaced. A worker that has it is told to stop."""
+        return self._json(f"{_run_path(job.run_id)}/steps/{quote(job.id, '')}/cancel", {})
 
     def set_schedule(
         self,
@@ -171,9 +274,9 @@ class Client:
         module: str | None = None,
     ) -> Json:
         """Creates or replaces the schedule of that name. It is safe to call at every start of a program."""
-        times = present(cron=cron, timeZone=time_zone, overlap=overlap, tenant=tenant, module=module)
-        job = present(channel=channel, retry=_retry(retry), timeout=_duration(timeout, "timeout"), priority=priority)
-        return self._json(f"/sutra/schedules/{quote(name, '')}", {"input": input, **times, **job}, "PUT")
+        times = present(cron=cron, timeZone=time_zone, overlap=overlap, **self._place(tenant, module))
+        body = {"channel": channel, "input": input, **times, **attempt_fields(retry, timeout, priority)}
+        return _log_warnings(self._json(f"/sutra/schedules/{quote(name, '')}", body, "PUT"))
 
     def list_schedules(
         self,
@@ -185,12 +288,12 @@ class Client:
         cursor: str | None = None,
     ) -> Json:
         """Returns a page: `schedules` and `nextCursor`."""
-        query = present(name=name, channel=channel, tenant=tenant, module=module, cursor=cursor)
+        query = present(name=name, channel=channel, cursor=cursor, **self._place(tenant, module))
         return self._json(f"/sutra/schedules?{urlencode(query)}")
 
     def delete_schedule(self, name: str, *, tenant: str | None = None, module: str | None = None) -> bool:
         """False: there is no such schedule. The jobs that it has added go on."""
-        path = f"/sutra/schedules/{quote(name, '')}?{urlencode(present(tenant=tenant, module=module))}"
+        path = f"/sutra/schedules/{quote(name, '')}?{urlencode(self._place(tenant, module))}"
         return bool(self._json(path, None, "DELETE")["deleted"])
 
     def finish_run(self, run_id: str) -> Json:
@@ -205,10 +308,21 @@ class Client:
 
     def wait_for_result(self, step: Enqueued, timeout: Duration = "PT5M") -> Any:
         """Returns a JSON value, or bytes for any other type. Raises `StepFailedError` or `TimeoutError`."""
-        ended = _poll(lambda: self.get_step(step), ("WAITING", "QUEUED", "RUNNING", "RETRY_SCHEDULED"), timeout)
+
+        def read_latest() -> Json:
+            """A job that was replaced gets the result of the job that took its place."""
+            nonlocal step
+            while later := (found := self.get_step(step)).get("replacedBy"):
+                step = Enqueued(later["id"], later["runId"])
+            return found
+
+        ended = _poll(read_latest, ("WAITING", "QUEUED", "RUNNING", "RETRY_SCHEDULED"), timeout)
         if ended["status"] != "SUCCEEDED":
             raise StepFailedError(ended)
         return base64.b64decode(ended["resultBase64"]) if "resultBase64" in ended else ended.get("result")
+
+    def _place(self, tenant: str | None, module: str | None) -> Json:
+        return self._own_place | present(tenant=tenant, module=module)
 
     def _json(self, path: str, body: Json | None = None, method: str | None = None) -> Json:
         return self._fields(self._call(path, None if body is None else self._engine.encode(body), None, method))
@@ -240,25 +354,24 @@ def _run_path(run_id: str) -> str:
     return f"/sutra/runs/{quote(run_id, '')}"
 
 
-def _duration(value: Duration | None, name: str) -> str | None:
-    return None if value is None else iso(seconds_of(value, name))
+def _log_warnings(answer: Json) -> Json:
+    for warning in answer.get("warnings", ()):
+        _warn_once(f"{warning['code']}: {warning['message']}")
+    return answer
 
 
-def _instant(value: datetime | str | None) -> str | None:
-    if not isinstance(value, datetime):
-        return value
-    if value.utcoffset() is None:
-        raise ValueError("run_at must have a time zone, as datetime.now(timezone.utc) has")
-    return value.astimezone(timezone.utc).isoformat(timespec="milliseconds")
+@lru_cache(maxsize=1_000)
+def _warn_once(line: str) -> None:
+    """A program that repeats a mistake in a loop must not flood its log."""
+    log.warning("%s", line)
 
 
-def _retry(retry: Retry | None) -> object:
-    if not isinstance(retry, Mapping):
-        return retry
-    return {
-        "maxDelay" if key == "max_delay" else key: _duration(value, key) if isinstance(value, timedelta) else value
-        for key, value in retry.items()
-    }
+def _usable_key(header: str | None) -> str | None:
+    """Release 0.2.0 sent a message whatever this header held, so a key that the engine would refuse is left out."""
+    if header is None or 0 < len(header.strip()) <= 255:
+        return header
+    _warn_once("an Idempotency-Key among the headers has no effect unless it has 1 to 255 characters")
+    return None
 
 
 def _key_header(key: str | None) -> dict[str, str]:

@@ -9,7 +9,7 @@ import { findingCodes } from '../../definitions/package/lint/finding-codes.ts';
 import { formatFindings } from '../../definitions/package/lint/format.ts';
 import { DEFAULT_START } from '../../definitions/package/scenarios/read-scenario.ts';
 import { openScratchDatabase } from '../../engine/store/embedded/scratch-database.ts';
-import type { Client, Handlers, PackageTypes, TypedClient, WorkerOptions } from '../../worker/index.ts';
+import type { Client, Handlers, PackageClient, PackageTypes, WorkerOptions } from '../../worker/index.ts';
 import { RunningTestEngine } from './running-test-engine.ts';
 import type { TestEngine, TestEngineOptions } from './test-engine.ts';
 
@@ -45,7 +45,7 @@ export function createTestEngine<Bodies extends object = Readonly<Record<string,
 /** The same, checked against the types that `sutra types` writes. */
 export function createTestEngine<Types extends PackageTypes>(
   options: TestEngineOptions<Handlers<Types>>,
-): Promise<TestEngine<TypedClient<Types>>>;
+): Promise<TestEngine<PackageClient<Types>>>;
 export async function createTestEngine(options: TestEngineOptions<object>): Promise<TestEngine<unknown>> {
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (unknown !== undefined)

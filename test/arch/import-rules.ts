@@ -268,7 +268,10 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/api': { ours: [...api, 'server/api'], packages: ['node:'] },
   // The SDK runs without any package. Only a bundle for Node takes `ws` in.
   worker: { ours: [], packages: ['#ws'] },
-  server: { ours: [...api, 'server/api', 'worker/http/whole-json.ts'], packages: ['node:'] },
+  server: {
+    ours: [...api, 'server/api', 'worker/http/whole-json.ts', 'worker/attempt/verdict.ts'],
+    packages: ['node:'],
+  },
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },
   console: {

@@ -115,6 +115,15 @@ new Worker<{ a: number }>({ baseUrl, channels: { a: (task) => task.body + 1 } })
 const start = <Bodies extends object>(options: WorkerOptions<Bodies>) => new Worker(options);
 class Own extends Client {}
 const plain: InstanceType<typeof Client> = new Own({ baseUrl }) satisfies Client;
+const Chosen: typeof Client = Own;
+const logged = <Base extends new (...args: any[]) => Client>(base: Base) => class extends base { count = 0 };
+class Logged extends logged(Client) { override enqueue(channel: string, input: unknown) { return super.enqueue(channel, input); } }
+class Typed extends Client<Types> {}
+await new Typed({ baseUrl }).enqueue('scroe', order); // wrong
+declare module 'sutra-engine/worker' { interface Client { order(id: string): Promise<unknown> } }
+Client.prototype.order = function (id) { return this.send('/orders', { id }); };
+await Promise.all([client.order('a'), new Chosen({ baseUrl }).order('a'), new Logged({ baseUrl }).order('a')]);
+const narrow = (given: unknown) => given instanceof Client && given.order('a');
 (await plain.send<number>('/any', 1)).reply satisfies number | undefined;
 `;
 

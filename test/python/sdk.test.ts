@@ -24,6 +24,8 @@ const files = {
   'flows/quote.yaml':
     'steps:\n  - start: quotes\n    variable: asked\n  - reply: "={ price: asked.count * 3 }"',
   'flows/plain.yaml': 'steps:\n  - call: plain\n    input: { n: =n }\n    output: result',
+  'flows/review.yaml':
+    'steps: [{ id: approve, user-task: Approve }, { wait: { signal: go }, variable: news }]',
   'flows/once.yaml': 'steps:\n  - call: once@1\n    input: { n: 1 }',
   'flows/charge.yaml': 'steps:\n  - call: charge@1\n    input: { n: 1 }',
 };

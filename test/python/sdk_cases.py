@@ -40,9 +40,43 @@ class SdkTest(unittest.TestCase):
         self.work("double@1", lambda task, _: task.body * 2)
         job = self.client.enqueue("double@1", 2**70, idempotency_key="J-1", timeout=timedelta(minutes=1))
         self.assertEqual(self.client.wait_for_result(job), 2**71)
-        again = self.client.enqueue("double@1", 1, idempotency_key="J-1")
+        with self.assertLogs("sutra") as logs:
+            again = self.client.enqueue("double@1", 1, idempotency_key="J-1")
+        self.assertIn("SUTRA.RUN.INPUT_DIFFERS", logs.output[0])
         self.assertEqual((again.id, again.duplicate), (job.id, True))
         self.assertEqual(self.client.get_run(job.run_id)["status"], "SUCCEEDED")
+
+    def test_finds_a_declared_channel_by_the_module_of_the_client(self):
+        with self.assertLogs("sutra") as logs:
+            misplaced = self.client.enqueue("once@1", 1, delay="P1D")
+        self.assertIn("is declared in acme/shop", logs.output[0])
+        self.assertEqual(self.client.cancel_job(misplaced)["status"], "CANCELLED")
+        shop = sutra.Client(URL, auth=KEY, tenant="acme", module="shop")
+        self.addCleanup(shop.close)
+        self.assertEqual(shop.cancel_job(shop.enqueue("once@1", 1, delay="P1D"))["policy"]["effect"], "once")
+
+    def test_finds_completes_signals_and_cancels(self):
+        instance_id = self.client.start("review", business_key="R/1")
+        self.assertEqual([found["id"] for found in self.client.find_instances("R/1")["instances"]], [instance_id])
+        [task] = self.client.list_user_tasks(instance_id=instance_id, assigned=False)["userTasks"]
+        self.assertEqual(self.client.get_user_task(task["id"])["elementId"], "approve")
+        self.client.complete_user_task(task["id"], {"approved": True})
+        self.assertEqual(self.client.send_signal("go", {"at": 9})["instances"], 1)
+        variables = self.client.wait_for_instance(instance_id)["variables"]
+        self.assertEqual((variables["approved"], variables["news"]), (True, {"at": 9}))
+        self.assertEqual(self.client.cancel_instance(self.client.start("review"))["status"], "terminated")
+
+    def test_gives_a_replaced_job_the_result_of_the_later_one(self):
+        first = self.client.enqueue("index", 1, delay="PT1H", debounce=sutra.Debounce("A", timedelta(hours=2)))
+        self.client.enqueue("index", 2, delay="PT0S", debounce=sutra.Debounce("A"))
+        self.work("index", lambda task, _: task.body)
+        self.assertEqual(self.client.wait_for_result(first), 2)
+
+    def test_does_not_retry_work_whose_result_is_too_large(self):
+        self.work("huge", lambda *_: "x" * 20_000_000)
+        job = self.client.enqueue("huge", None)
+        self.assertEqual(self.next("failed").status, "TERMINAL")
+        self.assertIn("TOO_LARGE", self.client.get_step(job)["lastError"])
 
     def test_drops_no_option_and_no_value_in_silence(self):
         with self.assertRaisesRegex(TypeError, "job_id"):

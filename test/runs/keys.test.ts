@@ -9,7 +9,7 @@ import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { programArguments } from '../support/program.ts';
-import { TestRun } from './run-calls.ts';
+import { succeed, TestRun } from './run-calls.ts';
 
 const run = promisify(execFile);
 const SUTRA = programArguments(new URL('../../cli/sutra.ts', import.meta.url));
@@ -90,6 +90,69 @@ for (const target of testDatabases()) {
       const later = await client.createRun('batch', { idempotencyKey: 'mail 2' });
       assert.deepEqual([later.duplicate, later.isFinished], [false, false]);
       assert.equal((await client.createRun('batch', { idempotencyKey: 'mail 2' })).id, later.id);
+    });
+
+    const withHeader = async (path, key, body) => {
+      const headers = { 'content-type': 'application/json', 'idempotency-key': key };
+      const answer = await fetch(engine.url + path, { method: 'POST', headers, body: JSON.stringify(body) });
+      assert.ok(answer.ok, `the answer is ${answer.status}`);
+      return answer.json();
+    };
+
+    it('gives one header a job on each channel and a run of each name, whatever its length', async () => {
+      for (const key of ['sign-up-7', 'x'.repeat(300)]) {
+        const { path } = await TestRun.create(engine);
+        const addAll = () =>
+          Promise.all([
+            ...['a', 'b', 'c'].map((channel) => withHeader(`${path}/steps`, key, { channel, input: 1 })),
+            ...['a', 'b'].map((name) => withHeader('/sutra/runs', key, { name })),
+          ]);
+        const added = await addAll();
+        assert.equal(new Set(added.map(({ id }) => id)).size, 5);
+        assert.equal(new Set(added.slice(0, 3).map((job) => job.idempotencyKey)).size, 3);
+        assert.deepEqual(
+          await addAll(),
+          added.map((answer) => ({ ...answer, duplicate: true })),
+        );
+      }
+    });
+
+    it("keeps a body's key for the whole run, apart from the same text in a header", async () => {
+      const steps = await TestRun.create(engine);
+      await withHeader(`${steps.path}/steps`, 'k', { channel: 'a', input: {} });
+      const id = await steps.add('own-key', { idempotencyKey: 'k' });
+      assert.equal((await engine.fetchTask('own-key')).idempotencyKey, 'k');
+      const { body } = await steps.enqueue('c', { idempotencyKey: 'k' });
+      assert.deepEqual([body.id, body.warnings[0].code], [id, 'SUTRA.RUN.INPUT_DIFFERS']);
+    });
+
+    it('finds the jobs that 0.2.0 and 0.3.0 stored for a request with a header', async () => {
+      const steps = await TestRun.create(engine);
+      const ids = [await steps.add('a'), await steps.add('b', { idempotencyKey: 'k' })];
+      const { knex } = engine.engine.database;
+      await knex.raw(`UPDATE run_step SET terms = terms - 'policyVersion' WHERE id = ?`, [ids[0]]);
+      await knex.raw('UPDATE run_step SET input_hash = NULL WHERE id = ?', [ids[1]]);
+      for (const [index, channel] of ['a', 'b'].entries()) {
+        const { id, warnings } = await withHeader(`${steps.path}/steps`, 'k', { channel, input: {} });
+        assert.deepEqual([id, warnings], [ids[index], undefined]);
+      }
+    });
+
+    it('warns of a repeated key with another input, also after the job has succeeded', async (t) => {
+      const warned = t.mock.method(console, 'error', () => {});
+      const add = (input) => client.enqueue('pay', input, { idempotencyKey: 'p' });
+      const job = await add({ to: 'a', cents: 1 });
+      await succeed(engine, 'pay');
+      assert.deepEqual(await add({ cents: 1, to: 'a' }), { ...job, duplicate: true });
+      assert.equal((await add({ to: 'a', cents: 2 })).id, job.id);
+      assert.match(warned.mock.calls[0].arguments[0], /INPUT_DIFFERS: no job was added on "pay"/);
+    });
+
+    it('sends a message whose headers have a key that cannot be used, and warns', async (t) => {
+      const warned = t.mock.method(console, 'error', () => {});
+      const headers = { 'Idempotency-Key': 'x'.repeat(300) };
+      assert.equal((await client.send('/channels/orders', {}, { headers })).duplicate, false);
+      assert.match(warned.mock.calls[0].arguments[0], /has no effect unless it has 1 to 255/);
     });
 
     it('recognises a job that the command of 0.2.0 stored under its bare key', async () => {

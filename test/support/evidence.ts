@@ -10,6 +10,8 @@ export const evidenceParts = [
   'corpus',
   'programs',
   'python',
+  'orms',
+  'python-orms',
   'pgbouncer',
   'initdb',
   'tmpfs',

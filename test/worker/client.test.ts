@@ -21,6 +21,8 @@ const files = {
   'flows/order.yaml': 'steps:\n  - start: orders\n    variable: order\n  - call: idle\n    input: { a: 1 }',
   'flows/quote.yaml':
     'steps:\n  - start: quotes\n    variable: asked\n  - reply: "={ price: asked.count * 3 }"',
+  'flows/review.yaml':
+    'steps: [{ id: approve, user-task: Approve }, { wait: { signal: go }, variable: news }]',
   'flows/job.yaml': 'steps:\n  - call: double\n    input: { n: =n }\n    output: twice',
 };
 
@@ -80,6 +82,37 @@ for (const target of anyDatabase()) {
       };
       return new Client({ baseUrl: admin.url, auth, fetch: lossy });
     }
+
+    const operatorClient = async () =>
+      new Client({ baseUrl: admin.url, auth: (await principalWith(admin, [{ role: 'operator' }])).key });
+
+    it('finds an instance by its key, completes its user task, and sends it a signal', async () => {
+      const operator = await operatorClient();
+      const { instanceId } = await operator.start('review', { n: 1 }, { businessKey: 'R/1' });
+      assert.deepEqual(
+        (await operator.findInstances('R/1', { limit: 5 })).instances.map(({ id }) => id),
+        [instanceId],
+      );
+      await assert.rejects(operator.findInstances(undefined), TypeError);
+      await assert.rejects(operator.listUserTasks({ instance: instanceId }), /no option "instance"/);
+      const [task] = (await operator.listUserTasks({ instanceId, assigned: false })).userTasks;
+      assert.equal((await operator.getUserTask(task)).variables.n, 1);
+      await operator.completeUserTask(task, { approved: true });
+      assert.deepEqual(await operator.sendSignal('go', { at: 9 }), {
+        instances: 1,
+        starts: 0,
+        duplicate: false,
+      });
+      const { approved, news } = (await operator.waitForInstance(instanceId)).variables;
+      assert.deepEqual([approved, news], [true, { at: 9 }]);
+    });
+
+    it('cancels an instance and a job', async () => {
+      const operator = await operatorClient();
+      const { instanceId } = await operator.start('review');
+      assert.equal((await operator.cancelInstance(instanceId, { reason: 'withdrawn' })).status, 'terminated');
+      assert.equal((await operator.cancelJob(await operator.enqueue('unwanted', {}))).status, 'CANCELLED');
+    });
 
     it('sends a message once for each key', async () => {
       const first = await client.send('/orders', { id: 1 }, { idempotencyKey: 'A-1' });

@@ -1,6 +1,7 @@
 /** The SDK drops no option and no value in silence, sends stacks only if it may, and knows the classes of its other copies. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { DateTime } from 'luxon';
 import { BpmnError as EngineBpmnError } from '../../server/index.ts';
 import { BpmnError, Client, NonRetryableError, Worker } from '../../worker/index.ts';
 import { anyDatabase } from '../support/database.ts';
@@ -52,6 +53,8 @@ it('has one BpmnError in both entry points, and subclasses that stay apart', () 
   class Declined extends BpmnError {}
   assert.ok(new EngineBpmnError('A') instanceof BpmnError && new Declined('A') instanceof EngineBpmnError);
   assert.ok(new Declined('A') instanceof Declined && !(new BpmnError('A') instanceof Declined));
+  const { code, errorMessage } = new EngineBpmnError('A', {}, 'why');
+  assert.deepEqual([code, errorMessage, new BpmnError('A').bpmnErrorCode], ['A', 'why', 'A']);
   assert.ok(otherCopy.NonRetryableError !== NonRetryableError && !(new Error('A') instanceof BpmnError));
 });
 
@@ -60,12 +63,18 @@ for (const target of anyDatabase()) {
     let engine, client, worker;
     const lines = [];
     before(async () => {
-      engine = await TestEngine.start({ database: await target.open() });
+      engine = await TestEngine.start({
+        database: await target.open(),
+        env: { SUTRA_CODEC_MAX_PAYLOAD_BYTES: '65536' },
+      });
       await engine.deploy(simpleOrder());
       client = new Client({ baseUrl: engine.url });
       const channels = {
         ...LOST,
         harmless,
+        nulled: () => ({ list: [undefined, () => {}], at: DateTime.invalid('never'), boxed: Object(NaN) }),
+        huge: () => 'x'.repeat(300_000),
+        'passes-on': (task) => client.enqueue('follow-up', task.body, task),
         foreign: () => Promise.reject(new otherCopy.NonRetryableError('no such customer') as Error),
         plain: () => Promise.reject(new Error('no')),
         work: () => Promise.reject(new EngineBpmnError('DECLINED', {}, 'no credit')),
@@ -102,26 +111,56 @@ for (const target of anyDatabase()) {
       assert.match(lines.join('\n'), /an instance of RangeError is sent as \{\}/);
     });
 
-    it('refuses an option whose loss would do harm, and warns once of any other', async (t) => {
+    it('refuses a misspelt option whose loss would do harm, and warns once of any other member', async (t) => {
       const warned = t.mock.method(console, 'error', () => {});
-      for (const name of [
-        'delayMs',
-        'run_at',
-        'idempotencykey',
-        'idempotency_key',
-        'jobId',
-        'attempts',
-        'runID',
-      ]) {
+      for (const name of ['delayMs', 'run_at', 'idempotencykey', 'idempotency_key', 'runID']) {
         await assert.rejects(client.enqueue('unsent', {}, { [name]: 1 }), /enqueue has no option/, name);
       }
-      await assert.rejects(client.start('order', {}, { delay: 'PT1H' }), /start has no option "delay"/);
+      await assert.rejects(client.start('order', {}, { business_key: 'a' }), /start has no option/);
       for (const round of [1, 2])
-        await client.enqueue('idle', round, { label: 'x', delay: undefined, priority: 1 });
+        await client.enqueue('idle', round, {
+          label: 'x',
+          jobId: 1,
+          attempts: 2,
+          runAt: null,
+          delay: undefined,
+          priority: 1,
+        });
       assert.deepEqual(
         warned.mock.calls.map((call) => /no option "(\w+)"/.exec(call.arguments[0])[1]),
-        ['label'],
+        ['label', 'jobId', 'attempts'],
       );
+    });
+
+    it('takes a task as the options of a follow-up job, without a warning', async (t) => {
+      const warned = t.mock.method(console, 'error', () => {});
+      const options = { tenant: 'north', module: 'shop', idempotencyKey: 'order-1' };
+      const added = await client.waitForResult(await client.enqueue('passes-on', {}, options));
+      assert.deepEqual(
+        [added.idempotencyKey, (await client.getRun(added.runId)).tenant],
+        ['order-1', 'north'],
+      );
+      assert.equal(warned.mock.callCount(), 0);
+    });
+
+    it('warns of every other value that becomes null', async () => {
+      const result = await client.waitForResult(await client.enqueue('nulled', {}));
+      assert.deepEqual(result, { list: [null, null], at: null, boxed: null });
+      assert.deepEqual(
+        lines.filter((line) => line.endsWith('sent as null')),
+        [
+          'an item of a list is undefined, and is sent as null',
+          'an item of a list is a function, and is sent as null',
+          'the field "at" is an instance of DateTime, and is sent as null',
+          'the field "boxed" is an instance of Number, and is sent as null',
+        ],
+      );
+    });
+
+    it('does not retry work whose result is too large', async () => {
+      const { step } = await client.waitForResult(await client.enqueue('huge', {})).catch((error) => error);
+      assert.deepEqual([step.status, step.attempts], ['EXHAUSTED', 1]);
+      assert.match(step.lastError, /TOO_LARGE/);
     });
 
     it("obeys the errors of another copy and of the engine's entry point, and sends no stack", async () => {

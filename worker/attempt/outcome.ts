@@ -63,7 +63,7 @@ export function failureId(task: Task): Readonly<Record<string, unknown>> {
 function reportOf(task: Task, error: unknown, options: OutcomeOptions): Report {
   const failure = failureOf(error, options);
   if (!(failure instanceof BpmnError)) return failureReport(task, failure, error, options.sendsStacks);
-  // The class of `sutra-engine` has no `code` and no `errorMessage`.
+  // In release 0.3.0, the class of `sutra-engine` has no `code` and no `errorMessage`.
   const {
     bpmnErrorCode: code = '',
     errorMessage = failure.message || null,

@@ -33,7 +33,7 @@ import { monotonicNow, startTimer } from '../timing.ts';
 import { LockKeeper } from './lock-keeper.ts';
 import { failureId, failureReport, outcomeOf, type OutcomeOptions, type Report } from './outcome.ts';
 import { endOf, type RunEnd } from './run-end.ts';
-import { callErrorOf, lossOf, type Loss } from './verdict.ts';
+import { callErrorOf, isTooLarge, lossOf, type Loss } from './verdict.ts';
 
 export interface TaskRunOptions extends OutcomeOptions {
   readonly locked: LockedTask;
@@ -208,7 +208,7 @@ export class TaskRun implements Running {
     if (call !== 'failure') {
       const message = `the engine refused the ${call}: ${describe(refused)}`;
       const failure =
-        refused.status === 400
+        refused.status === 400 || isTooLarge(refused)
           ? new NonRetryableError(message, { details: '' })
           : new RetryableError(message, { details: '' });
       await this.#report(failureReport(this.task, failure, callErrorOf(refused)), hasLock);

@@ -41,6 +41,11 @@ export function lossOf({
   return new Kind(message, { why: REASONS.find((reason) => reason === attributes['reason']) ?? why });
 }
 
+/** The engine has refused a report for its size. Another attempt would repeat the work only to be refused again. */
+export function isTooLarge({ code, attributes }: Pick<RefusedReply, 'code' | 'attributes'>): boolean {
+  return [code, attributes['causeCode']].some((each) => /TOO_(?:LARGE|MANY_VALUES)$/.test(String(each)));
+}
+
 export function callErrorOf(reply: RefusedReply | UnansweredReply): CallError {
   return new CallError(
     describe(reply),

@@ -1,16 +1,43 @@
 /**
- * What a method does with an option that it does not have. Programs pass wider objects, so most are only warned of.
- * One is refused if dropping it would run the work at another time, or more or less often, than its caller asked for.
+ * Checks the options of a client's methods. Programs pass wider objects, so an unknown member gets only a warning. It is an
+ * error only if it misspells an option whose loss would run the work in another place, at another time, or another number of times.
  */
 import { logToConsole } from '../options.ts';
+import { isObject, type Task } from '../task.ts';
+import { warnOnce } from '../warn-once.ts';
+import type { EnqueueOptions, Place } from './client-types.ts';
 
 const KEYED = ['signal', 'idempotencyKey'];
 const PLACED = [...KEYED, 'tenant', 'module'];
+const JOB = ['delay', 'runAt', 'debounce', 'retry', 'maxAttempts', 'timeout', 'priority'];
+const LISTED = ['signal', 'tenant', 'module', 'processId', 'limit', 'cursor'];
 const OPTIONS = {
   send: [...KEYED, 'headers'],
   start: [...PLACED, 'businessKey'],
   createRun: PLACED,
-  enqueue: [...PLACED, 'runId', 'after', 'delay', 'runAt', 'retry', 'maxAttempts', 'timeout', 'priority'],
+  enqueue: [...PLACED, 'runId', 'after', ...JOB],
+  sendSignal: [...KEYED, 'tenant'],
+  inTransaction: ['schema'],
+  'in a transaction, send': ['idempotencyKey', 'tenant', 'module', 'headers'],
+  'in a transaction, enqueue': ['idempotencyKey', 'tenant', 'module', ...JOB],
+  findInstances: [...LISTED, 'status'],
+  listUserTasks: [
+    ...LISTED,
+    'instanceId',
+    'elementId',
+    'assignee',
+    'assigned',
+    'candidateUser',
+    'candidateGroup',
+    'mine',
+    'dueBefore',
+    'dueAfter',
+    'order',
+  ],
+  getUserTask: ['signal'],
+  completeUserTask: ['signal', 'user', 'rows'],
+  cancelInstance: ['signal', 'reason'],
+  cancelJob: ['signal'],
   setSchedule: [
     'signal',
     'tenant',
@@ -35,30 +62,99 @@ const OPTIONS = {
   waitForResult: ['signal', 'timeout'],
 } as const;
 
-/** What other job queues call a delay, a schedule, a key and a number of attempts. */
-const OF_OTHER_QUEUES =
-  /^(?:(?:start)?delay(?:ms|until|seconds)?|(?:run|start|process|schedule|scheduled)(?:at|after|in)|cron|repeat|idem.*|(?:dedup\w*|singleton|job|unique)(?:key|id)|attempts|(?:max)?retries|retrylimit)$/;
+type Method = keyof typeof OPTIONS;
 
-const warnedOf = new Set<string>();
+/** These methods refuse every unknown option, because a lost filter or rule would select other things than were meant. */
+const STRICT: readonly Method[] = [
+  'setSchedule',
+  'listSchedules',
+  'deleteSchedule',
+  'inTransaction',
+  'findInstances',
+  'listUserTasks',
+  'cancelInstance',
+];
 
-export function optionNames(method: keyof typeof OPTIONS): readonly string[] {
-  return OPTIONS[method];
-}
+/** A handler passes its task on for its place, key and priority, and needs no warning about the rest. */
+const TASK_MEMBERS: readonly string[] = [
+  'id',
+  'channel',
+  'tenant',
+  'module',
+  'version',
+  'deploymentId',
+  'processId',
+  'elementId',
+  'instanceId',
+  'idempotencyKey',
+  'headers',
+  'contentType',
+  'body',
+  'attempts',
+  'retries',
+  'priority',
+  'createdAt',
+  'deadline',
+  'effect',
+  'attemptDeadline',
+] satisfies (keyof Task)[];
+
+/** Work is still done rightly without these options. */
+const DISPENSABLE: readonly string[] = ['signal', 'timeout', 'priority'];
 
 /** @throws TypeError */
-export function checkOptions(method: keyof typeof OPTIONS, options: object): void {
+export function checkOptions(method: Method, options: object): void {
   const known: readonly string[] = OPTIONS[method];
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || known.includes(name)) continue;
+  const given = Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [name]));
+  for (const name of given.filter((each) => !known.includes(each))) {
     const fault = `${method} has no option ${JSON.stringify(name)}; it has ${known.join(', ')}`;
-    const isHarmful =
-      OF_OTHER_QUEUES.test(plain(name)) || known.some((option) => plain(option) === plain(name));
-    // Only the calls that make work have a key. No released program has a schedule, so those calls refuse any.
-    if ((isHarmful && known.includes('idempotencyKey')) || method.includes('Schedule'))
+    const isLost = (option: string): boolean =>
+      isNearMiss(name, option) && !given.includes(option) && !DISPENSABLE.includes(option);
+    // Only the methods that make work have a key.
+    if (STRICT.includes(method) || (known.includes('idempotencyKey') && known.some(isLost)))
       throw new TypeError(fault);
-    if (!warnedOf.has(fault)) logToConsole(`${fault}. The option has no effect.`);
-    warnedOf.add(fault);
+    if (!(isTask(options) && TASK_MEMBERS.includes(name)))
+      warnOnce(logToConsole, `${fault}. The option has no effect.`);
   }
+}
+
+/** Picks the fields of a job. A wider object may have had a `retry` or `debounce` of its own before those were options. */
+export function jobFields(options: EnqueueOptions): object {
+  const { idempotencyKey, after, delay, runAt, retry, debounce, maxAttempts, timeout, priority } = options;
+  return {
+    idempotencyKey,
+    after,
+    delay: delay ?? undefined,
+    runAt: runAt ?? undefined,
+    retry: ['boolean', 'function'].includes(typeof retry)
+      ? ignored('retry', retry, 'a number, a preset or settings')
+      : (retry ?? undefined),
+    debounce: isObject(debounce) ? debounce : ignored('debounce', debounce, '{ key, maxWait }'),
+    maxAttempts,
+    timeout,
+    priority,
+  };
+}
+
+/** A call's own tenant and module go before those of its client. */
+export function placeOf(options: Place, ofClient: Place): Record<keyof Place, string | undefined> {
+  return { tenant: options.tenant ?? ofClient.tenant, module: options.module ?? ofClient.module };
+}
+
+function ignored(name: string, value: unknown, form: string): undefined {
+  if (value !== undefined)
+    warnOnce(logToConsole, `enqueue takes ${form} as ${name}. Any other value has no effect.`);
+  return undefined;
+}
+
+function isNearMiss(name: string, option: string): boolean {
+  if (option === 'idempotencyKey') return /^idem.*key$/.test(plain(name));
+  if (option === 'delay') return /^delay(?:ms|seconds)?$/.test(plain(name));
+  return plain(name) === plain(option);
+}
+
+function isTask(options: object): boolean {
+  return 'deploymentId' in options && 'attempts' in options;
 }
 
 function plain(name: string): string {

@@ -11,7 +11,7 @@ export interface ClientCall {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
   /** Parameters that are undefined are left out. */
-  readonly query?: Readonly<Record<string, string | undefined>>;
+  readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: unknown;
   readonly signal?: AbortSignal | undefined;
@@ -39,6 +39,10 @@ export class ClientCaller {
     });
   }
 
+  get place(): ClientSettings['place'] {
+    return this.#settings.place;
+  }
+
   /** The answer's JSON object. @throws CallError */
   async json<Answer>(call: ClientCall): Promise<Answer> {
     const answer = await this.call(call);
@@ -51,7 +55,9 @@ export class ClientCaller {
   async call({ method, path, query = {}, headers = {}, body, signal }: ClientCall): Promise<HttpAnswer> {
     const { baseUrl, callTimeoutMs: timeoutMs, retryForMs, stringify, auth } = this.#settings;
     const search = new URLSearchParams(
-      Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined),
+      Object.entries(query).flatMap(([name, value]): [string, string][] =>
+        value === undefined ? [] : [[name, String(value)]],
+      ),
     );
     const url = `${baseUrl}${path}${search.size === 0 ? '' : `?${search.toString()}`}`;
     const request = {

@@ -10,7 +10,7 @@ export interface KeyedOptions extends CallOptions {
   readonly idempotencyKey?: string;
 }
 
-/** Needed only if the name and the caller's grants leave a choice. */
+/** These default to the client's own, and then to the only ones that the name and the caller's grants leave. */
 export interface Place {
   readonly tenant?: string;
   readonly module?: string;
@@ -89,6 +89,18 @@ export type Retry =
 
 type RetryPreset = 'standard' | 'aggressive' | 'relaxed';
 
+export interface Debounce {
+  readonly key: string;
+  /** The longest wait counts from the first job that was replaced. Default: ten times the delay. */
+  readonly maxWait?: string;
+}
+
+/** The engine has taken a call, but probably not as it was meant. The client also prints the message. */
+export interface Warning {
+  readonly code: string;
+  readonly message: string;
+}
+
 export interface EnqueueOptions extends KeyedOptions, Place {
   /** Default: the step gets a run of its own, which is named after the channel and finished at once. */
   readonly runId?: string;
@@ -98,6 +110,8 @@ export interface EnqueueOptions extends KeyedOptions, Place {
   readonly delay?: string;
   /** No worker gets the job before this time. A string is such as `2027-05-01T09:30:00Z`. */
   readonly runAt?: Date | string;
+  /** With `delay`: the job replaces the one of its channel that has the same key and has not begun. */
+  readonly debounce?: Debounce;
   readonly retry?: Retry;
   readonly maxAttempts?: number;
   /** Of one attempt. */
@@ -128,6 +142,7 @@ export interface Schedule extends Required<
   /** `ENQUEUED`, `SKIPPED`, or the code with which the job was refused. */
   readonly lastOutcome: string | null;
   readonly lastRunId: string | null;
+  readonly warnings?: readonly Warning[];
 }
 
 export interface ScheduleFilter extends CallOptions, Place {
@@ -150,6 +165,7 @@ export interface StepReference {
 export interface Enqueued extends StepReference {
   readonly duplicate: boolean;
   readonly idempotencyKey: string;
+  readonly warnings?: readonly Warning[];
 }
 
 export interface Step<Result = unknown> {
@@ -168,7 +184,98 @@ export interface Step<Result = unknown> {
   readonly maxAttempts: number;
   readonly dueAt: string | null;
   readonly lastError: string | null;
+  /** A later job with the same debounce key has taken its place, and its status is `SKIPPED`. */
+  readonly replacedBy?: StepReference;
   readonly result?: Result;
   /** In the place of `result`, if that is not JSON. */
   readonly resultBase64?: string;
+}
+
+export interface SignalOptions extends KeyedOptions, Pick<Place, 'tenant'> {}
+
+export interface Signalled {
+  /** The number of instances that waited for the signal. */
+  readonly instances: number;
+  /** The number of instances that the signal starts. */
+  readonly starts: number;
+  readonly duplicate: boolean;
+}
+
+export interface CancelOptions extends CallOptions {
+  /** The instance's history shows this text. */
+  readonly reason?: string;
+}
+
+export interface ChangedInstance extends Pick<Instance, 'status'> {
+  readonly instanceId: string;
+}
+
+interface ListOptions extends CallOptions, Place {
+  readonly processId?: string;
+  readonly limit?: number;
+  /** Pass the `nextCursor` of the page before. Only a `nextCursor` of null ends a list. */
+  readonly cursor?: string;
+}
+
+export interface InstanceFilter extends ListOptions {
+  readonly status?: Instance['status'];
+}
+
+export interface InstanceSummary extends Pick<Instance, 'id' | 'processId' | 'status'>, Required<Place> {
+  readonly businessKey: string | null;
+  readonly createdAt: string;
+  readonly endedAt: string | null;
+}
+
+export interface InstancePage<Summary = InstanceSummary> {
+  readonly instances: readonly Summary[];
+  readonly nextCursor: string | null;
+}
+
+export interface UserTaskFilter extends ListOptions {
+  readonly instanceId?: string;
+  readonly elementId?: string;
+  readonly assignee?: string;
+  readonly assigned?: boolean;
+  readonly candidateUser?: string;
+  readonly candidateGroup?: string;
+  /** Lists only the tasks that are assigned or offered to the client's principal. */
+  readonly mine?: boolean;
+  readonly dueBefore?: string;
+  readonly dueAfter?: string;
+  readonly order?: 'created' | 'due' | 'priority';
+}
+
+export interface UserTask extends Required<Place> {
+  readonly id: string;
+  readonly name: string | null;
+  readonly processId: string;
+  readonly elementId: string;
+  readonly instanceId: string;
+  readonly assignee: string | null;
+  readonly candidateUsers: readonly string[];
+  readonly candidateGroups: readonly string[];
+  readonly dueAt: string | null;
+  readonly priority: number;
+  readonly createdAt: string;
+}
+
+export interface UserTaskDetail extends UserTask {
+  readonly description: string | null;
+  /** Sensitive variables are left out. */
+  readonly variables: Readonly<Record<string, unknown>>;
+  /** The schema is in the format of form-js. */
+  readonly form: { readonly id: string; readonly schema: object } | null;
+}
+
+export interface UserTaskPage<Task = UserTask> {
+  readonly userTasks: readonly Task[];
+  readonly nextCursor: string | null;
+}
+
+export interface CompleteOptions extends CallOptions {
+  /** The person who completes the task. Default: the client's principal; only an operator can name another. */
+  readonly user?: string;
+  /** For each list of the form, this gives the position that each row had before, or null for a new row. */
+  readonly rows?: Readonly<Record<string, readonly (number | null)[]>>;
 }

@@ -2,17 +2,20 @@
 import { parseDuration } from '../duration.ts';
 import { StepFailedError, WaitTimeoutError } from '../errors.ts';
 import { decodeBase64, isJsonType } from '../http/body.ts';
-import type { ClientOptions } from '../options.ts';
+import { logToConsole, type ClientOptions } from '../options.ts';
 import { isObject } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
-import { checkOptions } from './call-options.ts';
+import { warnOnce } from '../warn-once.ts';
+import { checkOptions, jobFields, placeOf } from './call-options.ts';
 import { ClientCaller } from './client-caller.ts';
 import type * as T from './client-types.ts';
-import { TransactionClient, type SqlTransaction, type TransactionOptions } from './transaction-client.ts';
+import type { AnyTransaction } from './sql-libraries.ts';
+import { TransactionClient, type TransactionOptions } from './transaction-client.ts';
 
 /** A result that comes quickly is seen quickly, and a long wait costs the engine one read a second. */
 const FIRST_POLL_MS = 20;
 const MAX_POLL_MS = 1_000;
+const MAX_KEY_LENGTH = 255;
 const ENDED: readonly T.Step['status'][] = ['SUCCEEDED', 'EXHAUSTED', 'CANCELLED', 'SKIPPED'];
 
 /** Every method rejects with a `CallError` if the engine refuses the call, or does not answer within `retryFor`. */
@@ -34,21 +37,30 @@ export class Client {
       throw new TypeError('send takes the path of a channel, such as "/channels/orders"');
     checkOptions('send', options);
     const given = Object.fromEntries(new Headers(options.headers));
-    const headers = { ...given, ...keyHeader(options.idempotencyKey ?? given['idempotency-key']) };
+    const headers = { ...given, ...keyHeader(options.idempotencyKey ?? usableKey(given['idempotency-key'])) };
     const answer = await this.#caller.call({ method: 'POST', path, headers, body, signal: options.signal });
     const value = isJsonType(answer.headers.get('content-type') ?? '')
       ? this.#caller.parse(answer.text)
       : answer.text;
     const instanceId = answer.headers.get('sutra-instance-id');
-    if (instanceId !== null)
-      return { instanceId, duplicate: answer.headers.has('sutra-duplicate'), reply: value as Reply };
-    if (isObject(value) && 'instanceId' in value) return value as unknown as T.Sent<Reply>;
-    throw new TypeError(`the answer of ${path} is not that of a channel`);
+    const sent =
+      instanceId === null
+        ? value
+        : { instanceId, duplicate: answer.headers.has('sutra-duplicate'), reply: value };
+    if (!isObject(sent) || !('instanceId' in sent))
+      throw new TypeError(`the answer of ${path} is not that of a channel`);
+    // Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
+    if (sent['duplicate'] === true && options.idempotencyKey === undefined && 'idempotency-key' in given)
+      warnOnce(
+        logToConsole,
+        `a message to ${path} was dropped as a duplicate, whatever its body; the Idempotency-Key among its headers counts as its key`,
+      );
+    return sent as unknown as T.Sent<Reply>;
   }
 
   /** Makes work through a transaction on the engine's database: it begins if that commits, and otherwise never. */
-  inTransaction(transaction: SqlTransaction, options: TransactionOptions = {}): TransactionClient {
-    return new TransactionClient(transaction, options, (value) => this.#caller.stringify(value));
+  inTransaction(transaction: AnyTransaction, options: TransactionOptions = {}): TransactionClient {
+    return new TransactionClient(transaction, options, this.#caller);
   }
 
   /** Starts a process at its start event without a trigger. */
@@ -58,13 +70,13 @@ export class Client {
     options: T.StartOptions = {},
   ): Promise<T.Started> {
     checkOptions('start', options);
-    const { tenant, module, businessKey, signal } = options;
+    const { businessKey, signal } = options;
     const path = `/sutra/processes/${encodeURIComponent(processId)}/start`;
     const body = { variables, businessKey };
     return this.#caller.json({
       method: 'POST',
       path,
-      query: { tenant, module },
+      query: this.#place(options),
       headers: keyHeader(options.idempotencyKey),
       body,
       signal,
@@ -78,9 +90,9 @@ export class Client {
     options: T.DecideOptions = {},
   ): Promise<Result> {
     checkOptions('decide', options);
-    const { tenant, module, signal } = options;
+    const { signal } = options;
     const path = `/sutra/decisions/${encodeURIComponent(decision)}/evaluate`;
-    const call = { method: 'POST', path, query: { tenant, module }, body: { variables }, signal } as const;
+    const call = { method: 'POST', path, query: this.#place(options), body: { variables }, signal } as const;
     return (await this.#caller.json<{ readonly value: Result }>(call)).value;
   }
 
@@ -103,16 +115,79 @@ export class Client {
     return poll(`instance ${id}`, read, ({ status }) => status !== 'running', options);
   }
 
+  /** Finds instances by their business key, or open ones by the value of an alias. The newest come first. */
+  async findInstances(key: string, options: T.InstanceFilter = {}): Promise<T.InstancePage> {
+    // Without a key the route would list every instance, which the caller might then cancel.
+    if (typeof key !== 'string' || key === '')
+      throw new TypeError('findInstances takes a key, such as "A-1"');
+    checkOptions('findInstances', options);
+    const { signal, ...filter } = options;
+    const query = { key, ...filter, ...this.#place(options) };
+    return this.#caller.json({ method: 'GET', path: '/sutra/instances', query, signal });
+  }
+
+  /** Ends an instance where it is, without compensation. */
+  async cancelInstance(id: string, options: T.CancelOptions = {}): Promise<T.ChangedInstance> {
+    checkOptions('cancelInstance', options);
+    const { reason, signal } = options;
+    const path = `/sutra/instances/${encodeURIComponent(id)}/cancel`;
+    return this.#caller.json({ method: 'POST', path, body: { reason }, signal });
+  }
+
+  /** Sends a signal to every instance of the tenant that waits for it now, and to its start events. */
+  async sendSignal(
+    name: string,
+    payload: unknown = null,
+    options: T.SignalOptions = {},
+  ): Promise<T.Signalled> {
+    checkOptions('sendSignal', options);
+    return this.#caller.json({
+      method: 'POST',
+      path: `/sutra/signals/${encodeURIComponent(name)}`,
+      query: { tenant: this.#place(options).tenant },
+      headers: keyHeader(options.idempotencyKey),
+      body: payload,
+      signal: options.signal,
+    });
+  }
+
+  async listUserTasks(options: T.UserTaskFilter = {}): Promise<T.UserTaskPage> {
+    checkOptions('listUserTasks', options);
+    const { signal, ...filter } = options;
+    const query = { ...filter, ...this.#place(options) };
+    return this.#caller.json({ method: 'GET', path: '/sutra/user-tasks', query, signal });
+  }
+
+  async getUserTask(
+    task: string | Pick<T.UserTask, 'id'>,
+    options: T.CallOptions = {},
+  ): Promise<T.UserTaskDetail> {
+    checkOptions('getUserTask', options);
+    return this.#caller.json({ method: 'GET', path: userTaskPath(task), signal: options.signal });
+  }
+
+  /** The engine checks the variables against the task's form. */
+  async completeUserTask(
+    task: string | Pick<T.UserTask, 'id'>,
+    variables: Readonly<Record<string, unknown>> = {},
+    options: T.CompleteOptions = {},
+  ): Promise<T.ChangedInstance> {
+    checkOptions('completeUserTask', options);
+    const { user, rows, signal } = options;
+    const path = `${userTaskPath(task)}/complete`;
+    return this.#caller.json({ method: 'POST', path, body: { variables, user, rows }, signal });
+  }
+
   async createRun(
     name: string,
     options: T.KeyedOptions & T.Place = {},
   ): Promise<T.Run & { readonly duplicate: boolean }> {
     checkOptions('createRun', options);
-    const { tenant, module, idempotencyKey = crypto.randomUUID(), signal } = options;
+    const { idempotencyKey = crypto.randomUUID(), signal } = options;
     return this.#caller.json({
       method: 'POST',
       path: '/sutra/runs',
-      body: { name, tenant, module, idempotencyKey },
+      body: { name, idempotencyKey, ...this.#place(options) },
       signal,
     });
   }
@@ -121,19 +196,11 @@ export class Client {
   async enqueue(channel: string, input: unknown, options: T.EnqueueOptions = {}): Promise<T.Enqueued> {
     checkOptions('enqueue', options);
     const { idempotencyKey, tenant, module, signal } = options;
-    const { after, delay, runAt, retry, maxAttempts, timeout, priority } = options;
-    const body = {
-      channel,
-      input,
-      idempotencyKey,
-      after,
-      delay,
-      runAt,
-      retry,
-      maxAttempts,
-      timeout,
-      priority,
-    };
+    const fields = { channel, input, ...jobFields(options) };
+    // The engine derives no key for a debounced job, and a repeated request must not replace a later job.
+    const body = isObject(options.debounce)
+      ? { ...fields, idempotencyKey: idempotencyKey ?? crypto.randomUUID() }
+      : fields;
     // An input that cannot be sent must not leave an empty run behind.
     if (options.runId === undefined) this.#caller.stringify(body);
     // Jobs of different channels often have the same key, such as an order's id.
@@ -147,20 +214,41 @@ export class Client {
       body,
       signal,
     });
+    printWarnings(step);
     if (options.runId === undefined) await this.finishRun(runId, signalOf(options));
     return { runId, ...step };
+  }
+
+  /** Cancels a job unless it has succeeded or was replaced. A worker that has it is told to stop. */
+  async cancelJob(job: T.StepReference, options: T.CallOptions = {}): Promise<T.Step> {
+    checkOptions('cancelJob', options);
+    return this.#caller.json({
+      method: 'POST',
+      path: `${stepPath(job)}/cancel`,
+      body: {},
+      signal: options.signal,
+    });
   }
 
   /** Creates or replaces the schedule of that name. It is safe to call at every start of a program. */
   async setSchedule(name: string, options: T.ScheduleOptions): Promise<T.Schedule> {
     checkOptions('setSchedule', options);
     const { signal, input = {}, ...fields } = options;
-    return this.#caller.json({ method: 'PUT', path: schedulePath(name), body: { input, ...fields }, signal });
+    const body = { input, ...fields, ...this.#place(options) };
+    const schedule = await this.#caller.json<T.Schedule>({
+      method: 'PUT',
+      path: schedulePath(name),
+      body,
+      signal,
+    });
+    printWarnings(schedule);
+    return schedule;
   }
 
   async listSchedules(options: T.ScheduleFilter = {}): Promise<T.SchedulePage> {
     checkOptions('listSchedules', options);
-    const { signal, ...query } = options;
+    const { signal, ...filter } = options;
+    const query = { ...filter, ...this.#place(options) };
     return this.#caller.json({ method: 'GET', path: '/sutra/schedules', query, signal });
   }
 
@@ -170,7 +258,8 @@ export class Client {
     options: T.CallOptions & T.Place = {},
   ): Promise<{ readonly deleted: boolean }> {
     checkOptions('deleteSchedule', options);
-    const { signal, ...query } = options;
+    const { signal } = options;
+    const query = this.#place(options);
     return this.#caller.json({ method: 'DELETE', path: schedulePath(name), query, signal });
   }
 
@@ -187,21 +276,15 @@ export class Client {
     return this.#caller.json({ method: 'GET', path: runPath(id), query: { cursor }, signal });
   }
 
-  getStep<Result = unknown>(
-    { runId, id }: T.StepReference,
-    options: T.CallOptions = {},
-  ): Promise<T.Step<Result>> {
+  getStep<Result = unknown>(job: T.StepReference, options: T.CallOptions = {}): Promise<T.Step<Result>> {
     checkOptions('getStep', options);
     const { signal } = options;
-    return this.#caller.json({
-      method: 'GET',
-      path: `${runPath(runId)}/steps/${encodeURIComponent(id)}`,
-      signal,
-    });
+    return this.#caller.json({ method: 'GET', path: stepPath(job), signal });
   }
 
   /**
-   * Waits for a step's result: a JSON value, or a `Uint8Array` for any other type.
+   * Waits for a step's result: a JSON value, or a `Uint8Array` for any other type. A job that was replaced gets the result
+   * of the job that took its place.
    * @throws StepFailedError when it is exhausted, cancelled or skipped; WaitTimeoutError
    */
   async waitForResult<Result = unknown>(
@@ -209,11 +292,34 @@ export class Client {
     options: T.WaitOptions = {},
   ): Promise<Result> {
     checkOptions('waitForResult', options);
-    const read = (): Promise<T.Step> => this.getStep(reference, signalOf(options));
+    let latest = reference;
+    const read = async (): Promise<T.Step> => {
+      for (;;) {
+        const found = await this.getStep(latest, signalOf(options));
+        if (found.replacedBy === undefined) return found;
+        latest = found.replacedBy;
+      }
+    };
     const step = await poll(`step ${reference.id}`, read, ({ status }) => ENDED.includes(status), options);
     if (step.status !== 'SUCCEEDED') throw new StepFailedError(step);
     return (step.resultBase64 === undefined ? step.result : decodeBase64(step.resultBase64)) as Result;
   }
+
+  #place(options: T.Place): ReturnType<typeof placeOf> {
+    return placeOf(options, this.#caller.place);
+  }
+}
+
+function printWarnings({ warnings = [] }: Pick<T.Enqueued, 'warnings'>): void {
+  for (const { code, message } of warnings) warnOnce(logToConsole, `${code}: ${message}`);
+}
+
+function stepPath({ runId, id }: T.StepReference): string {
+  return `${runPath(runId)}/steps/${encodeURIComponent(id)}`;
+}
+
+function userTaskPath(task: string | Pick<T.UserTask, 'id'>): string {
+  return `/sutra/user-tasks/${encodeURIComponent(typeof task === 'string' ? task : task.id)}`;
 }
 
 function runPath(id: string): string {
@@ -226,6 +332,20 @@ function schedulePath(name: string): string {
 
 function signalOf({ signal }: T.CallOptions): T.CallOptions {
   return signal === undefined ? {} : { signal };
+}
+
+/** Release 0.2.0 sent a message whatever this header held, so a key that the engine would refuse is left out. */
+function usableKey(header: string | undefined): string | undefined {
+  if (header === undefined) return undefined;
+  const { length } = new TextDecoder().decode(
+    Uint8Array.from(header, (character) => character.charCodeAt(0)),
+  );
+  if (length > 0 && length <= MAX_KEY_LENGTH) return header;
+  warnOnce(
+    logToConsole,
+    `an Idempotency-Key among the headers has no effect unless it has 1 to ${MAX_KEY_LENGTH} characters`,
+  );
+  return undefined;
 }
 
 /** A header holds bytes. A key that Latin-1 cannot write goes as UTF-8. */

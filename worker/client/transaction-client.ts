@@ -1,35 +1,36 @@
 /** Sends messages and jobs through the application's own database transaction, by the engine's SQL functions. */
-import { optionNames } from './call-options.ts';
+import { logToConsole } from '../options.ts';
+import { warnOnce } from '../warn-once.ts';
+import { checkOptions, jobFields, placeOf } from './call-options.ts';
+import type { ClientCaller } from './client-caller.ts';
 import type { EnqueueOptions, Place, SendOptions } from './client-types.ts';
-
-/** A client of `pg`, or a transaction of Knex. */
-export type SqlTransaction =
-  | { query(text: string, values: (string | null)[]): PromiseLike<unknown> }
-  | { raw(text: string, values: (string | null)[]): PromiseLike<unknown> };
+import { firstValue, sqlRunnerOf, type AnyTransaction, type RunSql } from './sql-libraries.ts';
 
 export interface TransactionOptions {
   /** The schema of the engine's tables. Default: the connection's `search_path` finds it. */
   readonly schema?: string;
 }
 
-const NOT_IN_SQL = ['signal', 'runId', 'after'] as const;
+/** JSON is bound as text, because postgres.js would encode a string for a `jsonb` parameter a second time. */
+const SEND = 'sutra_send($1::text, $2::text::jsonb, $3::text, $4::text::jsonb, $5::text, $6::text)';
+const ENQUEUE = 'sutra_enqueue($1::text::jsonb, $2::text, $3::text)';
+const SELECT_TRANSACTION_ID = 'SELECT pg_current_xact_id()::text AS xid';
 
 /** Its methods reject with the driver's own error, after which PostgreSQL only lets the transaction roll back. */
 export class TransactionClient {
-  readonly #transaction: SqlTransaction;
+  readonly #run: RunSql;
   readonly #prefix: string;
-  readonly #stringify: (value: unknown) => string;
+  readonly #client: Pick<ClientCaller, 'stringify' | 'place'>;
 
   constructor(
-    transaction: SqlTransaction,
+    transaction: AnyTransaction,
     options: TransactionOptions,
-    stringify: (value: unknown) => string,
+    client: Pick<ClientCaller, 'stringify' | 'place'>,
   ) {
-    checkTransaction(transaction);
-    requireKnown('inTransaction', options, ['schema']);
-    this.#transaction = transaction;
-    this.#prefix = options.schema === undefined ? '' : `"${options.schema.replaceAll('"', '""')}".`;
-    this.#stringify = stringify;
+    this.#run = sqlRunnerOf(transaction);
+    checkOptions('inTransaction', options);
+    this.#prefix = options.schema === undefined ? '' : `${quoted(options.schema)}.`;
+    this.#client = client;
   }
 
   /** Sends a message when the transaction commits. @param channel its name, such as `orders` */
@@ -42,54 +43,55 @@ export class TransactionClient {
       throw new TypeError(
         'in a transaction, send takes the name of a channel, such as "orders", and not its path',
       );
-    requireKnown('send', options, ['idempotencyKey', 'headers', 'tenant', 'module']);
-    const { idempotencyKey, headers = {}, tenant, module } = options;
-    const values = [channel, this.#stringify(body), idempotencyKey, JSON.stringify(headers), tenant, module];
-    await this.#call('sutra_send', values);
+    checkOptions('in a transaction, send', options);
+    const { idempotencyKey, headers = {} } = options;
+    const { tenant, module } = placeOf(options, this.#client.place);
+    const text = this.#client.stringify(body);
+    await this.#call(SEND, channel, [channel, text, idempotencyKey, JSON.stringify(headers), tenant, module]);
   }
 
   /** Adds a job, with a run of its own, when the transaction commits. */
   async enqueue(
     channel: string,
     input: unknown,
-    options: Omit<EnqueueOptions, (typeof NOT_IN_SQL)[number]> = {},
+    options: Omit<EnqueueOptions, 'signal' | 'runId' | 'after'> = {},
   ): Promise<void> {
-    const known = optionNames('enqueue').filter((name) => !NOT_IN_SQL.some((other) => other === name));
-    requireKnown('enqueue', options, known);
-    const { tenant, module, ...fields } = options;
-    await this.#call('sutra_enqueue', [this.#stringify({ channel, input, ...fields }), tenant, module]);
-  }
-
-  async #call(name: string, given: readonly (string | undefined)[]): Promise<void> {
-    const transaction = this.#transaction;
-    const values = given.map((value) => value ?? null);
-    const callee = `SELECT ${this.#prefix}${name}`;
-    if ('raw' in transaction)
-      await transaction.raw(`${callee.replaceAll('?', '\\?')}(${values.map(() => '?').join(', ')})`, values);
-    else
-      await transaction.query(`${callee}(${values.map((_, index) => `$${index + 1}`).join(', ')})`, values);
-  }
-}
-
-/** A pool would run the call on another connection, and commit it whatever becomes of the transaction. */
-function checkTransaction(given: unknown): void {
-  const { query, raw, isTransaction, idleCount } = Object(given) as Readonly<Record<string, unknown>>;
-  if (
-    typeof raw === 'function'
-      ? isTransaction === true
-      : typeof query === 'function' && idleCount === undefined
-  )
-    return;
-  throw new TypeError(
-    'inTransaction takes the pg client that runs the transaction, or a Knex transaction; not a pool',
-  );
-}
-
-function requireKnown(method: string, options: object, known: readonly string[]): void {
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || known.includes(name)) continue;
-    throw new TypeError(
-      `in a transaction, ${method} has no option ${JSON.stringify(name)}; it has ${known.join(', ')}`,
+    const ofRun = (['runId', 'after'] as const).find(
+      (name) => (options as EnqueueOptions)[name] !== undefined,
     );
+    if (ofRun !== undefined)
+      throw new TypeError(
+        `in a transaction, enqueue has no option "${ofRun}": the job gets a run of its own`,
+      );
+    checkOptions('in a transaction, enqueue', options);
+    const { tenant, module } = placeOf(options, this.#client.place);
+    const job = this.#client.stringify({ channel, input, ...jobFields(options) });
+    await this.#call(ENQUEUE, channel, [job, tenant, module]);
   }
+
+  /** An object's shape does not tell whether it is in a transaction. It is if two statements get the same transaction id. */
+  async #call(call: string, channel: string, given: readonly (string | undefined)[]): Promise<void> {
+    const values = given.map((value) => value ?? null);
+    const during = firstValue(
+      await this.#run(`${SELECT_TRANSACTION_ID}, ${this.#prefix}${call}`, values),
+      'xid',
+    );
+    if (during === undefined) {
+      warnOnce(
+        logToConsole,
+        'inTransaction cannot check that it is in a transaction, because query returns no rows',
+      );
+    } else if (during !== firstValue(await this.#run(SELECT_TRANSACTION_ID, []), 'xid')) {
+      logToConsole(
+        'inTransaction was given something that is not in a transaction: ' +
+          `the work on ${JSON.stringify(channel)} is committed already, and no rollback takes it back`,
+      );
+    }
+  }
+}
+
+/** Unicode escapes keep Knex and Sequelize from reading a `?` or `$` in the name as a parameter. */
+function quoted(name: string): string {
+  const escaped = name.replaceAll(/["\\?$]/g, (character) => `\\00${character.charCodeAt(0).toString(16)}`);
+  return escaped === name ? `"${name}"` : `U&"${escaped}"`;
 }

@@ -6,7 +6,8 @@ import type { ClientOptions } from '../options.ts';
 import type { InputOf, PackageTypes, ResultOf } from '../package-types.ts';
 import type * as T from './client-types.ts';
 import { Client as UntypedClient } from './client.ts';
-import type { TransactionClient } from './transaction-client.ts';
+import type { AnyTransaction, SqlTransaction } from './sql-libraries.ts';
+import type { TransactionClient, TransactionOptions } from './transaction-client.ts';
 
 /** A job that remembers the type of its result. The property is never there. */
 interface Job<Result> extends T.StepReference {
@@ -17,6 +18,20 @@ interface Job<Result> extends T.StepReference {
 type InstanceOf<Types extends PackageTypes> = {
   [Id in keyof Types['variables']]: T.Instance<Types['variables'][Id]> & { readonly processId: Id };
 }[keyof Types['variables']];
+
+/** Types that an earlier release wrote lack some members, and then allow anything in their place. */
+type MemberOf<Types, Name extends string, Fallback> =
+  Types extends Record<Name, infer Member> ? Member : Record<string, Fallback>;
+
+/** The types of a package with `edition: 4` have its labels, by `tenant/module`. */
+interface Labelled<Modules = object> {
+  readonly modules: Modules;
+}
+
+type FormsOf<Types> = MemberOf<Types, 'userTasks', Readonly<Record<string, unknown>>>;
+
+/** A check of `elementId` tells the alternatives apart. */
+type UserTaskAt<Element> = Element extends string ? T.UserTask & { readonly elementId: Element } : never;
 
 interface TypedTransactionClient<Types extends PackageTypes> {
   send<Channel extends keyof Types['inbound']>(
@@ -32,7 +47,9 @@ interface TypedTransactionClient<Types extends PackageTypes> {
 }
 
 interface TypedMethods<Types extends PackageTypes> {
-  inTransaction(...given: Parameters<UntypedClient['inTransaction']>): TypedTransactionClient<Types>;
+  inTransaction(
+    ...given: [transaction: SqlTransaction, options?: TransactionOptions | undefined]
+  ): TypedTransactionClient<Types>;
   send<Path extends keyof Types['messages']>(
     path: Path,
     body: Types['messages'][Path],
@@ -61,14 +78,69 @@ interface TypedMethods<Types extends PackageTypes> {
   waitForResult<Result>(job: Job<Result>, options?: T.WaitOptions): Promise<Result>;
 }
 
-/** A `Client` whose channels, bodies, results and variables are checked against `Types`. */
+interface FurtherMethods<Types extends PackageTypes> extends Pick<
+  Client,
+  'cancelInstance' | 'cancelJob' | 'getUserTask'
+> {
+  inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionClient<Types>;
+  findInstances<Id extends keyof Types['variables']>(
+    key: string,
+    options?: Omit<T.InstanceFilter, 'processId'> & { readonly processId?: Id },
+  ): Promise<T.InstancePage<T.InstanceSummary & { readonly processId: Id }>>;
+  listUserTasks<Element extends keyof FormsOf<Types>>(
+    options?: Omit<T.UserTaskFilter, 'processId' | 'elementId'> & {
+      readonly processId?: keyof Types['variables'];
+      readonly elementId?: Element;
+    },
+  ): Promise<T.UserTaskPage<UserTaskAt<Element>>>;
+  completeUserTask<Element extends keyof FormsOf<Types>>(
+    task: string | { readonly id: string; readonly elementId?: Element },
+    variables: FormsOf<Types>[Element],
+    options?: T.CompleteOptions,
+  ): Promise<T.ChangedInstance>;
+  sendSignal(
+    name: keyof MemberOf<Types, 'signals', unknown>,
+    payload?: unknown,
+    options?: T.SignalOptions,
+  ): Promise<T.Signalled>;
+}
+
+/** This part of `PackageClient` never grows, because programs of release 0.3.0 may implement it. */
 export interface TypedClient<Types extends PackageTypes>
-  extends TypedMethods<Types>, Omit<UntypedClient, keyof TypedMethods<Types>> {}
+  extends TypedMethods<Types>, Omit<Client, keyof TypedMethods<Types> | keyof FurtherMethods<Types>> {}
 
-/** Without a type argument it matches no call. It stands first, because `InstanceType` takes the last signature. */
-type TypedConstructor = new <Types extends PackageTypes>(
-  options: PackageTypes extends Types ? never : ClientOptions,
-) => TypedClient<Types>;
+/** A `Client` whose channels, bodies, results and variables are checked against `Types`. */
+export interface PackageClient<Types extends PackageTypes> extends TypedClient<Types>, FurtherMethods<Types> {
+  inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionClient<Types>;
+}
 
-export type Client = UntypedClient;
-export const Client = UntypedClient as TypedConstructor & typeof UntypedClient;
+/** It is an interface, so that a program can add members to it as it can to a class. */
+// oxlint-disable-next-line typescript/no-empty-object-type
+export interface Client extends UntypedClient {}
+
+declare const ClientBase: new (options: ClientOptions) => Client;
+
+/** Only a class has a `prototype` that the compiler does not compare with that of a typed subclass. */
+declare class ClientClass extends ClientBase {}
+
+/** The compiler compares a subclass with `typeof Client` by putting `any` for `Types`. This is then `any` too, so the subclass fits. */
+type Constructed<Types extends PackageTypes> = PackageClient<Types> &
+  (unknown extends Types ? Types : unknown);
+
+type PlainConstructor = typeof ClientClass;
+
+/**
+ * These signatures match no call without a type argument. The plain one comes last, where `InstanceType` looks. They are
+ * overloads of one interface, because no subclass would be assignable to an intersection of them.
+ */
+export interface ClientConstructor extends PlainConstructor {
+  new <Types extends PackageTypes>(
+    options: PackageTypes extends Types ? never : ClientOptions,
+    ...unlessLabelled: PackageTypes extends Types ? [] : Types extends Labelled ? [never] : []
+  ): Constructed<Types>;
+  new <Types extends PackageTypes>(
+    options: Types extends Labelled<infer Modules> ? ClientOptions & Modules[keyof Modules] : never,
+  ): Constructed<Types>;
+}
+
+export const Client: ClientConstructor = UntypedClient;

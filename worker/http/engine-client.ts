@@ -202,6 +202,11 @@ export class EngineClient {
         attributes: isObject(attributes) ? attributes : {},
       };
     }
+    // A proxy that limits the size of a body would refuse every repetition too.
+    if (status === 413) {
+      const detail = 'a proxy before the engine takes no body of this size';
+      return { kind: 'refused', status, code: 'SUTRA.HTTP.BODY_TOO_LARGE', detail, attributes: {} };
+    }
     const message = isEngines ? `${status} ${code}` : `${status}, not from an engine that can answer`;
     const askedMs = retryAfterMs(headers.get('retry-after'), date);
     return {

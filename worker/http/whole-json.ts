@@ -1,10 +1,8 @@
 /** `JSON.stringify` writes a `Map` or a promise as `{}`, and `NaN` as `null`, and says nothing. This does not. */
-
-/** Each kind is warned of once in a process. */
-const warnedOf = new Set<string>();
+import { warnOnce } from '../warn-once.ts';
 
 /**
- * @param warn is told of an error or an instance of a class that becomes `{}`: these are seldom the data that was meant
+ * @param warn is told of any other value that becomes `null`, and of an instance of a class that becomes `{}`
  * @throws TypeError which names the field whose content would be lost, and no value
  */
 export function wholeJson(value: unknown, warn: (line: string) => void): string {
@@ -16,9 +14,15 @@ export function wholeJson(value: unknown, warn: (line: string) => void): string 
       const lost = lostKind(written === null ? this[key] : written);
       if (lost !== null) throw new TypeError(`${place} is ${lost}, whose content JSON would lose`);
       const emptied = emptiedClass(written);
-      if (emptied !== null && !warnedOf.has(emptied)) {
-        warnedOf.add(emptied);
-        warn(`an instance of ${emptied} is sent as {}, because it has no fields that JSON writes`);
+      if (emptied !== null)
+        warnOnce(warn, `an instance of ${emptied} is sent as {}, because it has no fields that JSON writes`);
+      if (this[key] !== null && becomesNull(written, Array.isArray(this))) {
+        const subject = Array.isArray(this)
+          ? 'an item of a list'
+          : key === ''
+            ? 'a value'
+            : `the field ${JSON.stringify(key.slice(0, 60))}`;
+        warnOnce(warn, `${subject} is ${kindOf(this[key])}, and is sent as null`);
       }
       return written;
     });
@@ -46,8 +50,25 @@ function lostKind(value: unknown): string | null {
   return tag === 'Date' ? 'an invalid Date' : `of the type ${tag}`;
 }
 
+/** An object loses a field that JSON cannot write, but a list keeps its place. An invalid date's `toJSON` often gives null. */
+function becomesNull(written: unknown, isInList: boolean): boolean {
+  if (written instanceof Number) return !Number.isFinite(written.valueOf());
+  return written === null || (isInList && ['undefined', 'function', 'symbol'].includes(typeof written));
+}
+
+function kindOf(value: unknown): string {
+  if (value === undefined) return 'undefined';
+  return typeof value === 'object' && value !== null
+    ? `an instance of ${classOf(value)}`
+    : `a ${typeof value}`;
+}
+
+function classOf(value: { readonly constructor?: { readonly name: string } }): string {
+  return value.constructor?.name ?? 'Object';
+}
+
 function emptiedClass(value: unknown): string | null {
   if (typeof value !== 'object' || value === null || Object.keys(value).length > 0) return null;
-  const name = (value as { constructor?: { name: string } }).constructor?.name ?? 'Object';
+  const name = classOf(value);
   return ['Object', 'Array', 'String', 'Number', 'Boolean'].includes(name) ? null : name;
 }

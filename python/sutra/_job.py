@@ -1,0 +1,55 @@
+"""The JSON of a job, which is the same over HTTP and in a database transaction."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from datetime import datetime, timedelta, timezone
+
+from ._engine import Json, present
+from ._time import Duration, iso, seconds_of
+
+Retry = int | str | Mapping[str, int | float | Duration]
+"""A number of attempts, a preset, or some of `preset`, `attempts`, `delay`, `multiplier`, `max_delay` and `jitter`."""
+
+
+@dataclass(frozen=True)
+class Debounce:
+    """A job with a `delay` replaces the job of its channel that has the same `key` and has not begun."""
+
+    key: str
+    max_wait: Duration | None = None
+    """The longest wait counts from the first job that was replaced. The default is ten times the delay."""
+
+
+def attempt_fields(retry: Retry | None, timeout: Duration | None, priority: int | None) -> Json:
+    return present(retry=_retry(retry), timeout=_duration(timeout, "timeout"), priority=priority)
+
+
+def time_fields(delay: Duration | None, run_at: datetime | str | None, debounce: Debounce | None) -> Json:
+    if not isinstance(debounce, Debounce | None):
+        raise TypeError('debounce takes sutra.Debounce("key")')
+    return present(
+        delay=_duration(delay, "delay"),
+        runAt=_instant(run_at),
+        debounce=debounce and present(key=debounce.key, maxWait=_duration(debounce.max_wait, "max_wait")),
+    )
+
+
+def _duration(value: Duration | None, name: str) -> str | None:
+    return None if value is None else iso(seconds_of(value, name))
+
+
+def _instant(value: datetime | str | None) -> str | None:
+    if not isinstance(value, datetime):
+        return value
+    if value.utcoffset() is None:
+        raise ValueError("run_at must have a time zone, as datetime.now(timezone.utc) has")
+    return value.astimezone(timezone.utc).isoformat(timespec="milliseconds")
+
+
+def _retry(retry: Retry | None) -> object:
+    if not isinstance(retry, Mapping):
+        return retry
+    return {
+        "maxDelay" if key == "max_delay" else key: _duration(value, key) if isinstance(value, timedelta) else value
+        for key, value in retry.items()
+    }

@@ -1,0 +1,126 @@
+"""Sends messages and jobs through the application's own database transaction, by the engine's SQL functions."""
+
+import inspect
+import json
+import re
+from collections.abc import Callable, Generator, Mapping
+from contextlib import suppress
+from datetime import datetime
+from importlib import import_module
+from typing import Any
+
+from ._engine import Json, present
+from ._job import Debounce, Retry, attempt_fields, time_fields
+from ._report import log
+from ._time import Duration
+
+_Steps = Generator[Any, Any, Any]
+"""Such a generator yields what each call of the driver returns, and gets it back awaited if the driver is async."""
+
+_TRANSACTION_ID = "CAST(pg_current_xact_id() AS text)"
+
+
+class TransactionClient:
+    """Its methods raise the driver's own errors. With an async connection or session, await them."""
+
+    def __init__(self, transaction: Any, schema: str | None, place: Json, stringify: Callable[[Any], str]) -> None:
+        self._target = _target_of(transaction)
+        self._prefix = "" if schema is None else f"{_quoted(schema)}."
+        self._place, self._stringify = place, stringify
+
+    def send(
+        self,
+        channel: str,
+        body: object,
+        *,
+        idempotency_key: str | None = None,
+        headers: Mapping[str, str] | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+    ) -> Any:
+        """Sends a message to the channel of that name when the transaction commits."""
+        if channel.startswith("/"):
+            raise ValueError("in a transaction, send takes the name of a channel, such as orders, and not its path")
+        call = "sutra_send(:channel, CAST(:body AS jsonb), :key, CAST(:headers AS jsonb), :tenant, :module)"
+        values = {"body": self._stringify(body), "key": idempotency_key, "headers": json.dumps(dict(headers or {}))}
+        return _run(self._call(call, channel, values, present(tenant=tenant, module=module)))
+
+    def enqueue(
+        self,
+        channel: str,
+        input: object,
+        *,
+        idempotency_key: str | None = None,
+        delay: Duration | None = None,
+        run_at: datetime | str | None = None,
+        debounce: Debounce | None = None,
+        retry: Retry | None = None,
+        max_attempts: int | None = None,
+        timeout: Duration | None = None,
+        priority: int | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+    ) -> Any:
+        """Adds a job, with a run of its own, when the transaction commits."""
+        job = {
+            "input": input,
+            **present(channel=channel, idempotencyKey=idempotency_key, maxAttempts=max_attempts),
+            **time_fields(delay, run_at, debounce),
+            **attempt_fields(retry, timeout, priority),
+        }
+        call = "sutra_enqueue(CAST(:job AS jsonb), :tenant, :module)"
+        return _run(self._call(call, channel, {"job": self._stringify(job)}, present(tenant=tenant, module=module)))
+
+    def _call(self, call: str, channel: str, values: Json, place: Json) -> _Steps:
+        bound = {"channel": channel, "tenant": None, "module": None, **self._place, **place, **values}
+        during = yield from self._select(f"SELECT {_TRANSACTION_ID} FROM {self._prefix}{call}", bound)
+        # Outside a transaction, every statement has a transaction id of its own.
+        after = yield from self._select(f"SELECT {_TRANSACTION_ID}", {})
+        if during != after:
+            log.warning(
+                "in_transaction was given something that is not in a transaction: "
+                "the work on %r is committed already, and no rollback takes it back",
+                channel,
+            )
+
+    def _select(self, text: str, values: Json) -> _Steps:
+        if not hasattr(self._target, "cursor"):
+            # The application has loaded SQLAlchemy, so the SDK need not depend on it.
+            return (yield self._target.scalar(import_module("sqlalchemy").text(text), values))
+        cursor = self._target.cursor()
+        yield cursor.execute(re.sub(r":(\w+)", r"%(\1)s", text), values)
+        row = yield cursor.fetchone()
+        yield cursor.close()
+        return row
+
+
+def _target_of(given: Any) -> Any:
+    """Finds the connection or session behind a cursor, or behind the object that `begin` or `transaction` returns."""
+    for target in (given, getattr(given, "session", None), getattr(given, "connection", None)):
+        if hasattr(target, "commit") and (hasattr(target, "cursor") or hasattr(target, "scalar")):
+            return target
+    raise TypeError(
+        "in_transaction takes a connection of psycopg, or a session or connection of SQLAlchemy; not a pool or engine"
+    )
+
+
+def _quoted(name: str) -> str:
+    """Unicode escapes keep the drivers from reading a `%` or `:` in the name as a parameter."""
+    return 'U&"' + re.sub(r'["\\%:]', lambda found: f"\\{ord(found[0]):04x}", name) + '"'
+
+
+def _run(steps: _Steps) -> Any:
+    """Runs the steps at once, or returns a coroutine that runs them if the driver is async."""
+    value = next(steps)
+    if inspect.isawaitable(value):
+        return _run_async(steps, value)
+    with suppress(StopIteration):
+        while True:
+            value = steps.send(value)
+    return None
+
+
+async def _run_async(steps: _Steps, pending: Any) -> None:
+    with suppress(StopIteration):
+        while True:
+            pending = steps.send(await pending)
