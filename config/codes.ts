@@ -25,7 +25,7 @@ export const configCodes = {
     httpStatus: 500,
     retry: 'after-change',
     meaning: 'A key of the file or a SUTRA_ environment variable is not a setting of this version.',
-    remedy: 'Use the nearest known key that the fault names, or remove it. `sutra config` lists all keys.',
+    remedy: 'Correct the key, or remove it. `sutra config` lists all keys.',
   },
   'SUTRA.CONFIG.KEY_DUPLICATE': {
     httpStatus: 500,

@@ -12,7 +12,7 @@ import { resolve } from 'node:path';
 import { isError } from '../base/as-error.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { Finding, Place } from '../base/engine-error.ts';
-import { nearest } from '../base/nearest.ts';
+import { nearestHint } from '../base/nearest-name.ts';
 import { quoteText } from '../base/quote-text.ts';
 import type { configCodes } from './codes.ts';
 import { contradictions } from './contradictions.ts';
@@ -217,10 +217,9 @@ class Loader {
         place,
       );
     } else if (!isGroup) {
-      const known = nearest(key, settingKeys) ?? '';
       this.#fault(
         'SUTRA.CONFIG.KEY_UNKNOWN',
-        `${quoteText(key)} is not a known key; the nearest is ${known}`,
+        `${quoteText(key)} is not a known key${nearestHint(key, settingKeys)}`,
         place,
       );
     }
@@ -235,8 +234,8 @@ class Loader {
       }
       const key = keyOf.get(name);
       if (key === undefined) {
-        const known = nearest(name, [...keyOf.keys(), FILE_VARIABLE]) ?? '';
-        const message = `the environment variable ${quoteText(name)} is not known; the nearest is ${known}`;
+        const hint = nearestHint(name, [...keyOf.keys(), FILE_VARIABLE]);
+        const message = `the environment variable ${quoteText(name)} is not known${hint}`;
         this.#fault('SUTRA.CONFIG.KEY_UNKNOWN', message, {});
       } else {
         this.#checkOverridden(key);

@@ -4,14 +4,13 @@
  * Y1 Every fault has line and column; one fault does not hide the others.
  * Y2 A value is the text as written: `8_080`, `0x10` and `1e3` reach the key's own parser, which refuses
  *    them; YAML's own idea of numbers never applies.
- * Y3 Depth is measured on the flat token tree before the library composes nodes: composing recurses,
- *    and some tens of thousands of brackets do not throw there, they end the process.
- * Y4 Aliases are refused: settings need none, and they are how a small file becomes a large one.
+ * Y3 Aliases are refused: settings need none, and they are how a small file becomes a large one.
  */
-import { Composer, isAlias, isMap, isScalar, isSeq, LineCounter, Parser } from 'yaml';
-import type { CST, Document, ParsedNode, YAMLError } from 'yaml';
+import { isAlias, isMap, isScalar, isSeq, LineCounter } from 'yaml';
+import type { ParsedNode } from 'yaml';
 import type { Finding, Place } from '../base/engine-error.ts';
 import { decodeFileText, findYamlMishap } from '../base/file-text.ts';
+import { parseYaml } from '../base/parse-yaml.ts';
 import { quoteText } from '../base/quote-text.ts';
 import { isSettingKey, settingRows } from './schema.ts';
 
@@ -46,7 +45,7 @@ class Reader implements FileReading {
   readonly settings: FileSetting[] = [];
   readonly faults: Finding[] = [];
   readonly #file: string;
-  readonly #lines = new LineCounter();
+  #lines = new LineCounter();
 
   constructor(file: string) {
     this.#file = file;
@@ -62,32 +61,18 @@ class Reader implements FileReading {
       this.#fault(0, 'the file is not UTF-8');
       return;
     }
-    const tokens = [...new Parser(this.#lines.addNewLine).parse(text)];
-    const tooDeep = offsetBeyondDepth(tokens);
-    if (tooDeep !== null) {
-      this.#fault(tooDeep, `the file nests deeper than ${MAX_DEPTH} levels`);
-      return;
+    const { root, faults, lines } = parseYaml(text, { maxDepth: MAX_DEPTH });
+    this.#lines = lines;
+    for (const { kind, offset, message } of faults) {
+      this.#fault(
+        offset,
+        kind === 'too-deep'
+          ? `the file nests deeper than ${MAX_DEPTH} levels`
+          : `the file is not valid YAML: ${message}`,
+      );
     }
-    const composer = new Composer({
-      uniqueKeys: false,
-      merge: false,
-      prettyErrors: false,
-      logLevel: 'silent',
-    });
-    const documents = [...composer.compose(tokens, true, text.length)] as Document.Parsed[];
-    for (const document of documents) {
-      for (const error of [...document.errors, ...document.warnings] as YAMLError[]) {
-        this.#fault(error.pos[0], `the file is not valid YAML: ${error.message}`);
-      }
-    }
-    const [first, second] = documents;
-    if (second !== undefined) {
-      this.#fault(second.range[0], 'the file holds more than one YAML document');
-    }
-    const root = first?.contents ?? null;
-    if (root !== null && this.faults.length === 0) {
-      this.#readRoot(root);
-    }
+    if (root === null || faults.length > 0) return;
+    this.#readRoot(root);
     // With a no-break space after its colon, a key is valid YAML: it is read as the value of the key above it.
     const isSuspect = this.faults.length > 0 || this.settings.some((each) => each.text?.includes(':\u00a0'));
     const mishap = isSuspect ? findYamlMishap(text) : null;
@@ -163,30 +148,4 @@ class Reader implements FileReading {
     const { line, col } = this.#lines.linePos(offset);
     return { file: this.#file, line: Math.max(line, 1), column: Math.max(col, 1) };
   }
-}
-
-/** The offset of the first collection nested deeper than `MAX_DEPTH`, or null. Does not recurse. */
-function offsetBeyondDepth(tokens: readonly CST.Token[]): number | null {
-  const open: { readonly token: CST.Token; readonly depth: number }[] = tokens.map((token) => ({
-    token,
-    depth: 0,
-  }));
-  for (let next = open.pop(); next !== undefined; next = open.pop()) {
-    const { token, depth } = next;
-    if (depth > MAX_DEPTH) {
-      return token.offset;
-    }
-    if (token.type === 'document' && token.value !== undefined) {
-      open.push({ token: token.value, depth });
-    } else if (token.type === 'block-map' || token.type === 'block-seq' || token.type === 'flow-collection') {
-      for (const { key, value } of token.items) {
-        for (const child of [key, value]) {
-          if (child !== undefined && child !== null) {
-            open.push({ token: child, depth: depth + 1 });
-          }
-        }
-      }
-    }
-  }
-  return null;
 }

@@ -119,7 +119,7 @@ export const definitionsCodes = {
   'SUTRA.PACKAGE.KEY_UNKNOWN': {
     ...refused,
     meaning: 'package.yaml has a key that does not exist.',
-    remedy: 'Use the nearest known key that the finding names, or remove it.',
+    remedy: 'Move or correct the key as the finding says, or remove it.',
   },
   'SUTRA.PACKAGE.VALUE_INVALID': {
     ...refused,

@@ -10,7 +10,7 @@
  * X6 A model does nothing that the contract of a channel rules out.
  */
 import type { Finding, Place } from '../../base/engine-error.ts';
-import { nearest } from '../../base/nearest.ts';
+import { nearestHint } from '../../base/nearest-name.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { TurnBudget } from '../feel.ts';
 import { checkExpression } from '../feel/check/check-expression.ts';
@@ -128,12 +128,14 @@ function constantDestination(send: SendDefinition): string | null {
 function checkUse(use: Use, channels: Channels, findings: Finding[]): void {
   const channel = channels.get(use.channel);
   if (channel === undefined) {
-    const near = nearest(use.channel, [...channels.keys()]);
-    const hint = near === null ? 'channels.yaml declares none' : `the nearest is ${quoteText(near)}`;
+    const hint =
+      channels.size === 0
+        ? '; channels.yaml declares none'
+        : nearestHint(use.channel, [...channels.keys()], quoteText);
     report(
       findings,
       'SUTRA.PACKAGE.CHANNEL_UNKNOWN',
-      `There is no channel ${quoteText(use.channel)}; ${hint}`,
+      `There is no channel ${quoteText(use.channel)}${hint}`,
       use.place,
     );
     return;
@@ -151,8 +153,8 @@ function checkType(
 ): void {
   const names = channels.get(channel)?.folder?.xsd?.typeNames ?? [];
   if (messageType.kind !== 'exact' || names.length === 0 || names.includes(messageType.value)) return;
-  const near = quoteText(nearest(messageType.value, names) ?? '');
-  const message = `The schemas of channel ${quoteText(channel)} have no element ${quoteText(messageType.value)}, so no such message comes; the nearest is ${near}.`;
+  const hint = nearestHint(messageType.value, names, quoteText);
+  const message = `The schemas of channel ${quoteText(channel)} have no element ${quoteText(messageType.value)}, so no such message comes${hint}.`;
   findings.push({ code: 'SUTRA.PACKAGE.SCHEMA_UNKNOWN', severity: 'warning', message, place });
 }
 
@@ -333,8 +335,7 @@ function checkCall(
 ): void {
   for (const processId of new Set(calledIdsOf(node))) {
     if (processes.has(processId)) continue;
-    const near = nearest(processId, [...processes.keys()]);
-    const hint = near === null ? '' : `; the nearest is ${quoteText(near)}`;
+    const hint = nearestHint(processId, [...processes.keys()], quoteText);
     const message = `The package has no process ${quoteText(processId)}, which must come from another package of the tenant${hint}.`;
     findings.push({
       code: 'SUTRA.PACKAGE.CALLED_PROCESS_ELSEWHERE',
@@ -365,9 +366,11 @@ function checkSchema(
   findings: Finding[],
 ): void {
   if (schemaName === null || schemas.has(schemaName)) return;
-  const near = nearest(schemaName, [...schemas.keys()]);
-  const hint = near === null ? 'the package has no schemas' : `the nearest is ${quoteText(near)}`;
-  const message = `There is no folder schemas/${schemaName} for channel ${quoteText(channel.name)}; ${hint}`;
+  const hint =
+    schemas.size === 0
+      ? '; the package has no schemas'
+      : nearestHint(schemaName, [...schemas.keys()], quoteText);
+  const message = `There is no folder schemas/${schemaName} for channel ${quoteText(channel.name)}${hint}`;
   report(findings, 'SUTRA.PACKAGE.SCHEMA_UNKNOWN', message, channel.place);
 }
 

@@ -60,13 +60,14 @@ export function readStores(files: readonly PackageFile[], edition: Edition): Sto
 }
 
 function readEntry(entry: YamlEntry, files: readonly PackageFile[]): StoreEntry | null {
-  entry.refuseUnknownKeys(['name', 'type', 'sql', 'dataClass']);
+  const sqlKeys = ['url-ref', 'username-ref', 'password-ref', 'migrations'];
+  entry.refuseUnknownKeys(['name', 'type', 'sql', 'dataClass'], { sql: sqlKeys });
   for (const key of ['name', 'type', 'sql']) if (!entry.has(key)) entry.missing(key);
   entry.choice('type', ['sql']);
   const name = entry.text('name');
   const sql = entry.entry('sql', `sql of ${entry.what}`);
   if (name === undefined || sql === undefined) return null;
-  sql.refuseUnknownKeys(['url-ref', 'username-ref', 'password-ref', 'migrations']);
+  sql.refuseUnknownKeys(sqlKeys);
   if (!sql.has('url-ref')) sql.missing('url-ref');
   return {
     name,

@@ -111,7 +111,9 @@ function readLabels(
     hasBehaviour({ edition }, behaviour) ? key : [],
   );
   if (mayNameEdition) newer.push('edition');
-  root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners', 'deployed-with', ...newer]);
+  root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners', 'deployed-with', ...newer], {
+    labels: labelNames,
+  });
   const declared = { searchable: readSearchable(root), retention: readRetention(root) };
   const channels = { environment: readEnvironmentNames(root), isOriginalFormat: readFormat(root) };
   const allowed = readAllowed(root, edition);

@@ -22,3 +22,12 @@ test("the flags of a flow's variable are spelled out in one table", () => {
     'definitions/notations/flows/variable-flags.ts',
   ]);
 });
+
+test('one file parses YAML, and one words the refusal of an unknown key', () => {
+  assert.deepEqual(filesWith(/import \{[^}]*\b(?:Composer|parse|parseDocument)\b[^}]*\} from 'yaml'/), [
+    'base/parse-yaml.ts',
+  ]);
+  assert.deepEqual(filesWith(/\} is not a key of /, /^definitions\//), [
+    'definitions/notations/yaml/key-places.ts',
+  ]);
+});

@@ -1,6 +1,6 @@
 /** Checks one expression against the types that its variables have at its place in the process. */
 import type { Finding } from '../../../base/engine-error.ts';
-import { editDistance } from '../../../base/nearest.ts';
+import { editDistance } from '../../../base/nearest-name.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { checkExpression, type Expectation, type FeelFinding } from '../../feel/check/check-expression.ts';
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';

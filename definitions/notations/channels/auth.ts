@@ -9,7 +9,7 @@ import { urlFault } from './bind.ts';
 import { readDuration } from './read-duration.ts';
 import { VARIABLE } from './variables.ts';
 
-const authKeys = ['kind', 'reference', 'name'] as const;
+export const authKeys = ['kind', 'reference', 'name'] as const;
 const authKinds = [
   'bearer',
   'basic',

@@ -12,7 +12,7 @@ export const channelsCodes = {
   'SUTRA.CHANNELS.KEY_UNKNOWN': {
     ...refused,
     meaning: 'channels.yaml has a key that does not exist.',
-    remedy: 'Use the nearest known key that the finding names, or remove it.',
+    remedy: 'Move or correct the key as the finding says, or remove it.',
   },
   'SUTRA.CHANNELS.KEY_MISSING': {
     ...refused,

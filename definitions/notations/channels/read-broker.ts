@@ -10,6 +10,7 @@ import { readDuration } from './read-duration.ts';
 import type { BrokerKind, TransportKind } from './transports.ts';
 
 const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
+export const TLS_KEYS = ['ca', 'cert', 'key'] as const;
 const NOT_APPLICABLE = 'SUTRA.CHANNELS.KEY_NOT_APPLICABLE';
 
 /** Enough to fill the engine's commits, and little to deliver again after a crash. */
@@ -296,11 +297,10 @@ export function readTls(
   if (entry === undefined || secure === undefined) return {};
   if (bind.toLowerCase().startsWith(`${plain}:`))
     channel.error(NOT_APPLICABLE, `tls needs a bind that begins with ${secure}://`, 'tls');
-  const keys = ['ca', 'cert', 'key'] as const;
-  entry.refuseUnknownKeys(keys);
+  entry.refuseUnknownKeys(TLS_KEYS);
   if (entry.has('cert') !== entry.has('key')) entry.missing(entry.has('cert') ? 'key' : 'cert');
   return Object.fromEntries(
-    keys.flatMap((key) => {
+    TLS_KEYS.flatMap((key) => {
       const reference = readReference(entry, key, 'tls');
       return reference === undefined ? [] : [[key, reference]];
     }),

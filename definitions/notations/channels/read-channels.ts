@@ -7,7 +7,7 @@
  * H3 No message shows what stands under `auth`, nor a URL.
  */
 import type { Finding, Place } from '../../../base/engine-error.ts';
-import { nearest } from '../../../base/nearest.ts';
+import { nearestHint } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
@@ -21,18 +21,19 @@ import type {
   PackageIdentity,
   ServiceSeed,
 } from '../../model/package-model.ts';
+import { RETRY_KEYS } from '../../model/retry.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
-import { HEADER_NAME, readAuth } from './auth.ts';
+import { HEADER_NAME, readAuth, authKeys } from './auth.ts';
 import { listensAt, resolveBind } from './bind.ts';
-import { hostBind, readLogin, readBroker } from './read-broker.ts';
-import { readConnector } from './read-connector.ts';
+import { hostBind, readLogin, readBroker, TLS_KEYS } from './read-broker.ts';
+import { readConnector, requestKeys, responseKeys } from './read-connector.ts';
 import { readDuration } from './read-duration.ts';
-import { brokerFormats, readFormats } from './read-formats.ts';
+import { brokerFormats, readFormats, CSV_KEYS } from './read-formats.ts';
 import { readHttpClient } from './read-http-client.ts';
 import { bootstrapBind, readKafka } from './read-kafka.ts';
-import { readServices } from './read-services.ts';
-import { schemaNameOf } from './task-contract.ts';
-import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
+import { readServices, SERVICE_KEYS } from './read-services.ts';
+import { schemaNameOf, BACKOFF_KEYS } from './task-contract.ts';
+import { readTaskPolicy, type TaskCeilings, TASK_KEYS } from './task-policy.ts';
 import { transportKeys, transportKindOf, transportKinds, type TransportKind } from './transports.ts';
 import { replaceVariables, type PackageRules } from './variables.ts';
 
@@ -74,6 +75,18 @@ const channelKeys = [
   ...transportKeys,
 ] as const;
 
+/** An author who writes one of these keys beside a channel's name is told where it belongs. */
+const innerKeys = {
+  task: TASK_KEYS,
+  'task.retry': RETRY_KEYS,
+  'task.backoff': BACKOFF_KEYS,
+  request: requestKeys,
+  response: responseKeys,
+  csv: [...CSV_KEYS, 'per-row'],
+  auth: authKeys,
+  tls: TLS_KEYS,
+};
+
 /** Transports of the protocol that this build does not contain. */
 const notBuiltInTransports = ['amqp', 'jms', 'stomp', 'redis'];
 const codecs = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv', 'form'] as const satisfies readonly Codec[];
@@ -100,7 +113,10 @@ export function readChannels(
   const channels = new Map<string, ChannelDefinition>();
   const root = yaml.root('channels.yaml');
   if (root === null) return { channels, findings: yaml.findings, isComplete: false, expressions: [] };
-  root.refuseUnknownKeys(['channels', 'services']);
+  root.refuseUnknownKeys(['channels', 'services'], {
+    'an entry of channels': channelKeys,
+    'an entry of services': SERVICE_KEYS,
+  });
   if (!root.has('channels')) root.missing('channels');
   const findingCount = yaml.findings.length;
   const entries = root.entries('channels', (index) => `channel ${index + 1}`) ?? [];
@@ -208,7 +224,7 @@ class ChannelReader {
   /** Null when the name or the transport is wrong; the rest of its keys is checked all the same. */
   read(): ChannelDefinition | null {
     const entry = this.#entry;
-    entry.refuseUnknownKeys(channelKeys);
+    entry.refuseUnknownKeys(channelKeys, innerKeys);
     const name = this.#name();
     const transport = this.#transport();
     const bound = this.#bind(name, transport);
@@ -283,7 +299,7 @@ class ChannelReader {
       const message = `the transport ${text} is not built in yet; use ${transports.join(', ')}`;
       entry.error('SUTRA.CHANNELS.TRANSPORT_NOT_BUILT_IN', message, 'transport');
     } else {
-      const message = `there is no transport ${quoteText(text)}; the nearest is ${nearest(text, transports) ?? ''}`;
+      const message = `there is no transport ${quoteText(text)}${nearestHint(text, transports)}`;
       entry.error('SUTRA.CHANNELS.TRANSPORT_UNKNOWN', message, 'transport');
     }
     return null;
@@ -333,7 +349,7 @@ class ChannelReader {
     }
     const schemaName = schemaNameOf(text);
     if (schemaName !== null) return { codec: null, schemaName };
-    const message = `there is no codec ${quoteText(text)}; the nearest is ${nearest(name, codecs) ?? ''}`;
+    const message = `there is no codec ${quoteText(text)}${nearestHint(name, codecs)}`;
     entry.error('SUTRA.CHANNELS.CODEC_UNKNOWN', message, 'codec');
     return none;
   }

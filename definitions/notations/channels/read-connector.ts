@@ -8,7 +8,8 @@ import { HTTP_METHODS, type Computed, type Connector, type StatusRule } from '..
 import type { YamlEntry } from '../yaml/reader.ts';
 import { HEADER_NAME } from './auth.ts';
 
-const requestKeys = ['method', 'path', 'url', 'any-host', 'query', 'headers', 'body', 'content-type'];
+export const responseKeys = ['result', 'statuses'];
+export const requestKeys = ['method', 'path', 'url', 'any-host', 'query', 'headers', 'body', 'content-type'];
 const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
 const MISPLACED = 'SUTRA.CHANNELS.KEY_NOT_APPLICABLE';
 /** The engine sets them, and would drop those of the channel. */
@@ -21,7 +22,7 @@ export function readConnector(channel: YamlEntry, base: string): Connector | nul
   if (!channel.has('request') && !channel.has('response')) return null;
   const request = channel.entry('request', 'request');
   const response = channel.entry('response', 'response');
-  response?.refuseUnknownKeys(['result', 'statuses']);
+  response?.refuseUnknownKeys(responseKeys);
   if (/[{}]/.test(base))
     channel.error(
       'SUTRA.CHANNELS.BIND_INVALID',

@@ -69,17 +69,12 @@ export function brokerFormats(
   };
 }
 
+export const CSV_KEYS = ['delimiter', 'decimal', 'header', 'charset', 'columns'];
+
 function readCsvOptions(channel: YamlEntry, isCurrent: boolean): CsvOptions | undefined {
   const entry = channel.entry('csv', 'csv');
   if (entry === undefined) return undefined;
-  entry.refuseUnknownKeys([
-    'delimiter',
-    'decimal',
-    'header',
-    'charset',
-    'columns',
-    ...(isCurrent ? ['per-row'] : []),
-  ]);
+  entry.refuseUnknownKeys([...CSV_KEYS, ...(isCurrent ? ['per-row'] : [])]);
   const hasHeader = entry.boolean('header') ?? true;
   if (!hasHeader && !entry.has('columns')) entry.missing('columns');
   const charset = readCharset(entry, (label) => isReadable(label) || (isCurrent && isCharset(label)));

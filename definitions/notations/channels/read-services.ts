@@ -1,11 +1,11 @@
 /** `services:` of channels.yaml: the policy that each service begins with. */
 import { formatDuration } from '../../../base/iso8601.ts';
-import { nearest } from '../../../base/nearest.ts';
+import { nearest } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Edition } from '../../edition.ts';
 import { BACKOFF_PRESETS } from '../../model/backoff.ts';
 import type { ChannelDefinition, ServiceSeed } from '../../model/package-model.ts';
-import { completed, type RetrySettings } from '../../model/retry.ts';
+import { completed, type RetrySettings, RETRY_KEYS } from '../../model/retry.ts';
 import {
   MAX_CIRCUIT_FAILURES,
   MAX_CIRCUIT_OPEN_MS,
@@ -21,7 +21,7 @@ import { readRetry, retryKeyIn } from './read-retry.ts';
 import { readBackoff } from './task-contract.ts';
 import { transportKindOf } from './transports.ts';
 
-const SERVICE_KEYS = ['max-concurrent', 'per-minute', 'circuit', 'backoff', 'timeout'] as const;
+export const SERVICE_KEYS = ['max-concurrent', 'per-minute', 'circuit', 'backoff', 'timeout'] as const;
 const CIRCUIT_KEYS = ['failures', 'open-for'] as const;
 
 /** @param channels null if some could not be read, so that a service may seem unused */
@@ -43,7 +43,10 @@ export function readServices(
       services.error('SUTRA.CHANNELS.VALUE_INVALID', message, name);
     }
     const entry = services.entry(name, `service ${quoteText(name)}`);
-    entry?.refuseUnknownKeys([...retryKeyIn(edition), ...SERVICE_KEYS]);
+    entry?.refuseUnknownKeys([...retryKeyIn(edition), ...SERVICE_KEYS], {
+      circuit: CIRCUIT_KEYS,
+      retry: RETRY_KEYS,
+    });
     return entry === undefined ? [] : [{ name, policy: readPolicy(entry, maxRetries), place: entry.place }];
   });
 }

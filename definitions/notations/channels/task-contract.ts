@@ -27,7 +27,7 @@ export const CONTRACT_KEYS = [
   'credentials',
 ] as const;
 
-const BACKOFF_KEYS = ['max-attempts', 'initial', 'multiplier', 'max', 'jitter'] as const;
+export const BACKOFF_KEYS = ['max-attempts', 'initial', 'multiplier', 'max', 'jitter'] as const;
 
 /** Null: `task` has none of the keys. Errors are noted in the entry's file. */
 export function readContract(

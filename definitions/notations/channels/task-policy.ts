@@ -39,6 +39,8 @@ const taskKeys = [
   ...CONTRACT_KEYS,
 ] as const;
 const LIMIT_KEYS = ['max-concurrent-per-key', 'per-minute-per-key'] as const;
+/** These are the keys of `task` in the newest edition. */
+export const TASK_KEYS = ['retry', ...taskKeys, 'concurrency-key', ...LIMIT_KEYS];
 export const MAX_STICKY_MS = 60_000;
 
 /** Null when there is none, or when it is no mapping, which is noted. */

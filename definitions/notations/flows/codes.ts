@@ -12,7 +12,7 @@ export const flowsCodes = {
   ),
   'SUTRA.FLOWS.KEY_UNKNOWN': row(
     'A flow has a key that does not exist, or that means nothing where it stands.',
-    'Use the nearest known key that the finding names, or remove it.',
+    'Move or correct the key as the finding says, or remove it.',
   ),
   'SUTRA.FLOWS.KEY_MISSING': row('A flow lacks a key that it needs.', 'Add the named key.'),
   'SUTRA.FLOWS.VALUE_INVALID': row(

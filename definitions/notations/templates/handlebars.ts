@@ -5,7 +5,7 @@
  * the turn's budget nor given exact numbers.
  */
 import type { Place } from '../../../base/engine-error.ts';
-import { nearest } from '../../../base/nearest.ts';
+import { nearestHint } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { readNumberLiteral } from '../../data/values/number-literal.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
@@ -174,8 +174,8 @@ class Compiler {
     const name = nameOf(node.path);
     const helper = helpers.get(name);
     if (helper !== undefined) return helper;
-    const near = nearest(name, [...helpers.keys()]) ?? '';
-    throw this.#fault(node, `there is no helper ${quoteText(name)}; the nearest is ${near}`);
+    const hint = nearestHint(name, [...helpers.keys()]);
+    throw this.#fault(node, `there is no helper ${quoteText(name)}${hint}`);
   }
 
   #path(node: Path, scope: Scope): Read {

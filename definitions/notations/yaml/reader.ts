@@ -10,12 +10,12 @@ import { isMap, isScalar, isSeq } from 'yaml';
 import type { ParsedNode, Scalar, YAMLMap } from 'yaml';
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { decodeFileText } from '../../../base/file-text.ts';
-import { nearest } from '../../../base/nearest.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { composeYaml, type YamlLimits, type YamlText } from '../../data/yaml/document.ts';
 import { offsetInScalar } from '../../data/yaml/scalar-places.ts';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../../feel.ts';
 import type { PackageFile } from '../../model/package-model.ts';
+import { unknownKeyMessage, type KeyPlace } from './key-places.ts';
 
 /** The codes of one kind of file. */
 export interface YamlCodes {
@@ -111,8 +111,13 @@ export class YamlEntry {
   /** Where the mapping begins. */
   readonly offset: number;
   readonly #values = new Map<string, { readonly key: number; readonly value: ParsedNode | null }>();
+  readonly #outerPlaces: readonly KeyPlace[];
+  /** A wrong key of a mapping inside this one may belong to these places. */
+  #places: readonly KeyPlace[];
 
-  constructor(file: YamlFile, map: YAMLMap.Parsed, what: string) {
+  constructor(file: YamlFile, map: YAMLMap.Parsed, what: string, outerPlaces: readonly KeyPlace[] = []) {
+    this.#outerPlaces = outerPlaces;
+    this.#places = outerPlaces;
     this.file = file;
     this.what = what;
     this.offset = map.range[0];
@@ -152,12 +157,29 @@ export class YamlEntry {
     return found === undefined ? this.offset : (found.value?.range[0] ?? found.key);
   }
 
-  refuseUnknownKeys(known: readonly string[]): void {
+  /** @param inner the keys of the mappings that may stand inside this one, by their paths */
+  refuseUnknownKeys(known: readonly string[], inner: Readonly<Record<string, readonly string[]>> = {}): void {
+    const below = Object.entries(inner).map(([path, keys]): KeyPlace => [`under ${path}`, keys]);
+    const places = [...below, ...this.#outerPlaces];
+    this.#places = [[`directly in ${this.what}`, known], ...places];
     for (const [key, { key: offset }] of this.#values) {
       if (known.includes(key)) continue;
-      const message = `${quoteText(key)} is not a key of ${this.what}; the nearest is ${nearest(key, known) ?? ''}`;
-      this.file.error(this.file.codes.keyUnknown, message, offset);
+      this.file.error(
+        this.file.codes.keyUnknown,
+        unknownKeyMessage(key, this.what, { free: known, places }),
+        offset,
+      );
     }
+  }
+
+  /** A mapping must not be told that its key belongs where it stands, as a key of a later edition would be. */
+  #child(map: YAMLMap.Parsed, what: string, key: string): YamlEntry {
+    return new YamlEntry(
+      this.file,
+      map,
+      what,
+      this.#places.filter(([where]) => !where.endsWith(` ${key}`) && !where.endsWith(`.${key}`)),
+    );
   }
 
   error(code: string, message: string, key?: string): void {
@@ -219,7 +241,7 @@ export class YamlEntry {
   entry(key: string, what: string): YamlEntry | undefined {
     const found = this.#values.get(key);
     if (found === undefined) return undefined;
-    if (isMap(found.value)) return new YamlEntry(this.file, found.value, what);
+    if (isMap(found.value)) return this.#child(found.value, what, key);
     this.#wrongType(key, 'a mapping of keys');
     return undefined;
   }
@@ -234,7 +256,7 @@ export class YamlEntry {
     }
     const entries: YamlEntry[] = [];
     for (const [index, item] of found.value.items.entries()) {
-      if (isMap(item)) entries.push(new YamlEntry(this.file, item, describe(index)));
+      if (isMap(item)) entries.push(this.#child(item, describe(index), key));
       else
         this.file.error(
           this.file.codes.valueInvalid,

@@ -16,6 +16,15 @@ import {
 import { entriesOf, listOf, textsOf, valueOf } from './yaml-values.ts';
 
 const instanceKeys = ['status', 'failure', 'waiting-at', 'path', 'not-passed', 'variables'] as const;
+export const expectationKeys = [
+  ...instanceKeys,
+  'process',
+  'instances',
+  'sent',
+  'not-sent',
+  'reply',
+  'others',
+];
 const MAX_INSTANCES = 200;
 
 const nothing: Expectations = {
@@ -37,7 +46,7 @@ const nothing: Expectations = {
 export function readExpectations(root: YamlEntry): Expectations {
   const entry = root.entry('expect', 'expect');
   if (entry === undefined) return nothing;
-  entry.refuseUnknownKeys([...instanceKeys, 'process', 'instances', 'sent', 'not-sent', 'reply', 'others']);
+  entry.refuseUnknownKeys(expectationKeys);
   if (entry.keys().length === 0)
     entry.error(entry.file.codes.keyMissing, 'expect says nothing that must be true');
   return {

@@ -13,8 +13,8 @@ import { SCENARIOS_FOLDER } from '../identity.ts';
 import { checkNames } from './check-names.ts';
 import type { ScenarioCode } from './codes.ts';
 import { readAnswers } from './read-answers.ts';
-import { readExpectations } from './read-expectations.ts';
-import { readSteps } from './read-steps.ts';
+import { readExpectations, expectationKeys } from './read-expectations.ts';
+import { readSteps, laterKinds } from './read-steps.ts';
 import type { Scenario } from './scenario.ts';
 
 const yamlCodes = {
@@ -66,7 +66,10 @@ export function readScenario(file: PackageFile, model: PackageModel): ScenariosR
 }
 
 function read(root: YamlEntry): Scenario {
-  root.refuseUnknownKeys(['name', 'at', 'start', 'signal', 'send', 'workers', 'later', 'expect']);
+  root.refuseUnknownKeys(['name', 'at', 'start', 'signal', 'send', 'workers', 'later', 'expect'], {
+    expect: expectationKeys,
+    'an entry of later': laterKinds,
+  });
   for (const key of ['name', 'expect']) if (!root.has(key)) root.missing(key);
   return {
     file: root.file.path,

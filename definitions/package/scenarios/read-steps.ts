@@ -7,7 +7,7 @@ import type { ScenarioCode } from './codes.ts';
 import type { AfterStep, CompleteStep, ScenarioStep, SendStep, SignalStep, StartStep } from './scenario.ts';
 import { contextOf, entriesOf, textsOf, valueOf } from './yaml-values.ts';
 
-const laterKinds = ['after', 'send', 'start', 'signal', 'complete'] as const;
+export const laterKinds = ['after', 'send', 'start', 'signal', 'complete'] as const;
 
 export function readSteps(root: YamlEntry): readonly ScenarioStep[] {
   const steps: ScenarioStep[] = [

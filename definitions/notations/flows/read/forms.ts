@@ -5,6 +5,7 @@
  * R2 All faults of a form are noted before it reads as null.
  */
 import type { Written } from '../../../data/xml/source-text.ts';
+import type { KeyPlace } from '../../yaml/key-places.ts';
 import type { Pair } from '../flow.ts';
 import { expression, NamedSchema, type Kind, type Schema, type StepsReader } from './kinds.ts';
 import type { FlowMapping, FlowValue } from './value.ts';
@@ -59,7 +60,11 @@ export function readForm<const Of extends Fields>(
   readElsewhere: readonly string[] = [],
 ): FieldValues<Of> | null {
   const known = [...Object.keys(fields), ...readElsewhere];
-  const meant = mapping.refuseUnknownKeys(known, (key) => rules.hints?.[key] ?? hintAt(key, fields, reader));
+  const meant = mapping.refuseUnknownKeys(
+    known,
+    (key) => rules.hints?.[key] ?? hintAt(key, fields, reader),
+    () => [...placesUnder(fields), ...reader.placesAround(mapping.what)],
+  );
   let isWhole = keepsRules(mapping, rules, meant);
   const read = Object.entries(fields).map(([key, { kind, isRequired }]) => {
     const value = mapping.get(key);
@@ -81,6 +86,18 @@ function asValues<Of extends Fields>(values: Readonly<Record<string, unknown>>):
 /** Steps that stand where the key `steps` is forgotten. */
 function hintAt(key: string, fields: Fields, reader: StepsReader): string | null {
   return 'steps' in fields && reader.isVerb(key) ? 'put steps into a list under steps' : null;
+}
+
+function placesUnder(fields: Fields): readonly KeyPlace[] {
+  return Object.entries(fields).map(([key, { kind }]) => [`under ${key}`, keysOf(kind.schema)]);
+}
+
+/** Returns the keys that a value of the schema, or an item of it, may have. */
+function keysOf(schema: unknown): readonly string[] {
+  if (schema instanceof NamedSchema) return keysOf(schema.content);
+  if (typeof schema !== 'object' || schema === null) return [];
+  const { properties, anyOf, items } = schema as Schema;
+  return [...Object.keys(properties ?? {}), ...[anyOf, items].flat().flatMap(keysOf)];
 }
 
 function keepsRules(

@@ -8,6 +8,7 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import { compileExpression, FeelSyntaxError } from '../../../feel.ts';
 import type { QAttributeKind } from '../../bpmn/q-elements.ts';
 import { isVariableName, valueFault } from '../../bpmn/q-values.ts';
+import type { KeyPlace } from '../../yaml/key-places.ts';
 import { indexOf } from '../../yaml/reader.ts';
 import type { Start, Steps } from '../flow.ts';
 import type { FlowValue } from './value.ts';
@@ -48,6 +49,8 @@ export interface StepsReader {
   readonly steps: (value: FlowValue) => Steps | null;
   /** Whether a key is a verb: for hints. */
   readonly isVerb: (key: string) => boolean;
+  /** Returns the places outside a mapping, such as `retry of call`, to which a wrong key of it may belong. */
+  readonly placesAround: (what: string) => readonly KeyPlace[];
 }
 
 export interface Kind<Value> {

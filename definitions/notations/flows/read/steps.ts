@@ -1,8 +1,11 @@
 /** Reads lists of steps: which verb each has, and the row of the vocabulary that reads it. */
 import { nearestName } from '../../../../base/nearest-name.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import { TASK_KEYS } from '../../channels/task-policy.ts';
+import type { KeyPlace } from '../../yaml/key-places.ts';
 import type { Start, Step, Steps } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';
+import { variableFlags } from '../variable-flags.ts';
 import type { StepsReader, TopSteps } from './kinds.ts';
 import type { FlowMapping, FlowValue } from './value.ts';
 import { verbRows } from './vocabulary.ts';
@@ -14,7 +17,20 @@ export const stepsReader: StepsReader = {
   topSteps: readTopSteps,
   steps: readSteps,
   isVerb: (key) => VERBS.includes(key),
+  placesAround,
 };
+
+function placesAround(what: string): readonly KeyPlace[] {
+  const optionsOf = (verb: string): readonly string[] => verbRows.get(verb)?.optionKeys ?? [];
+  const verb = what.split(' ').at(-1) ?? '';
+  if (what.endsWith('the flow')) return [];
+  if (verb !== what) return [[`beside ${verb}`, optionsOf(verb)]];
+  return [
+    ['to a try around this step', optionsOf('try')],
+    ['under task of the channel, in channels.yaml', verb === 'call' || verb === 'send' ? TASK_KEYS : []],
+    ['under a variable in variables, at the top of the file', variableFlags.map(({ key }) => key)],
+  ];
+}
 
 /** The steps of the file: a `start` may be the first of them. */
 function readTopSteps(list: FlowValue): TopSteps | null {

@@ -12,6 +12,7 @@ import { nearestName } from '../../../../base/nearest-name.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { trimmed, type Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
+import { unknownKeyMessage, type KeyPlace } from '../../yaml/key-places.ts';
 import type { YamlFile } from '../../yaml/reader.ts';
 import type { flowsCodes } from '../codes.ts';
 
@@ -194,6 +195,7 @@ export class FlowMapping {
   refuseUnknownKeys(
     known: readonly string[],
     hint: (key: string) => string | null = () => null,
+    placesOf: () => readonly KeyPlace[] = () => [],
   ): ReadonlySet<string> {
     const meant = new Set<string>();
     const others = known.filter((key) => !this.has(key));
@@ -201,14 +203,8 @@ export class FlowMapping {
       if (known.includes(key.text)) continue;
       const near = nearestName(key.text, others);
       if (near !== null) meant.add(near);
-      const help =
-        hint(key.text) ??
-        (near === null ? `its keys are ${others.join(', ')}` : `the nearest is ${quoteText(near)}`);
-      this.error(
-        'SUTRA.FLOWS.KEY_UNKNOWN',
-        `${quoteText(key.text)} is not a key of ${this.what}; ${help}`,
-        key.place(),
-      );
+      const help = { free: others, places: placesOf(), hint: hint(key.text), show: quoteText };
+      this.error('SUTRA.FLOWS.KEY_UNKNOWN', unknownKeyMessage(key.text, this.what, help), key.place());
     }
     return meant;
   }
