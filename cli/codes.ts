@@ -126,6 +126,12 @@ export const cliCodes = {
       'What a --header refers to, or a part of the client credentials, is not there; nothing was sent.',
     remedy: 'Set the option, variable or secret that the message names.',
   },
+  'SUTRA.CLI.TIMER_UNCLEAR': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: 'No timer of the instance fits the command, or several do. Nothing was changed.',
+    remedy: 'Give the number of one of the timers that the message lists.',
+  },
   'SUTRA.CLI.TOKEN_UNAVAILABLE': {
     httpStatus: 401,
     retry: 'after-change',

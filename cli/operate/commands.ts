@@ -17,6 +17,7 @@ import { releaseCommands } from './release-commands.ts';
 import { runCommands } from './run-commands.ts';
 import { serviceCommands } from './service-commands.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
+import { fireTimerCommand } from './timer-command.ts';
 import { timingsCommand } from './timings-command.ts';
 import { userTaskCommands } from './user-task-commands.ts';
 
@@ -30,6 +31,7 @@ export function operateCommands(): readonly Command[] {
     taskCommand(),
     deadLetterCommand(),
     moveCommand(),
+    fireTimerCommand(),
     migrateCommand(),
     ...changeCommands(),
     ...eraseCommands(),

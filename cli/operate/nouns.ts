@@ -19,6 +19,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
       timings: null,
       explain: null,
       retry: 'retry',
+      'fire-timer': null,
       move: 'move',
       migrate: 'migrate',
       cancel: 'cancel',

@@ -21,6 +21,7 @@ import {
   retry,
   setVariables,
   signalInstance,
+  fireTimerEarly,
 } from './apply-stimulus.ts';
 import { blockInstance, hasKeptOutcomes, meetBarrier, resumeCall, suspendCall } from './barrier.ts';
 import { cancelCall } from './cancel-call.ts';
@@ -101,6 +102,8 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return receiveMessage(step, stimulus);
     case 'timer':
       return fireTimer(step, stimulus);
+    case 'fireTimer':
+      return fireTimerEarly(step, stimulus);
     case 'signal':
       return signalInstance(step, stimulus);
     case 'callError':

@@ -176,6 +176,15 @@ export function fireTimer(step: Step, { waitId }: StimulusOf<'timer'>): AdvanceR
   return run(step);
 }
 
+/** A due timer's row is deleted by the turn that has locked it. A command has locked none, so it clears the timer itself. */
+export function fireTimerEarly(step: Step, { waitId }: StimulusOf<'fireTimer'>): AdvanceResult {
+  if (step.waits.get(waitId)?.kind === 'call')
+    return refusal('SUTRA.CORE.WAIT_GONE', `instance ${step.before.instanceId} has no timer ${waitId}`);
+  const result = fireTimer(step, { kind: 'timer', waitId });
+  if (result.kind !== 'advanced') return result;
+  return { ...result, effects: [{ kind: 'timerCleared', waitId }, ...result.effects] };
+}
+
 /** What became terminal is known by the timer that was set for the call's own wait (store/tasks/end-attempts.ts). */
 function endTerminalCall(step: Step, wait: Wait): AdvanceResult {
   const { before } = step;

@@ -160,7 +160,9 @@ export class InstanceWork {
         return;
       case 'callWithdrawn':
         this.#withdraw(effect.idempotencyKey);
-        if (entries[0]?.event === 'timerFired') (this.timedOutKeys ??= new Set()).add(effect.idempotencyKey);
+        // If an operator has fired the timer, the command's entry comes first.
+        if (entries[0]?.event === 'timerFired' || entries[1]?.event === 'timerFired')
+          (this.timedOutKeys ??= new Set()).add(effect.idempotencyKey);
         return;
       case 'blocked':
         this.block = effect;

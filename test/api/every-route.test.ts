@@ -78,6 +78,7 @@ for (const target of anyDatabase()) {
       const given = {
         id: ids[concerns.guarded?.id] ?? unknownId,
         tokenId: 1,
+        waitId: 1,
         processId: 'plain',
         name: 'work',
       };

@@ -58,6 +58,8 @@ describe('the route table', () => {
         'job',
         'variable-instance',
         'history/variable-instance',
+        'history/task',
+        'execution',
       ].flatMap((path) => [`POST /engine-rest/${path}`, `POST /engine-rest/${path}/count`]),
       ...[
         'process-instances',

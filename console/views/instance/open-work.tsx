@@ -51,6 +51,9 @@ export function OpenWork({ instance, nameOf }: { instance: InstanceDetail; nameO
                 <strong>{nameOf(wait.elementId)}</strong>
               </TwoLines>
             </div>
+            {wait.kind === 'timer' && instance.status === 'running' && (
+              <FireTimer instanceId={instance.id} wait={wait} name={nameOf(wait.elementId)} />
+            )}
             {wait.kind === 'user-task' && (
               <a href={withQuery('/console/tasks', { instanceId: instance.id })}>Show the task</a>
             )}
@@ -61,6 +64,19 @@ export function OpenWork({ instance, nameOf }: { instance: InstanceDetail; nameO
         )}
       </ul>
     </Card>
+  );
+}
+
+function FireTimer({ instanceId, wait, name }: { instanceId: string; wait: Wait; name: string }) {
+  if (!useCan('instances:write')) return null;
+  const fire = () =>
+    post(path`/sutra/instances/${instanceId}/timers/${String(wait.id)}/fire`).then(
+      () => 'The timer has fired.',
+    );
+  return (
+    <Action label="Fire now" title={`Fire the timer of ${name} now`} run={fire}>
+      <p>The instance goes on as if the time had come. This cannot be undone.</p>
+    </Action>
   );
 }
 

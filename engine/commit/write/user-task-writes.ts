@@ -1,5 +1,6 @@
 /** Keeps the rows of user tasks equal to the waits of a batch's instances, by comparing the waits before and after. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { newId } from '../../../base/new-id.ts';
 import { hasUserTasks, type PackageModel } from '../../../definitions/model/package-model.ts';
 import { DEFAULT_PRIORITY } from '../../../definitions/model/user-task.ts';
 import type { Part, Scope, Snapshot, Wait } from '../../core/state/snapshot.ts';
@@ -11,6 +12,7 @@ import {
   type UserTaskWrite,
 } from '../../store/instances/user-tasks.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
+import { UserTaskNotes } from './user-task-notes.ts';
 
 type Owner = Pick<UserTaskWrite, 'tenant' | 'module'>;
 
@@ -19,12 +21,17 @@ interface OpenTask {
   readonly part: Part | null;
 }
 
-export function writeUserTasks(
-  runner: StatementRunner,
+interface UserTaskChanges {
+  readonly upserts: readonly UserTaskWrite[];
+  readonly deletions: readonly UserTaskDeletion[];
+}
+
+/** Call it before the history is written, to which it adds notes. It returns null if no instance can have a user task. */
+export function userTaskChanges(
   works: readonly InstanceWork[],
   models: ReadonlyMap<string, PackageModel>,
-): Promise<unknown>[] {
-  if (!works.some(mayHaveTasks)) return [];
+): UserTaskChanges | null {
+  if (!works.some(mayHaveTasks)) return null;
   const upserts: UserTaskWrite[] = [];
   const deletions: UserTaskDeletion[] = [];
   let isInUse: boolean | undefined;
@@ -32,6 +39,8 @@ export function writeUserTasks(
     const { origin, readSnapshot, snapshot, parts } = work;
     const instanceId = origin.id;
     const before = openTasks(readSnapshot, parts.asRead);
+    const after = work.hasEnded ? openTasks(null, []) : openTasks(snapshot, parts.chosen('all'));
+    const notedIds = noteInHistory(work, before, after, models);
     if (work.hasEnded || snapshot === null) {
       // An instance can end without its parts having been read.
       const mayHaveRows =
@@ -39,14 +48,48 @@ export function writeUserTasks(
       if (mayHaveRows) deletions.push({ instanceId, tokenId: null });
       continue;
     }
-    const after = openTasks(snapshot, parts.chosen('all'));
     for (const tokenId of before.keys()) if (!after.has(tokenId)) deletions.push({ instanceId, tokenId });
     for (const [tokenId, task] of after) {
       // The core replaces a wait that it changes, also in a migration.
       if (task.wait.task !== undefined && before.get(tokenId)?.wait !== task.wait)
-        upserts.push(rowOf(origin, snapshot, tokenId, task));
+        upserts.push(rowOf(origin, snapshot, tokenId, task, notedIds.get(tokenId)));
     }
   }
+  return { upserts, deletions };
+}
+
+/** Notes the tasks of Camunda 7 processes that have begun or ended. Returns the ids of the new ones, by their tokens. */
+function noteInHistory(
+  work: InstanceWork,
+  before: ReadonlyMap<number, OpenTask>,
+  after: ReadonlyMap<number, OpenTask>,
+  models: ReadonlyMap<string, PackageModel>,
+): ReadonlyMap<number, string> {
+  const ids = new Map<number, string>();
+  let notes: UserTaskNotes | undefined;
+  for (const [moment, snapshot, tasks, others] of [
+    ['ended', work.readSnapshot, before, after],
+    ['begun', work.snapshot, after, before],
+  ] as const) {
+    for (const [tokenId, task] of tasks) {
+      // A token that comes back to the same task within one batch has a new wait.
+      if (snapshot === null || others.get(tokenId)?.wait.id === task.wait.id) continue;
+      const { deploymentId, processId } = callsAround(snapshot, task.part, tokenId)[0]?.called ?? snapshot;
+      if (models.get(deploymentId)?.processes.get(processId)?.isCamunda7 !== true) continue;
+      if (moment === 'begun' && !before.has(tokenId)) ids.set(tokenId, newId());
+      const row = rowOf(work.origin, snapshot, tokenId, task, ids.get(tokenId));
+      const [scope] = scopesWithin(task.part ?? snapshot, tokenId);
+      const index = scope?.kind === 'frame' ? scope.index : undefined;
+      (notes ??= new UserTaskNotes(work)).add(moment, row, index === undefined ? undefined : index + 1);
+    }
+  }
+  return ids;
+}
+
+export function writeUserTasks(
+  runner: StatementRunner,
+  { upserts, deletions }: UserTaskChanges,
+): Promise<unknown>[] {
   return [
     ...(deletions.length > 0 ? [deleteUserTasks(runner, deletions)] : []),
     ...(upserts.length > 0 ? [upsertUserTasks(runner, upserts)] : []),
@@ -88,12 +131,13 @@ function rowOf(
   snapshot: Snapshot,
   tokenId: number,
   { wait, part }: OpenTask,
+  id: string | null = null,
 ): UserTaskWrite {
   const calls = callsAround(snapshot, part, tokenId);
   const { deploymentId, processId } = calls[0]?.called ?? snapshot;
   const facts = wait.task ?? {};
   return {
-    id: wait.taskId ?? null,
+    id: wait.taskId ?? id,
     instanceId: snapshot.instanceId,
     tokenId,
     partId: part?.id ?? null,
@@ -127,13 +171,16 @@ function callsAround(snapshot: Snapshot, part: Part | null, tokenId: number): re
 }
 
 function callsWithin(contents: Snapshot | Part, tokenId: number): readonly Scope[] {
+  return scopesWithin(contents, tokenId).filter(({ called }) => called !== undefined);
+}
+
+function scopesWithin(contents: Snapshot | Part, tokenId: number): readonly Scope[] {
   const index = getOrAdd(indexes, contents, () => ({
     scopes: new Map(contents.scopes.map((scope) => [scope.id, scope])),
     scopeIds: new Map(contents.tokens.map(({ id, scopeId }) => [id, scopeId])),
   }));
   let scope = index.scopes.get(index.scopeIds.get(tokenId) ?? 0);
-  const calls: Scope[] = [];
-  for (; scope !== undefined; scope = index.scopes.get(scope.parentId ?? -1))
-    if (scope.called !== undefined) calls.push(scope);
-  return calls;
+  const scopes: Scope[] = [];
+  for (; scope !== undefined; scope = index.scopes.get(scope.parentId ?? -1)) scopes.push(scope);
+  return scopes;
 }

@@ -54,7 +54,7 @@ import { writeKeyPrints, writeSubjects } from './subject-writes.ts';
 import { writeEnds, writeRuns } from './task-writes.ts';
 import { writeTerms } from './term-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
-import { writeUserTasks } from './user-task-writes.ts';
+import { userTaskChanges, writeUserTasks } from './user-task-writes.ts';
 import { expectCount } from './write-conflict.ts';
 
 export interface SettledRows {
@@ -125,6 +125,7 @@ export function writeBatch(
   options: WriteOptions,
 ): Promise<Written> {
   const changed = [...applied.works.values()].filter((work) => work.hasChanged);
+  const userTasks = userTaskChanges(changed, options.models);
   const instances = instanceRowsOf(changed, options);
   const sent = sentRows(changed, options, instances.values);
   const timers = timersOf(changed, settled);
@@ -140,7 +141,7 @@ export function writeBatch(
     ...writeEnds(transaction, settled.ends),
     ...writeBlocks(transaction, changed),
     ...writeTerminations(transaction, changed),
-    ...writeUserTasks(transaction, changed, options.models),
+    ...(userTasks === null ? [] : writeUserTasks(transaction, userTasks)),
   ];
   const withdrawals = writeWithdrawals(transaction, changed);
   const withdrawnFrom = withdrawals.length === 0 ? [] : changed.filter(withdraws).map((work) => work.origin);

@@ -58,6 +58,8 @@ export type Stimulus =
       readonly message: InboundMessage;
     }
   | { readonly kind: 'timer'; readonly waitId: number }
+  /** An operator fires the timer now, whenever it is due. A cycle keeps its later times. */
+  | { readonly kind: 'fireTimer'; readonly waitId: number }
   /** A signal that somebody else threw. All waits for it are satisfied. Only the commit reads `trace`. */
   | { readonly kind: 'signal'; readonly name: string; readonly payload: Value; readonly trace?: TraceContext }
   /** Whoever works on the call that waits under `key` reports a BPMN error. */

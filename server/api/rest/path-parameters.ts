@@ -27,13 +27,14 @@ export function nameOf(what: string, maxLength: number): z.ZodString {
 
 export const instanceParams = { id: uuidOf('an instance id') };
 
-export const tokenParams = {
-  ...instanceParams,
-  tokenId: pathParameter(
-    (given) => /^\d{1,15}$/.test(given),
-    'a token id, which is a number of GET /sutra/instances/{id}',
-  ).transform(Number),
-};
+function numberOf(what: string): z.ZodType<number> {
+  const wanted = `${what}, which is a number of GET /sutra/instances/{id}`;
+  return pathParameter((given) => /^\d{1,15}$/.test(given), wanted).transform(Number);
+}
+
+export const tokenParams = { ...instanceParams, tokenId: numberOf('a token id') };
+
+export const waitParams = { ...instanceParams, waitId: numberOf('the id of a wait') };
 
 export const deploymentParams = {
   id: pathParameter(isDeploymentId, 'a deployment id: "dep-" and 24 hexadecimal digits'),

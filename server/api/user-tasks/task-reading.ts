@@ -9,11 +9,14 @@ import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../services.ts';
 import { sensitiveValuesOf, snapshotView } from '../views/instance-view.ts';
+import { loopVariablesOf } from '../views/loop-variables.ts';
 import { readSensitiveData, processesOf } from '../views/sensitive-data.ts';
 
 export interface TaskReading extends FormData {
   readonly description: string | null;
   readonly form: Form | null;
+  /** Clients of Camunda 7 get these on top of `shown`. */
+  readonly loopVariables: Context;
 }
 
 /** Null: the task is no longer open. */
@@ -31,7 +34,8 @@ export async function readTask(
   const wait = all
     .flatMap(({ waits }) => waits)
     .find((each) => each.kind === 'user-task' && each.tokenId === tokenId);
-  const token = all.flatMap(({ tokens }) => tokens).find(({ id }) => id === tokenId);
+  const tokens = all.flatMap((each) => each.tokens);
+  const token = tokens.find(({ id }) => id === tokenId);
   if (wait?.kind !== 'user-task' || token === undefined) return null;
 
   const model = await deployments.model(deploymentId);
@@ -48,6 +52,7 @@ export async function readTask(
   const scopes = new Map(all.flatMap((each) => each.scopes).map((scope) => [scope.id, scope]));
   let shown: Context = {};
   let stored: Context = {};
+  const around = [];
   // From the inside out. A called process does not see its caller's variables.
   for (
     let scope = scopes.get(token.scopeId);
@@ -56,6 +61,7 @@ export async function readTask(
   ) {
     shown = { ...shownIn.get(scope.id), ...shown };
     stored = { ...scope.variables, ...stored };
+    around.push(scope);
   }
   const { inlineForm = null, formId = null, description: fixed = null } = node.details ?? {};
   const { description } = wait.task ?? {};
@@ -67,6 +73,7 @@ export async function readTask(
     form: inline ?? (key === null ? null : findForm(model.forms, key)),
     shown,
     stored,
+    loopVariables: loopVariablesOf(model.processes.get(processId), around, tokens),
   };
 }
 

@@ -42,6 +42,7 @@ const routes = routeTable(
 /** What the first parameter of a path stands for: makers of `marked.ts`. The first pattern that fits counts. */
 const SUBJECTS = [
   [/\/ad-hoc\//, ['adHoc']],
+  [/\/timers\//, ['sleeping']],
   [/\/resolution$/, ['failure']],
   [/\/incidents?\/\{/, ['failure', 'taskIncident']],
   [/\/job\/\{/, ['job']],
@@ -96,6 +97,7 @@ const REQUESTS = [
   [/^(GET|DELETE) /, ['']],
   [/\/data-stores\//, [{ value: 1 }]],
   [/\/instances\/\{id\}\/(cancel|retry)$/, dryAndReal({ reason: `about ${MARKER}` })],
+  [/\/fire$/, dryAndReal({ reason: `about ${MARKER}` })],
   [/\/move$/, dryAndReal({ moves: [{ from: 'work', to: 'lost' }] })],
   [
     /\/migrate$/,
@@ -219,6 +221,8 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
       service: () => 'limited',
       failure: () => firstOf('incident?processInstanceId', made.failed),
       taskIncident: () => firstOf('incident?processInstanceId', made.stuck),
+      sleeping: async () =>
+        (await admin.post('/sutra/processes/tell/start', { variables: card })).body.instanceId,
       job: () => firstOf('job?processInstanceId', made.failed),
       activity: () => firstOf('history/activity-instance?processInstanceId', made.running),
       variable: () => firstOf('variable-instance?processInstanceIdIn', made.running),
@@ -256,7 +260,8 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
   /** One path for each variable name. */
   async function pathsOf(route, id) {
     const tokenId = route.path.includes('{tokenId}') && (await admin.instance(id)).tokens[0].id;
-    const given = { ...PARAMETERS, tokenId, key: pick(KEYS, route) ?? 1 };
+    const waitId = route.path.includes('{waitId}') && (await admin.instance(id)).waits[0].id;
+    const given = { ...PARAMETERS, tokenId, waitId, key: pick(KEYS, route) ?? 1 };
     const path =
       id === null
         ? route.path

@@ -147,6 +147,7 @@ for (const target of testDatabases()) {
       for (const [path, expected] of [
         ...['process', 'activity', 'variable'].map((kind) => [`history/${kind}-instance`, own]),
         ['variable-instance', own],
+        ['execution', own],
         ['incident', stuck.map(({ instanceId }) => instanceId).sort()],
       ]) {
         const { body } = await caller.get(`/engine-rest/${path}`);

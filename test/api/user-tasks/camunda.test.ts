@@ -53,7 +53,7 @@ for (const target of anyDatabase()) {
       );
       assert.deepEqual(await rest.get(`${path}/deployed-form`), form);
       assert.equal((await rest.get(`${path}/form-variables`)).n.value, 1);
-      assert.equal((await rest.refused('GET', 'task?nameLike=A')).status, 400);
+      assert.equal((await rest.refused('GET', 'task?owner=ann')).status, 400);
 
       await rest.post(`${path}/complete`, { variables: { big: { value: 2, type: 'Long' } } }, 204);
       assert.equal((await rest.refused('GET', path)).status, 404);

@@ -15,12 +15,22 @@ export interface ActiveElement {
   readonly keys: Set<string>;
 }
 
+/** A wait for a message, a signal or a condition, under Camunda's name for its type. */
+export interface Subscription {
+  readonly waitId: number;
+  readonly elementId: string;
+  readonly eventType: 'message' | 'signal' | 'conditional';
+  /** A model may compute it from a sensitive value. */
+  readonly eventName: string | null;
+}
+
 export interface ActiveElements {
   /** Each after its parent. */
   readonly elements: readonly ActiveElement[];
   /** The element that has the scope's variables. Null: the process. */
   readonly ownerOf: (scopeId: number) => ActiveElement | null;
   readonly timers: readonly { readonly waitId: number; readonly elementId: string; readonly dueAt: Date }[];
+  readonly subscriptions: readonly Subscription[];
 }
 
 /** A call activity is a leaf, also if what it calls is no instance of its own. */
@@ -54,13 +64,20 @@ export function activeElementsOf(snapshot: Snapshot, callId: number): ActiveElem
     }
   }
   const timers = [];
+  const subscriptions: Subscription[] = [];
   for (const wait of all.flatMap(({ waits }) => waits)) {
     const element = byToken.get(wait.tokenId);
     if (wait.kind === 'call') element?.keys.add(wait.idempotencyKey);
-    if (wait.kind === 'timer' && (element !== undefined || owners.has(wait.scopeId ?? -1)))
-      timers.push({ waitId: wait.id, elementId: wait.elementId, dueAt: new Date(wait.dueAtMs) });
+    if (element === undefined && !owners.has(wait.scopeId ?? -1)) continue;
+    const place = { waitId: wait.id, elementId: wait.elementId };
+    if (wait.kind === 'timer') timers.push({ dueAt: new Date(wait.dueAtMs), ...place });
+    if (wait.kind === 'message')
+      subscriptions.push({ eventType: 'message', eventName: wait.channel, ...place });
+    if (wait.kind === 'signal') subscriptions.push({ eventType: 'signal', eventName: wait.name, ...place });
+    if (wait.kind === 'condition')
+      subscriptions.push({ eventType: 'conditional', eventName: null, ...place });
   }
-  return { elements, ownerOf: (scopeId) => owners.get(scopeId) ?? null, timers };
+  return { elements, ownerOf: (scopeId) => owners.get(scopeId) ?? null, timers, subscriptions };
 }
 
 /** Null stands for the process, whose activity instance has the id of the instance. */

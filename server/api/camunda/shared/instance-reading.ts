@@ -1,6 +1,7 @@
 /** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
 import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
+import type { SensitiveValues } from '../../../../engine/core/data/sensitive-values.ts';
 import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../../engine/core/state/snapshot.ts';
@@ -9,7 +10,14 @@ import { readInstances } from '../../../../engine/store/queries/compat-instances
 import { listInstanceParts, type InstanceSummary } from '../../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../../services.ts';
-import { copyFilter, snapshotView, tellsOfSensitive, type ScopeView } from '../../views/instance-view.ts';
+import {
+  copyFilter,
+  snapshotView,
+  tellsOfSensitive,
+  type ScopeView,
+  sensitiveValuesOf,
+} from '../../views/instance-view.ts';
+import { countsFromZero, shiftLoopCounter } from '../../views/loop-variables.ts';
 import { processesOf, withParts } from '../../views/sensitive-data.ts';
 import { activeElementsOf, type ActiveElements } from './active-elements.ts';
 import { calledAmong, type InstanceRef } from './instance-ids.ts';
@@ -27,6 +35,8 @@ export interface InstanceReading {
   readonly variables: Context | null;
   /** For a view: drops the variables that hold a sensitive value. A starter's result needs them. */
   readonly withoutCopies: (variables: Context) => Context;
+  /** Replaces the sensitive values in a text, such as a computed name. */
+  readonly redact: (text: string) => string;
   /** Whether nobody may find the instance by this variable. */
   readonly isSecret: (name: string) => boolean;
   /** In sub-processes, loops and called processes that are no instances, those of parts that are shown included. */
@@ -108,8 +118,12 @@ async function readingOf(
   const own = call === null ? view : view.scopes.find(({ id }) => id === callId);
   const summary = call === null ? root : calledSummary(root, call, own !== undefined);
   const process = processOf(summary.deploymentId, summary.processId) ?? undefined;
-  const variables = own === undefined ? {} : own.variables;
+  const asSeen = (stored: Context | null): Context | null =>
+    stored !== null && countsFromZero(process) ? shiftLoopCounter(stored, -1) : stored;
+  // A `loopCounter` of the root's own scope is an ordinary variable.
+  const variables = call === null ? view.variables : asSeen(own === undefined ? {} : own.variables);
   let filter: InstanceReading['withoutCopies'] | undefined;
+  let values: SensitiveValues | undefined;
   return {
     ref: { instanceId: root.id, callId },
     parentId: call?.parentId ?? null,
@@ -119,7 +133,10 @@ async function readingOf(
     isSecret: (name) =>
       tellsOfSensitive(snapshot, processOf, process, name, ownProperty(variables ?? {}, name)),
     withoutCopies: (shown) => (filter ??= copyFilter(snapshot, processOf))(shown),
-    scopes: view.scopes.filter(({ id }) => id !== callId && callIdOf(id) === callId),
+    redact: (text) => (values ??= sensitiveValuesOf(snapshot, processOf)).redact(text),
+    scopes: view.scopes
+      .filter(({ id }) => id !== callId && callIdOf(id) === callId)
+      .map((scope) => ({ ...scope, variables: asSeen(scope.variables) })),
     messageWaits: messageWaits(snapshot, callIdOf),
     active: () => activeElementsOf(snapshot, callId),
     scopeCount: view.scopes.length + 1,

@@ -183,18 +183,31 @@ async function compared(
     offset: 0,
     limit: MAX_COMPARED + 1,
   });
-  if (candidates.length > MAX_COMPARED) {
+  const fitting = await idsWithVariables(
+    services,
+    candidates.map(({ id }) => id),
+    conditions,
+  );
+  return candidates.filter(({ id }) => fitting.has(id));
+}
+
+/** The ids of the instances whose variables meet all conditions. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
+export async function idsWithVariables(
+  services: Services,
+  ids: readonly string[],
+  conditions: readonly VariableCondition[],
+): Promise<ReadonlySet<string>> {
+  if (ids.length > MAX_COMPARED) {
     throw tooWide(
       `more than ${String(MAX_COMPARED)} process instances would have to be compared by their variables; narrow the query by a definition, a tenant or a business key`,
     );
   }
-  const ids = candidates.map(({ id }) => id);
   const fitting = new Set<string>();
   for await (const { summary, variables, withoutCopies } of instanceStates(services, ids)) {
     const shown = withoutCopies(variables ?? {});
     if (conditions.every((holds) => holds(shown))) fitting.add(summary.id);
   }
-  return candidates.filter(({ id }) => fitting.has(id));
+  return fitting;
 }
 
 async function get(services: Services, { params: { id = '' } }: CamundaCall): Promise<Answer> {

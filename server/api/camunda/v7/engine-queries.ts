@@ -61,12 +61,10 @@ export type SortKeys<Row> = Readonly<Record<string, (row: Row) => string | numbe
 
 /** By the key that `sortBy` names; as they are without one. */
 function sorted<Row>(fields: CamundaFields, rows: readonly Row[], keys: SortKeys<Row>): readonly Row[] {
-  const [by, order] = [fields.text('sortBy'), fields.text('sortOrder')];
-  if (by === null && order === null) return rows;
-  const keyOf = by !== null && Object.hasOwn(keys, by) ? keys[by] : undefined;
-  if (keyOf === undefined) throw fields.refuse('sortBy', `must be one of ${Object.keys(keys).join(', ')}`);
-  if (order !== 'asc' && order !== 'desc') throw fields.refuse('sortOrder', 'must be asc or desc');
-  const sign = order === 'asc' ? 1 : -1;
+  const [order] = readOrders(fields, keys);
+  const keyOf = order && keys[order.by];
+  if (keyOf === undefined) return rows;
+  const sign = order?.direction === 'asc' ? 1 : -1;
   return rows.toSorted((one, other) => {
     const [left, right] = [keyOf(one), keyOf(other)];
     return left === right ? 0 : left < right ? -sign : sign;
@@ -114,23 +112,31 @@ export interface CamundaOrder<By> {
 
 const MAX_ORDERS = 10;
 
-/** `sortBy` and `sortOrder`, or the list `sorting` of a body. @param known has the values of `sortBy` as its keys */
+/**
+ * Reads `sortBy` and `sortOrder`, or the list `sorting` of a body.
+ * @param known has the values of `sortBy` as its keys
+ * @param defaults lets a request give only one of the two
+ */
 export function readOrders<By extends string>(
   fields: CamundaFields,
   known: Readonly<Record<By, unknown>>,
+  defaults?: CamundaOrder<NoInfer<By>>,
 ): readonly CamundaOrder<By>[] {
   const listed: unknown = fields.raw('sorting') ?? [];
   if (!Array.isArray(listed) || listed.length > MAX_ORDERS)
     throw fields.refuse('sorting', `must be an array of at most ${MAX_ORDERS} orders`);
-  if (fields.has('sortOrder') && !fields.has('sortBy'))
+  if (fields.has('sortOrder') && !fields.has('sortBy') && defaults === undefined)
     throw fields.refuse('sortOrder', 'is given without sortBy');
   const sortings = listed.map(
     (item: unknown, index) =>
       new CamundaFields(item, [...SORT_PARAMETERS, 'parameters'], `sorting[${index}].`),
   );
   const isKnown = (text: string): text is By => Object.hasOwn(known, text);
-  return [...(fields.has('sortBy') ? [fields] : []), ...sortings].map((each) => {
-    const [by, direction] = [each.text('sortBy') ?? '', each.text('sortOrder')];
+  return [...(fields.has('sortBy') || fields.has('sortOrder') ? [fields] : []), ...sortings].map((each) => {
+    const [by, direction] = [
+      each.text('sortBy') ?? defaults?.by ?? '',
+      each.text('sortOrder') ?? defaults?.direction,
+    ];
     if (!isKnown(by)) throw each.refuse('sortBy', `must be one of ${Object.keys(known).join(', ')}`);
     if (direction !== 'asc' && direction !== 'desc') throw each.refuse('sortOrder', 'must be asc or desc');
     return { by, direction };

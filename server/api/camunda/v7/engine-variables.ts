@@ -11,6 +11,7 @@ import { ownProperty, type Context } from '../../../../definitions/data/values/v
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { bytesAnswer, jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import { countsFromZero, shiftLoopCounter } from '../../views/loop-variables.ts';
 import { formParts, notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
 import type { InstanceReading } from '../shared/instance-reading.ts';
 import {
@@ -23,11 +24,9 @@ import {
 } from './camunda-request.ts';
 import { requireLive } from './engine-instances.ts';
 import { route, command } from './protocol.ts';
-import { shiftLoopCounter, countsFromZero } from './task-model.ts';
 import { fileOf, isNote, noteOf, readVariables, writeVariables } from './variables.ts';
 
 const REASON = 'set by a client of Camunda 7';
-/** The same under all of these names. */
 const PLACES = [
   'process-instance/{id}/variables',
   'execution/{id}/localVariables',
@@ -151,8 +150,10 @@ function writing<Body>(changesOf: (body: Body, name: string) => Context) {
     services: Services,
     { caller, params: { id = '', name = '' }, body }: CamundaCall<Body>,
   ): Promise<void> => {
-    const { instanceId, callId } = (await requireLive(services, id, 'Execution')).ref;
-    const variables = changesOf(body, name);
+    const { ref, process } = await requireLive(services, id, 'Execution');
+    const { instanceId, callId } = ref;
+    const given = changesOf(body, name);
+    const variables = callId !== 0 && countsFromZero(process) ? shiftLoopCounter(given, 1) : given;
     if (Object.keys(variables).length === 0) return;
     const stimulus = { kind: 'setVariables', tokenId: null, callId, variables } as const;
     await services.instances.by(caller.principal).run(instanceId, stimulus, REASON);
@@ -180,10 +181,7 @@ async function requireVariable(
     ({ variables }) => variables !== null && Object.hasOwn(reading.withoutCopies(variables), name),
   );
   if (holder?.variables === undefined || holder.variables === null) throw variableNotFound(name);
-  const variables = countsFromZero(reading.process)
-    ? shiftLoopCounter(holder.variables, -1)
-    : holder.variables;
-  return { name, variables, reading };
+  return { name, variables: holder.variables, reading };
 }
 
 function variableNotFound(name: string): Error {

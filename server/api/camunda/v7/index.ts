@@ -13,10 +13,12 @@ import { variableRoutes } from './engine-variables.ts';
 import { activityTreeRoute } from './operations/activity-tree.ts';
 import { decisionRoutes } from './operations/decisions.ts';
 import { deploymentRoutes } from './operations/deployments.ts';
+import { executionRoutes } from './operations/executions.ts';
 import { historyRoutes } from './operations/history.ts';
 import { incidentRoutes } from './operations/incidents.ts';
 import { modificationRoute } from './operations/modification.ts';
 import { signalRoute } from './operations/signals.ts';
+import { taskHistoryRoutes } from './operations/task-history.ts';
 import { taskUpdateRoutes } from './operations/task-updates.ts';
 import { variableInstanceRoutes } from './operations/variable-instances.ts';
 import { route } from './protocol.ts';
@@ -48,5 +50,6 @@ export function camunda7Routes(services: Services): readonly Route[] {
     [about.rowsOfInstances, [...userTaskRoutes, ...taskUpdateRoutes]],
     [about.instance, [activityTreeRoute, modificationRoute]],
     [about.rowsOfInstances, [...historyRoutes, ...incidentRoutes, ...variableInstanceRoutes]],
+    [about.rowsOfInstances, [...taskHistoryRoutes, ...executionRoutes]],
   ]);
 }

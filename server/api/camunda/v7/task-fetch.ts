@@ -19,19 +19,14 @@ import { tasksFor, tokenRequired, type CallerTasks } from '../../caller-tasks.ts
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import type { Services } from '../../services.ts';
+import { shiftLoopCounter } from '../../views/loop-variables.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { clientIdOfTask } from '../shared/instance-ids.ts';
 import { requiredFields, type CamundaFields } from './camunda-request.ts';
 import { route } from './protocol.ts';
 import { FETCH_FIELDS, readTopicFetch, type TopicFetchRequest } from './task-fetch-request.ts';
 import { findBarren, isMatch } from './task-filters.ts';
-import {
-  hasLoopCounter,
-  localVariablesOf,
-  shiftLoopCounter,
-  taskModels,
-  type TaskModel,
-} from './task-model.ts';
+import { hasLoopCounter, localVariablesOf, taskModels, type TaskModel } from './task-model.ts';
 import { taskView } from './task-view.ts';
 import { writeVariables } from './variables.ts';
 

@@ -1,11 +1,12 @@
 /** What the model of an external task tells a Camunda 7 client, beyond the task's row. */
-import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
+import type { Context } from '../../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { isActivity, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { SCOPE_SUFFIX } from '../../../../definitions/vendors/zeebe/listener-scope.ts';
 import type { CompatTask } from '../../../../engine/store/queries/compat-tasks.ts';
 import type { Services } from '../../services.ts';
+import { countsFromZero } from '../../views/loop-variables.ts';
 import { noteOf } from './variables.ts';
 
 type TaskPlace = Pick<CompatTask, 'deploymentId' | 'processId' | 'channel'>;
@@ -61,17 +62,4 @@ export function hasLoopCounter({ process }: TaskModel, elementId: string, isCall
     if (isActivity(node) && node.loop !== null) return true;
   }
   return isCalled;
-}
-
-export function countsFromZero(process: ProcessDefinition | undefined): boolean {
-  return process?.isCamunda7 === true && hasBehaviour(process, 'camunda7-loop-counter');
-}
-
-/**
- * Camunda 7 counts the runs of a loop from 0, and the engine from 1 as BPMN does.
- * @param by -1 for variables that go to a client, 1 for those that come from one
- */
-export function shiftLoopCounter(variables: Context, by: 1 | -1): Context {
-  const counter = ownProperty(variables, 'loopCounter');
-  return typeof counter === 'number' ? { ...variables, loopCounter: counter + by } : variables;
 }

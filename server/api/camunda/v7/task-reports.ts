@@ -15,11 +15,12 @@ import { readTaskErrors } from '../../../../engine/store/queries/compat-tasks.ts
 import { authorizeRepair, requireTask, tasksFor, type CallerTasks } from '../../caller-tasks.ts';
 import { jsonResult } from '../../json-result.ts';
 import type { Services } from '../../services.ts';
+import { shiftLoopCounter } from '../../views/loop-variables.ts';
 import type { CamundaCall, CamundaRoute } from '../shared/camunda-route.ts';
 import { bodyFields, requiredFields, type CamundaFields } from './camunda-request.ts';
 import { command } from './protocol.ts';
 import { refuseIfTokenRequired } from './task-fetch.ts';
-import { hasLoopCounter, shiftLoopCounter, taskModels } from './task-model.ts';
+import { hasLoopCounter, taskModels } from './task-model.ts';
 import { readTask } from './task-queries.ts';
 import { optionalInteger, requiredInteger, requiredText, taskIdOf } from './task-request.ts';
 import { readVariables } from './variables.ts';

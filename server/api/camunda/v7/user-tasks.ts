@@ -1,52 +1,26 @@
 /** Camunda 7's `task` resource: user tasks. */
 import { isUuid } from '../../../../base/new-id.ts';
-import { parseZonedTime } from '../../../../definitions/model/time/calendar-text.ts';
+import type { Context } from '../../../../definitions/data/values/value.ts';
 import { isUserName } from '../../../../definitions/model/user-task.ts';
-import type {
-  UserTaskFilter,
-  UserTaskPageRequest,
-  UserTaskRow,
-} from '../../../../engine/store/queries/user-tasks.ts';
+import type { UserTaskRow } from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
+import { asStored } from '../../views/loop-variables.ts';
 import { notFound, type CamundaCall, type CamundaRoute } from '../shared/camunda-route.ts';
-import { clientIdOf, resolveInstance } from '../shared/instance-ids.ts';
-import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
-import { camundaDate, definitionIdOf, parseDefinitionId, tenantIdOf } from './engine-ids.ts';
+import { clientIdOf } from '../shared/instance-ids.ts';
+import { bodyFields, type CamundaFields, queryFields } from './camunda-request.ts';
+import { camundaDate, definitionIdOf, tenantIdOf } from './engine-ids.ts';
 import {
   MAX_RESULTS,
   PAGE_PARAMETERS,
   readPage,
   SORT_PARAMETERS,
-  TENANT_PARAMETERS,
-  tenantsOf,
-  inAll,
   type SearchCall,
 } from './engine-queries.ts';
+import { FILTERS, readFilter, readOrder } from './operations/user-task-search.ts';
 import { route, command } from './protocol.ts';
 import { isNote, readVariables, writeVariables } from './variables.ts';
-
-const FILTERS = [
-  ...[
-    'taskId',
-    'processInstanceId',
-    'processDefinitionId',
-    'processDefinitionKey',
-    'processDefinitionKeyIn',
-    'taskDefinitionKey',
-  ],
-  ...[
-    'assignee',
-    'assigned',
-    'unassigned',
-    'candidateUser',
-    'candidateGroup',
-    'candidateGroups',
-    'includeAssignedTasks',
-  ],
-  ...['dueBefore', 'dueAfter', 'active', ...TENANT_PARAMETERS],
-];
 
 const grant = 'user-tasks:read';
 
@@ -74,6 +48,12 @@ export const userTaskRoutes = [
     taskView(services, task, (await tasks.read(task)).description),
   ),
   get('/variables', ['deserializeValues'], variablesOf),
+  route(
+    'GET',
+    'task/{id}/variables/{name}',
+    { grant, checksScope: true, query: queryFields(['deserializeValue']) },
+    getVariable,
+  ),
   get('/form-variables', ['deserializeValues', 'variableNames'], variablesOf),
   get('/form', [], ({ formKey }) => ({ key: formKey, camundaFormRef: null, contextPath: null })),
   get('/deployed-form', [], async (task, tasks) => {
@@ -122,14 +102,36 @@ function post(
 
 async function variablesOf(task: UserTaskRow, tasks: UserTasks, query: CamundaFields): Promise<object> {
   const names = query.texts('variableNames');
-  const { shown } = await tasks.read(task);
-  return writeVariables(shown, names && new Set(names), query.flag('deserializeValues') === true);
+  const { shown, loopVariables } = await tasks.read(task);
+  return writeVariables(
+    { ...shown, ...loopVariables },
+    names && new Set(names),
+    query.flag('deserializeValues') === true,
+  );
 }
 
-function complete(tasks: UserTasks, id: string, body: CamundaFields): Promise<unknown> {
+async function getVariable(services: Services, call: CamundaCall<unknown, CamundaFields>): Promise<Answer> {
+  const { name = '' } = call.params;
+  const tasks = new UserTasks(services, call);
+  const { shown, loopVariables } = await tasks.read(await tasks.find(userTaskIdOf(call)));
+  const deserialises = call.query.flag('deserializeValue') === true;
+  const [variable] = Object.values(
+    writeVariables({ ...shown, ...loopVariables }, new Set([name]), deserialises),
+  );
+  if (variable === undefined) throw notFound(`task variable with name ${name.slice(0, 200)} does not exist`);
+  return jsonAnswer(200, variable);
+}
+
+/** The task is read only if the client has sent a variable of a loop. */
+export async function variablesToStore(tasks: UserTasks, id: string, given: Context): Promise<Context> {
+  if (!Object.keys(given).some((name) => name === 'loopCounter' || name.startsWith('nrOf'))) return given;
+  return asStored(given, (await tasks.read(await tasks.find(id))).loopVariables);
+}
+
+async function complete(tasks: UserTasks, id: string, body: CamundaFields): Promise<unknown> {
   if (body.flag('withVariablesInReturn') === true)
     throw body.refuse('withVariablesInReturn', 'is not supported; read the variables of the instance');
-  const variables = readVariables(body.raw('variables'), 'variables');
+  const variables = await variablesToStore(tasks, id, readVariables(body.raw('variables'), 'variables'));
   const notes = Object.fromEntries(Object.entries(variables).filter(([name]) => isNote(name)));
   const values = Object.fromEntries(Object.entries(variables).filter(([name]) => !isNote(name)));
   return tasks.complete(id, { variables: values, notes, isFormOptional: true });
@@ -148,88 +150,21 @@ function userOf(body: CamundaFields): string {
 }
 
 async function count(services: Services, call: SearchCall): Promise<Answer> {
-  const filter = await readFilter(services, call.body ?? call.query);
-  return jsonAnswer(200, { count: await new UserTasks(services, call).count(filter, null) });
+  const tasks = new UserTasks(services, call);
+  return jsonAnswer(200, {
+    count: await tasks.count(await readFilter(services, tasks, call.body ?? call.query), null),
+  });
 }
 
 async function list(services: Services, call: SearchCall): Promise<Answer> {
-  const [fields, sorting] =
-    call.body === undefined ? [call.query, call.query] : [call.body, sortingOf(call.body)];
+  const fields = call.body ?? call.query;
+  const tasks = new UserTasks(services, call);
   const { offset, limit } = readPage(call.query);
-  const page = { offset, limit: limit ?? MAX_RESULTS, cursor: null, ...readOrder(sorting) };
-  const { rows, nextCursor } = await new UserTasks(services, call).list(
-    await readFilter(services, fields),
-    page,
-  );
+  const page = { offset, limit: limit ?? MAX_RESULTS, cursor: null, ...readOrder(fields) };
+  const { rows, nextCursor } = await tasks.list(await readFilter(services, tasks, fields), page);
   if (limit === null && nextCursor !== null)
     throw call.query.refuse('maxResults', `is needed: more than ${MAX_RESULTS} tasks match`);
   return jsonAnswer(200, await Promise.all(rows.map((task) => taskView(services, task, null))));
-}
-
-function sortingOf(body: CamundaFields): CamundaFields {
-  const sorting = body.raw('sorting') ?? [];
-  if (!Array.isArray(sorting) || sorting.length > 1)
-    throw body.refuse('sorting', 'must be a list of at most one entry');
-  return new CamundaFields(sorting[0] ?? {}, SORT_PARAMETERS, 'sorting.');
-}
-
-function readOrder(fields: CamundaFields): Pick<UserTaskPageRequest, 'order' | 'isReversed'> {
-  const [by, direction] = [fields.text('sortBy') ?? 'created', fields.text('sortOrder') ?? 'asc'];
-  if (direction !== 'asc' && direction !== 'desc') throw fields.refuse('sortOrder', 'must be asc or desc');
-  if (by === 'priority') return { order: by, isReversed: direction === 'asc' };
-  if (!['created', 'id', 'dueDate'].includes(by))
-    throw fields.refuse('sortBy', 'must be one of created, id, dueDate, priority');
-  return { order: by === 'dueDate' ? 'due' : 'created', isReversed: direction === 'desc' };
-}
-
-/** As in Camunda, a query for candidates leaves out assigned tasks unless it asks for them. */
-async function readFilter({ database }: Services, fields: CamundaFields): Promise<UserTaskFilter> {
-  const [id, instanceId] = [fields.text('taskId'), fields.text('processInstanceId')];
-  const instance = instanceId === null ? {} : await resolveInstance(database, instanceId);
-  const definitionId = fields.text('processDefinitionId');
-  const definition = definitionId === null ? null : parseDefinitionId(definitionId);
-  const [isAssigned, isUnassigned] = [fields.flag('assigned') === true, fields.flag('unassigned') === true];
-  const isForCandidates = ['candidateUser', 'candidateGroup', 'candidateGroups'].some((name) =>
-    fields.has(name),
-  );
-  const isFree = isUnassigned || (isForCandidates && fields.flag('includeAssignedTasks') !== true);
-  fields.flag('active');
-  const isImpossible =
-    (id !== null && !isUuid(id)) ||
-    instance === null ||
-    (definitionId !== null && definition === null) ||
-    (isAssigned && isFree);
-  if (isImpossible) return { processIds: [] };
-  const group = fields.text('candidateGroup');
-  const groups = [...(group === null ? [] : [group]), ...(fields.texts('candidateGroups') ?? [])];
-  const processIds = inAll(
-    definition?.processId,
-    fields.text('processDefinitionKey'),
-    fields.texts('processDefinitionKeyIn'),
-  );
-  return {
-    ids: inAll(id),
-    ...instance,
-    deploymentId: definition?.deploymentId ?? null,
-    processIds,
-    elementId: fields.text('taskDefinitionKey'),
-    tenants: tenantsOf(fields),
-    assignee: fields.text('assignee'),
-    assigned: isAssigned || isFree ? isAssigned : null,
-    candidateUser: fields.text('candidateUser'),
-    candidateGroups: group === null && !fields.has('candidateGroups') ? null : groups,
-    dueBefore: dateOf(fields, 'dueBefore'),
-    dueAfter: dateOf(fields, 'dueAfter'),
-  };
-}
-
-function dateOf(fields: CamundaFields, name: string): Date | null {
-  const text = fields.text(name);
-  if (text === null) return null;
-  const at = parseZonedTime(text.replace(/([+-]\d\d)(\d\d)$/, '$1:$2'), false);
-  if (typeof at === 'string')
-    throw fields.refuse(name, 'must be a date such as 2026-03-01T10:00:00.000+0000');
-  return new Date(at.atMs);
 }
 
 async function taskView(

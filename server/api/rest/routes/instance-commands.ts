@@ -1,7 +1,7 @@
-/** Commands on a running instance: start ad hoc activities, complete their sub-process, and set variables. */
+/** Commands on a running instance: start ad hoc activities, complete their sub-process, set variables, and fire timers. */
 import { z } from 'zod';
 import * as about from '../concerns.ts';
-import { instanceParams, tokenParams } from '../path-parameters.ts';
+import { instanceParams, tokenParams, waitParams } from '../path-parameters.ts';
 import { dryRun, object, reason, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { answerCommand, COMMAND_CODES } from './instances.ts';
@@ -66,5 +66,21 @@ export const instanceCommandRoutes: readonly RestRoute[] = [
       const { tokenId, variables } = call.body;
       return answerCommand(instances, call, { kind: 'setVariables', tokenId, variables }, call.body);
     },
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/sutra/instances/{id}/timers/{waitId}/fire',
+    concerns: about.instance,
+    grant: 'instances:write',
+    operationId: 'fireTimer',
+    tag: 'instances',
+    summary: 'Fires a timer of the instance now, whenever it is due. A cycle keeps its later times.',
+    params: waitParams,
+    body: jsonBody('FireTimerRequest', object({ reason, dryRun }), OPTIONAL),
+    answers: { 200: jsonDoc('Fired.', 'CommandAnswer') },
+    codes: [...COMMAND_CODES, 'SUTRA.CORE.BLOCKED'],
+    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
+    handle: (call, { instances }) =>
+      answerCommand(instances, call, { kind: 'fireTimer', waitId: call.params.waitId }, call.body),
   }),
 ];

@@ -236,7 +236,7 @@ export const instances = inDatabase<FoundInstance>(
 export const incidents = inDatabase<FoundIncident>(incidentTable, 'message');
 
 /** Null: the caller sees none with that id. */
-export async function findOne<Row extends FoundInstance>(
+export async function findOne<Row>(
   listing: Listing<Row>,
   services: Services,
   scope: RowSearch['scope'],

@@ -2,11 +2,12 @@
  * Reads an instance's history as Camunda's historic activity instances.
  *
  * H1 An entry names an element but no token. Where several tokens are at one element, the earliest visit ends first. The
- *    runs of a loop are told apart by their counter.
+ *    runs of a loop are told apart by their counter, and the user tasks of Camunda 7 processes by the token in their notes.
  * H2 A gateway leaves an entry only if it has several outgoing flows, and only when it is left.
  */
 import { getOrAdd } from '../../../../../base/get-or-add.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../../../definitions/model/model.ts';
+import type { UserTaskNote } from '../../../../../engine/commit/write/user-task-notes.ts';
 import { instanceTable, type FoundInstance } from '../../../../../engine/store/queries/compat-search.ts';
 import { readHistory } from '../../../../../engine/store/queries/instances.ts';
 import { entriesOf, type TimelineEntry } from '../../../views/timeline.ts';
@@ -22,6 +23,8 @@ interface Visit extends ActivityFacts {
   visitMs: number | null;
   isCanceled: boolean;
   calledId: string | null;
+  /** What the history says of the visit's user task. */
+  task: Partial<UserTaskNote>;
 }
 
 export type FoundActivity = FoundInstance & Readonly<Visit>;
@@ -29,13 +32,18 @@ export type FoundActivity = FoundInstance & Readonly<Visit>;
 const TURNS_PER_READ = 1_000;
 const EVENTS: ReadonlySet<string> = new Set([
   ...['entered', 'completed', 'interrupted', 'moved', 'flowTaken', 'retried'],
-  ...['migrated', 'elementMigrated'],
+  ...['migrated', 'elementMigrated', 'userTaskAssigned'],
 ]);
 
 /** The entries of the root that a search has read last, by call. Its called instances follow each other. */
 const lastRead = new WeakMap<Reader, { rootId: string; byCall: ReadonlyMap<unknown, TimelineEntry[]> }>();
 
-export const activities = insideInstances<FoundActivity>(async (instance, reader) => {
+export const activities = insideInstances(activitiesOf);
+
+export async function activitiesOf(
+  instance: FoundInstance,
+  reader: Reader,
+): Promise<readonly FoundActivity[]> {
   const { rootId, callId, processId } = instance;
   const known = lastRead.get(reader);
   const byCall = known?.rootId === rootId ? known.byCall : await readEntries(reader, rootId);
@@ -51,7 +59,7 @@ export const activities = insideInstances<FoundActivity>(async (instance, reader
   for (const visit of visits.all) if (instance.endedAt !== null) end(visit, instance.endedAt, true);
   await nameCalled(reader, instance, visits.all);
   return visits.all.map((visit) => ({ ...instance, ...visit }));
-});
+}
 
 async function readEntries(reader: Reader, rootId: string): Promise<Map<unknown, TimelineEntry[]>> {
   const byCall = new Map<unknown, TimelineEntry[]>();
@@ -120,12 +128,13 @@ class Visits {
     else if (event === 'entered') {
       const again = open.length === 0 ? -1 : this.#retried.findIndex((each) => each.elementId === node.id);
       if (again >= 0) this.#retried.splice(again, 1);
-      else open.push(this.#begin(node, at, loopCounter !== undefined));
+      else open.push(this.#begin(node, at, loopCounter !== undefined, detail));
     } else if (event === 'flowTaken') {
       if (node.kind.endsWith('Gateway') && !this.#isSameFork(node, entry))
         end(this.#begin(node, at, false), at, false);
     } else if (event === 'elementMigrated') this.#migrate(node.id, String(detail['to']));
-    else this.#leave(node.id, loopCounter, at, event !== 'completed');
+    else if (event === 'userTaskAssigned') this.#assign(node.id, detail);
+    else this.#leave(node.id, detail, at, event !== 'completed');
     this.#previous = entry;
   }
 
@@ -137,7 +146,7 @@ class Visits {
     );
   }
 
-  #begin(node: FlowNode, enteredAt: Date, isRun: boolean): Visit {
+  #begin(node: FlowNode, enteredAt: Date, isRun: boolean, task: Visit['task'] = {}): Visit {
     const facts = activityFacts(node, !isRun && isActivity(node) && node.loop !== null);
     const occurrence = this.all.length + 1;
     const around = isRun ? this.#openAt(node.id).at(-1) : this.#latest.get(node.parentId);
@@ -145,6 +154,7 @@ class Visits {
       id: `${node.id}:${this.#instanceId}:h${occurrence}`,
       parentActivityInstanceId: around?.id ?? this.#instanceId,
       ...{ occurrence, enteredAt, leftAt: null, visitMs: null, isCanceled: false, calledId: null },
+      task,
       ...facts,
     };
     this.all.push(visit);
@@ -152,10 +162,20 @@ class Visits {
     return visit;
   }
 
-  #leave(elementId: string, loopCounter: unknown, at: Date, isCanceled: boolean): void {
+  /** An assignment names no token, so it counts only while one task is open at the element. */
+  #assign(elementId: string, { assignee = null }: Visit['task']): void {
+    const [visit, other] = this.#openAt(elementId);
+    if (visit?.activityType === 'userTask' && other === undefined) visit.task = { ...visit.task, assignee };
+  }
+
+  #leave(elementId: string, detail: TimelineEntry['detail'], at: Date, isCanceled: boolean): void {
+    const { loopCounter, tokenId } = detail;
     const open = this.#openAt(elementId, loopCounter);
-    const visit = open.shift();
-    if (visit !== undefined) end(visit, at, isCanceled);
+    const own = tokenId === undefined ? 0 : open.findIndex(({ task }) => task.tokenId === tokenId);
+    for (const visit of open.splice(Math.max(own, 0), 1)) {
+      visit.task = { ...visit.task, ...detail };
+      end(visit, at, isCanceled);
+    }
     if (loopCounter !== undefined || open.length > 0) return;
     // Runs that their loop has cut short have no entry.
     for (const run of [...(this.#open.get(elementId)?.values() ?? [])].flat()) end(run, at, true);

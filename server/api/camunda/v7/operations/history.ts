@@ -3,7 +3,6 @@ import type { FoundInstance } from '../../../../../engine/store/queries/compat-s
 import { exists, instances, isIn } from '../../shared/lists/listing.ts';
 import { versionNumberOf } from '../../shared/live-definitions.ts';
 import { camundaDate } from '../engine-ids.ts';
-import { readConditions } from '../variable-conditions.ts';
 import { activities, type FoundActivity } from './activity-history.ts';
 import {
   byDefinition,
@@ -16,6 +15,7 @@ import {
   queryRoutes,
   TENANT_FILTERS,
   time,
+  byVariables,
 } from './search.ts';
 
 const STATES = {
@@ -61,10 +61,7 @@ const instanceRoutes = queryRoutes<FoundInstance>({
         { holdsIn: ({ active }) => active().elements.some(({ elementId }) => ids.includes(elementId)) },
       ];
     },
-    variables: (fields, name) =>
-      readConditions(fields, name).map((holds) => ({
-        holdsIn: ({ variables, withoutCopies }) => holds(withoutCopies(variables ?? {})),
-      })),
+    variables: byVariables,
     ...TENANT_FILTERS,
   },
   orders: {
@@ -147,7 +144,9 @@ const activityRoutes = queryRoutes<FoundActivity>({
     durationInMillis: row.visitMs,
     canceled: row.isCanceled,
     completeScope: row.leftAt !== null && row.activityType.endsWith('EndEvent'),
-    ...nulls('taskId assignee calledCaseInstanceId removalTime'),
+    taskId: row.task.userTaskId ?? null,
+    assignee: row.task.assignee ?? null,
+    ...nulls('calledCaseInstanceId removalTime'),
   }),
 });
 

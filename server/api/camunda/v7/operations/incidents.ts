@@ -16,8 +16,9 @@ import {
   type Criterion,
 } from '../../shared/lists/listing.ts';
 import { repair } from '../../shared/repair.ts';
-import { requiredFields } from '../camunda-request.ts';
+import { requiredFields, CamundaFields } from '../camunda-request.ts';
 import { camundaDate } from '../engine-ids.ts';
+import { MAX_RESULTS } from '../engine-queries.ts';
 import { command } from '../protocol.ts';
 import {
   byDefinition,
@@ -100,9 +101,29 @@ interface FoundJob extends FoundInstance {
   /** Null: it has failed. */
   readonly dueAt: Date | null;
   readonly incident: FoundIncident | null;
+  /** The wait of a timer. A failed job has none. */
+  readonly waitId?: number;
 }
 
 const hasFailed: readonly Criterion<FoundJob>[] = [isIn('hasIncident', true), exists('dueAt', false)];
+
+/** A URL has `gt_<date>,lt_<date>`, and a body a list of objects with `operator` and `value`. */
+function dueDates(fields: CamundaFields, name: string): readonly Criterion<FoundJob>[] {
+  const given = fields.raw(name);
+  const bounds: unknown =
+    typeof given === 'string'
+      ? given.split(',').map((text) => ({ operator: text.split('_')[0], value: text.slice(3) }))
+      : given;
+  if (!Array.isArray(bounds) || bounds.length > 2)
+    throw fields.refuse(name, 'must be a list of one or two bounds');
+  return bounds.flatMap((item: unknown) => {
+    const bound = new CamundaFields(item, ['operator', 'value'], `${name}.`);
+    const operator = bound.text('operator');
+    if (operator !== 'gt' && operator !== 'lt') throw bound.refuse('operator', 'must be gt or lt');
+    if (!bound.has('value')) throw bound.refuse('value', 'is required');
+    return time('dueAt', operator === 'gt' ? '>' : '<')(bound, 'value');
+  });
+}
 
 const jobs: Query<FoundJob> = {
   path: 'job',
@@ -119,10 +140,10 @@ const jobs: Query<FoundJob> = {
         dueAt: null,
         incident,
       })),
-      ...timers.map(({ waitId, ...timer }) => ({
+      ...timers.map((timer) => ({
         ...instance,
         ...timer,
-        id: `${instance.id}:${waitId}`,
+        id: `${instance.id}:${timer.waitId}`,
         incident: null,
       })),
     ];
@@ -132,6 +153,11 @@ const jobs: Query<FoundJob> = {
   filters: {
     jobId: (fields, name) => insideById(fields.text(name) ?? ''),
     processInstanceId: is('instanceId'),
+    jobIds: (fields, name) => {
+      const ids = fields.texts(name) ?? [];
+      if (ids.length > MAX_RESULTS) throw fields.refuse(name, `has more than ${MAX_RESULTS} ids`);
+      return insideById(...ids);
+    },
     processInstanceIds: is('instanceId'),
     executionId: is('instanceId'),
     processDefinitionId: byDefinition,
@@ -143,6 +169,8 @@ const jobs: Query<FoundJob> = {
     messages: flag(...hasFailed),
     timers: flag(exists('dueAt', true)),
     withRetriesLeft: flag(exists('dueAt', true)),
+    executable: flag({ holds: ({ dueAt }) => dueAt !== null && dueAt.getTime() <= Date.now() }),
+    dueDates,
     active: flag(),
     suspended: flag(isIn('instanceId')),
     ...TENANT_FILTERS,
@@ -183,4 +211,23 @@ const retriesRoute = command(
   },
 );
 
-export const incidentRoutes = [...queryRoutes(open), ...queryRoutes(jobs), retriesRoute];
+const executeRoute = command(
+  'POST',
+  'job/{id}/execute',
+  { grant: 'instances:write', checksScope: true, isRepair: () => true },
+  async (services, { caller, params, scope }) => {
+    const { rootId, waitId } = await requireRow(jobs, services, { params, scope });
+    if (waitId !== undefined) {
+      await services.instances
+        .by(caller.principal)
+        .run(rootId, { kind: 'fireTimer', waitId }, 'executed by a client of Camunda 7');
+      return;
+    }
+    // Executing a failed job is a repair, which needs the same grant as giving it retries.
+    caller.authorize('operate');
+    const { incident } = await requireRow(jobs, services, { params, scope: caller.scope('operate') });
+    if (incident !== null) await repair(services, { caller }, incident);
+  },
+);
+
+export const incidentRoutes = [...queryRoutes(open), ...queryRoutes(jobs), retriesRoute, executeRoute];

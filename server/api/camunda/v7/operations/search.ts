@@ -24,6 +24,7 @@ import {
   type SearchCall,
 } from '../engine-queries.ts';
 import { route } from '../protocol.ts';
+import { readConditions } from '../variable-conditions.ts';
 
 /** Called only for a field that the request has set. */
 export type Filter<Row> = (fields: CamundaFields, name: string) => readonly Criterion<Row>[];
@@ -38,8 +39,8 @@ export interface Query<Row> {
   readonly filters: Readonly<Record<string, Filter<Row>>>;
   /** By the value of `sortBy`. */
   readonly orders: Readonly<Record<string, FieldOf<Row>>>;
-  /** Finds the row of `GET path/{id}`. */
-  readonly byId: (id: string) => readonly Criterion<Row>[];
+  /** Finds the row of `GET path/{id}`, if Camunda has that route. */
+  readonly byId?: (id: string) => readonly Criterion<Row>[];
   /** Camunda has no POST for it. */
   readonly isGetOnly?: true;
   /** Flags of the query string that `view` reads. */
@@ -88,8 +89,28 @@ export const TENANT_FILTERS = {
 } satisfies Record<string, FieldFilter<'tenant'>>;
 
 /** For a row inside an instance, whose id has that of the instance in it. */
-export function insideById(id: string): readonly Condition<'instanceId' | 'id'>[] {
-  return [isIn('instanceId', /[0-9a-f]{8}-[-0-9a-f]{27}(?=:[^:]*$)/.exec(id)?.[0] ?? ''), isIn('id', id)];
+export function insideById(...ids: readonly string[]): readonly Condition<'instanceId' | 'id'>[] {
+  const instanceIds = ids.map((id) => /[0-9a-f]{8}-[-0-9a-f]{27}(?=:[^:]*$)/.exec(id)?.[0] ?? '');
+  return [isIn('instanceId', ...instanceIds), isIn('id', ...ids)];
+}
+
+/** Conditions on the variables of the row's process. */
+export const byVariables: Filter<FoundInstance> = (fields, name) =>
+  readConditions(fields, name).map((holds) => ({
+    holdsIn: ({ variables, withoutCopies }) => holds(withoutCopies(variables ?? {})),
+  }));
+
+/** Camunda compares the names of tasks without regard to case. A filter whose name ends in `Like` takes a pattern. */
+export function taskNameTest(
+  fields: CamundaFields,
+  name: string,
+): (task: { readonly name: string | null }) => boolean {
+  const isPattern = name.endsWith('Like');
+  const wanted = (fields.text(name, isPattern ? MAX_PATTERN_CHARACTERS : undefined) ?? '').toUpperCase();
+  return (task) => {
+    const text = task.name?.toUpperCase();
+    return text !== undefined && (isPattern ? isLike(text, wanted) : text === wanted);
+  };
 }
 
 /** The fields that name a row's instance. */
@@ -108,7 +129,7 @@ export function nulls(names: string): Readonly<Record<string, null>> {
   return Object.fromEntries(names.split(' ').map((name) => [name, null]));
 }
 
-export function queryRoutes<Row extends FoundInstance>(query: Query<Row>): readonly CamundaRoute[] {
+export function queryRoutes<Row extends { readonly id: string }>(query: Query<Row>): readonly CamundaRoute[] {
   const { path, listing, always = [], filters, options = [], view } = query;
   const searchOf = ({ query: parameters, body: fields = parameters, scope }: SearchCall): Search<Row> => {
     const given = Object.entries(filters).filter(([name]) => fields.has(name));
@@ -144,23 +165,24 @@ export function queryRoutes<Row extends FoundInstance>(query: Query<Row>): reado
     checksScope: true,
     query: queryFields(options.map((name) => name.replace(/s$/, ''))),
   } as const;
+  const getOne = route('GET', `${path}/{id}`, one, async (services, call) =>
+    jsonAnswer(200, await view(await requireRow(query, services, call), services, call.query)),
+  );
   return [
     route('GET', path, { grant, query: queryFields([...names, ...paging]) }, list),
     route('GET', `${path}/count`, { grant, showsNoPayloads: true, query: queryFields(names) }, count),
     ...(query.isGetOnly === true ? [] : posts),
-    route('GET', `${path}/{id}`, one, async (services, call) =>
-      jsonAnswer(200, await view(await requireRow(query, services, call), services, call.query)),
-    ),
+    ...(query.byId === undefined ? [] : [getOne]),
   ];
 }
 
 /** The row that the path names. @throws EngineError SUTRA.COMPAT.NOT_FOUND */
-export async function requireRow<Row extends FoundInstance>(
+export async function requireRow<Row extends { readonly id: string }>(
   { path, listing, always = [], byId }: Query<Row>,
   services: Services,
   { scope, params: { id = '' } }: Pick<SearchCall, 'scope' | 'params'>,
 ): Promise<Row> {
-  const row = await findOne(listing, services, scope, ...always, ...byId(id));
+  const row = await findOne(listing, services, scope, ...always, ...(byId?.(id) ?? [isIn('id')]));
   if (row === null) throw notFound(`${path} with id ${id.slice(0, 200)} does not exist`);
   return row;
 }

@@ -11,7 +11,7 @@ import { anyJson, bodyFields, requiredFields, type CamundaFields } from '../camu
 import { dateOf } from '../engine-queries.ts';
 import { deleted, modified, put } from '../engine-variables.ts';
 import { command } from '../protocol.ts';
-import { userTaskIdOf } from '../user-tasks.ts';
+import { userTaskIdOf, variablesToStore } from '../user-tasks.ts';
 
 /** Clients send back the whole task that they have read. Camunda passes over these too. */
 const READ_ONLY = [
@@ -121,8 +121,13 @@ function changeLink(
 }
 
 function writing<Body>(changesOf: (body: Body, name: string) => Context): Change<Body> {
-  return async (_tasks, { instanceId, tokenId }, { caller, body, params: { name = '' } }, { instances }) => {
-    const variables = changesOf(body, name);
+  return async (
+    tasks,
+    { id, instanceId, tokenId },
+    { caller, body, params: { name = '' } },
+    { instances },
+  ) => {
+    const variables = await variablesToStore(tasks, id, changesOf(body, name));
     if (Object.keys(variables).length === 0) return;
     await instances
       .by(caller.principal)

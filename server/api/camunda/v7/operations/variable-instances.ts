@@ -5,7 +5,6 @@ import type { Services } from '../../../services.ts';
 import { exists } from '../../shared/lists/listing.ts';
 import { variables, type FoundVariable } from '../../shared/lists/variables.ts';
 import type { CamundaFields } from '../camunda-request.ts';
-import { countsFromZero, shiftLoopCounter } from '../task-model.ts';
 import { equalToAll, readConditions, type VariableCondition } from '../variable-conditions.ts';
 import { noteOf, writeVariables } from '../variables.ts';
 import {
@@ -72,8 +71,7 @@ export const variableInstanceRoutes = [
 async function variableView(row: FoundVariable, services: Services, query: CamundaFields): Promise<object> {
   const { id, name, value, note = null, activityInstanceId } = row;
   const process = (await services.deployments.model(row.deploymentId))?.processes.get(row.processId);
-  const own = { [name]: value, [noteOf(name)]: note };
-  const shown = row.scopeId !== row.instanceId && countsFromZero(process) ? shiftLoopCounter(own, -1) : own;
+  const shown = { [name]: value, [noteOf(name)]: note };
   const isAsked = (query.flag('deserializeValues') ?? query.flag('deserializeValue')) === true;
   return {
     id,

@@ -1,0 +1,57 @@
+/** `sutra instance fire-timer` fires a timer before it is due. */
+import type { Command } from 'commander';
+import { EngineError } from '../../base/engine-error.ts';
+import type { EngineClient } from '../client/engine-client.ts';
+import { numberOf, rowOf, rowsOf, shown, type Row } from '../client/row.ts';
+import { operateCommand, runAndShow, uuid, type OperateOptions } from './command.ts';
+
+interface FireOptions extends OperateOptions {
+  readonly reason?: string;
+}
+
+/** A refusal names this many timers at most. */
+const MAX_NAMED = 20;
+
+export function fireTimerCommand(): Command {
+  return operateCommand('instance fire-timer')
+    .description('Fire a timer of an instance now, whenever it is due.')
+    .argument('<id>', 'the instance', uuid)
+    .argument('[timer]', "its element, or the number of its wait; default: the instance's only timer")
+    .option('--reason <text>', 'why, for the history')
+    .action((id: string, wanted: string | undefined, options: FireOptions) => {
+      const path = `/sutra/instances/${id}`;
+      const fire = async (client: EngineClient): Promise<Row> => {
+        const waitId = chooseTimer(await readTimers(client, path), wanted);
+        return client.post(`${path}/timers/${waitId}/fire`, { reason: options.reason });
+      };
+      return runAndShow(options, fire, (answer) => `${id}  timer fired; now ${shown(answer, 'status')}`);
+    });
+}
+
+/** One answer has only some runs of a wide parallel loop, so the others are read too. */
+async function readTimers(client: EngineClient, path: string): Promise<readonly Row[]> {
+  const timers = new Map<unknown, Row>();
+  for (let after: number | null = 0; after !== null;) {
+    const instance: Row = await client.get(path, { partsAfter: String(after) });
+    for (const wait of rowsOf(instance, 'waits')) if (wait['kind'] === 'timer') timers.set(wait['id'], wait);
+    after = numberOf(rowOf(instance, 'parts') ?? {}, 'next');
+  }
+  return [...timers.values()];
+}
+
+/** Returns the id of the wait. @throws EngineError SUTRA.CLI.TIMER_UNCLEAR unless exactly one timer fits */
+function chooseTimer(timers: readonly Row[], wanted: string | undefined): string {
+  const [first, ...others] = timers.filter(
+    (timer) => wanted === undefined || wanted === shown(timer, 'id') || wanted === timer['elementId'],
+  );
+  if (first !== undefined && others.length === 0) return shown(first, 'id');
+  const named = timers
+    .slice(0, MAX_NAMED)
+    .map((timer) => `${shown(timer, 'id')} at ${shown(timer, 'elementId')}, due ${shown(timer, 'dueAt')}`);
+  throw new EngineError(
+    'SUTRA.CLI.TIMER_UNCLEAR',
+    timers.length === 0
+      ? 'the instance waits for no timer'
+      : `name one of the instance's timers: ${named.join('; ')}`,
+  );
+}
