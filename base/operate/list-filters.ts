@@ -3,8 +3,8 @@
  * in the console and a condition of its statement. This file imports nothing, because the console bundles it.
  */
 
-/** A `path` leads into an instance's variables. A list of words is a choice among them. */
-export type FilterType = 'text' | 'uuid' | 'instant' | 'flag' | 'path' | readonly string[];
+/** A `path` leads into an instance's variables, and `uuids` have commas between them. A list of words is a choice among them. */
+export type FilterType = 'text' | 'uuid' | 'uuids' | 'instant' | 'flag' | 'path' | readonly string[];
 
 export interface ListFilter<Type extends FilterType = FilterType> {
   readonly type: Type;
@@ -26,7 +26,9 @@ type ValueOf<Type> = Type extends readonly (infer Word)[]
     ? Date
     : Type extends 'flag'
       ? boolean
-      : string;
+      : Type extends 'uuids'
+        ? readonly string[]
+        : string;
 
 /** The value of each filter, once it has been parsed. */
 export type FilterValues<Filters extends ListFilters> = {
@@ -50,6 +52,13 @@ const deploymentId = filter('text', 'Deployment', '--deployment <id>', 'Only of 
 const processId = filter('text', 'Process', '--process <id>', 'Only of this process.');
 const elementId = filter('text', 'Element', '--element <id>', 'Only at this element.');
 const instanceId = filter('uuid', 'Instance', '--instance <id>', 'Only of this instance.');
+
+const idSuffix = filter(
+  'text',
+  'Short id',
+  '--short-id <text>',
+  'Only those whose id ends in this text, such as the short id in the console. No index helps it.',
+);
 
 const created = {
   createdAfter: filter(
@@ -109,6 +118,8 @@ export const instances = {
   ),
   failureCode: filter('text', 'Failed with', '--code <code>', 'Only failed with this code.'),
   failureElement: filter('text', 'Failed at', '--element <id>', 'Only failed at this element.'),
+  ids: filter('uuids', 'Ids', '--ids <id,id>', 'Only among these, with commas between the ids.'),
+  idSuffix,
   ...byValue,
 };
 
@@ -124,16 +135,17 @@ export const operations = {
 export const tasks = {
   channel,
   state: filter(
-    ['open', 'failed', 'blocked'],
+    ['open', 'failed', 'blocked', 'terminal', 'locked', 'held', 'waiting'],
     'State',
     '--state <state>',
-    'Only in this state; `failed` is terminal.',
+    'Only in this state; `failed` is `terminal`, and `open` includes `locked`, `held` and `waiting`.',
   ),
   instanceId,
   deploymentId,
   processId,
   elementId,
   locked: { ...filter('flag', 'Locked', '--locked', 'Only with an unexpired lock.'), opposite: '--unlocked' },
+  idSuffix,
 };
 
 export const userTasks = {
@@ -219,6 +231,7 @@ export const runs = {
   name,
   tenant,
   module,
+  idSuffix,
 };
 
 export const schedules = { name, channel, tenant, module };
@@ -245,7 +258,12 @@ export const workers = {
     ...filter('flag', 'Present', '--present', 'Only those that have called within a minute or hold a lock.'),
     opposite: '--absent',
   },
-  status: filter(['active', 'revoked'], 'State', '--status <status>', 'Only in this status.'),
+  status: filter(
+    ['active', 'revoked', 'silent', 'registered', 'polling', 'streaming'],
+    'State',
+    '--status <status>',
+    'Only in this status; an `active` worker is `silent`, or present as one of the three kinds.',
+  ),
   release: filter(
     'text',
     'Release',

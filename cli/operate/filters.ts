@@ -54,7 +54,7 @@ const byAlias: Filter = {
 
 export const instanceFilters = [...filtersOf(lists.instances), byAlias];
 
-export const failedInstanceFilters = filtersOf(lists.instances, 'status');
+export const failedInstanceFilters = filtersOf(lists.instances, 'status', 'ids');
 
 /** The statuses of instances that have not ended. */
 export const OPEN_STATUSES = ['running', 'failed'] as const;

@@ -1,7 +1,7 @@
 /** Searching for instances. */
 import { useEffect } from 'preact/hooks';
 import * as lists from '../../base/operate/list-filters.ts';
-import { get, path, type Query } from '../api/client.ts';
+import { get, path, type Query, withQuery } from '../api/client.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
 import type { Instance, ProcessList } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
@@ -91,11 +91,26 @@ function filterOf({ from, to }: ReturnType<typeof query>): Query {
   return { ...filterInAddress(lists.instances), createdAfter: instantOf(from), createdBefore: instantOf(to) };
 }
 
-/** A UUID that is no instance's id may still be a key or a value. */
+/** A text that is no id may still be a key or a value, so the search by value goes on meanwhile. */
 async function openIfId({ value: text = '', variable }: ReturnType<typeof query>): Promise<void> {
-  if (variable !== undefined || !UUID.test(text)) return;
-  const instance = await get(path`/sutra/instances/${text}`).catch(() => null);
-  if (instance !== null && query()['value'] === text) navigate(path`/console/instances/${text}`, true);
+  const address = variable === undefined ? await addressOf(text).catch(() => null) : null;
+  if (address !== null && query()['value'] === text) navigate(address, true);
+}
+
+/** The page of the instance with this id, or of the instances or runs with this short id. */
+async function addressOf(text: string): Promise<string | null> {
+  if (UUID.test(text))
+    return get(path`/sutra/instances/${text}`).then(() => path`/console/instances/${text}`);
+  if (!/^[\da-f]{8}$/i.test(text)) return null;
+  for (const list of ['instances', 'runs'] as const) {
+    const page = await get<Record<typeof list, { id: string }[]>>(
+      withQuery(`/sutra/${list}`, { idSuffix: text }),
+    );
+    const [first, second] = page[list];
+    if (second !== undefined) return withQuery(`/console/${list}`, { idSuffix: text });
+    if (first !== undefined) return `/console/${list}/${first.id}`;
+  }
+  return null;
 }
 
 export function durationOf({ createdAt, endedAt }: Instance): string {

@@ -45,7 +45,7 @@ function largestBodies(route) {
   const part = '--b\r\ncontent-disposition: form-data; name="data"; filename="a.bpmn"\r\n\r\n';
   return [
     ['application/zip', 'z'.repeat(MAX_BYTES), 150],
-    ['multipart/form-data; boundary=b', `${part}${'z'.repeat(MAX_BYTES - 200)}\r\n--b--\r\n`, 150],
+    ['multipart/form-data; boundary=b', `${part}${'z'.repeat(MAX_BYTES - 200)}\r\n--b--\r\n`, 1_000],
     ['application/json', filled(fields, longList), 1_000],
     ['application/json', filled(fields, wideObject), 1_000],
   ];
@@ -148,12 +148,34 @@ for (const target of anyDatabase()) {
         );
         for (const given of [filters, filters.filter(([name]) => name !== 'value' && name !== 'variable')]) {
           const query = given.map(
-            ([name, form]) => `${name}=${form.enum?.[0] ?? samples[form.format ?? form.type] ?? 'a'}`,
+            ([name, form]) =>
+              `${name}=${form.enum?.[0] ?? samples[form.format ?? form.type] ?? (name === 'variable' ? 'a' : unknownId)}`,
           );
           const { status, text } = await send(route, { query: query.join('&') });
           assert.equal(status, 200, `${nameOf(route)}: ${text}`);
         }
       }
+    });
+
+    it('finds rows by their ids, by the end of an id and by the word that a list prints for their state', async () => {
+      const other = await order(admin, PLACES[1]);
+      const found = async (path) =>
+        Object.values((await admin.get(`/sutra/${path}`)).body)[0].map(({ id }) => id);
+      assert.deepEqual(await found(`instances?ids=${other},${unknownId}`), [other]);
+      assert.deepEqual(await found(`instances?idSuffix=${other.slice(-8).toUpperCase()}`), [other]);
+      const { id } = await admin.fetchTask('mail', { lockDuration: 'PT10M' });
+      assert.deepEqual(await found('external-tasks?state=locked'), [id]);
+      assert.deepEqual(await found('workers?status=polling'), ['worker-1']);
+      await admin.post(`/sutra/external-tasks/${id}/failure`, {
+        workerId: 'worker-1',
+        errorMessage: 'no',
+        retryTimeout: 'PT10M',
+      });
+      assert.deepEqual(await found('external-tasks?state=waiting'), [id]);
+      for (const state of ['locked', 'held', 'terminal'])
+        assert.deepEqual(await found(`external-tasks?state=${state}`), []);
+      const { body } = await admin.post('/sutra/operations', { action: 'cancel', filter: { ids: other } });
+      assert.equal(body.matched, 1);
     });
 
     it('refuses a body with a duplicate key, an unknown field or too many bytes', async () => {

@@ -114,7 +114,7 @@ describe("the concerns of a route's row", () => {
 
   it('say where the owner is named, if the route changes something', () => {
     const silent = routes.filter(
-      ({ method, concerns: { ids, places } }) => method !== 'GET' && !ids && !places,
+      ({ method, concerns: { ids, places, tenants } }) => method !== 'GET' && !ids && !places && !tenants,
     );
     assert.deepEqual(silent.map(nameOf), []);
   });

@@ -57,6 +57,26 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await page.getByRole('heading', { name: '4711' }).waitFor();
     });
 
+    it('finds an instance by a further filter and by its short id, and fires its timer', async (test) => {
+      await admin.deploy({
+        'package.yaml': 'labels: { tenant: test, module: naps, version: 1.0.0 }',
+        'flows/nap.yaml': 'steps: [{ wait: { timer: P1D } }]',
+      });
+      const { instanceId } = (await admin.post('/sutra/processes/nap/start', {})).body;
+      const { page, see, button } = await tabOf(test, 'instances');
+      await page.getByRole('link', { name: '4711', exact: true }).waitFor();
+      await button('More filters').click();
+      await page.getByLabel('Module').fill('naps');
+      await button('Apply').click();
+      await page.getByRole('link', { name: '4711', exact: true }).waitFor({ state: 'detached' });
+      await page.getByLabel('Value, key or id').fill(instanceId.slice(-8));
+      await button('Apply').click();
+      await button('Fire now').click();
+      await page.getByRole('dialog').getByRole('button', { name: 'Fire now' }).click();
+      await see('The timer has fired.');
+      assert.equal((await admin.instance(instanceId)).status, 'completed');
+    });
+
     it('lets a clerk search the tasks further, page by page', async (test) => {
       await Promise.all(
         Array.from({ length: 53 }, (_, index) => start(admin, { city: index === 0 ? 'Rome' : 'Oslo' })),

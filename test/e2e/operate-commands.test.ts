@@ -384,4 +384,16 @@ describe("the operators' commands", () => {
       stderr: `sutra: no engine answers at ${url}: ECONNREFUSED [SUTRA.CLI.ENGINE_UNREACHABLE]\n`,
     });
   });
+
+  it('fire a timer that is named, or the only one', async () => {
+    await engine.deploy({
+      'package.yaml': 'labels: { tenant: test, module: naps, version: 1.0.0 }',
+      'flows/nap.yaml': 'steps: [{ wait: { timer: P1D } }]',
+    });
+    const { instanceId } = (await engine.post('/sutra/processes/nap/start', {})).body;
+    const refused = await run(['instance', 'fire-timer', instanceId, 'other']);
+    assert.equal(refused.code, 2);
+    assert.match(refused.stderr, /name one of the instance's timers: \d+ at /);
+    assert.deepEqual(await json(['instance', 'fire-timer', instanceId]), { instanceId, status: 'completed' });
+  });
 });

@@ -49,3 +49,5 @@ export function stateIs(column: string, indexedState: string): (state: string) =
 }
 
 export const CREATED = { createdAfter: bound('created_at > ?'), createdBefore: bound('created_at < ?') };
+
+export const idSuffix = bound('starts_with(reverse(id::text), reverse(lower(?::text)))');

@@ -12,8 +12,8 @@ import {
   stateIs,
   whereFiltered,
   type Conditions,
-  type Filter,
   type FilterOf,
+  idSuffix,
 } from './filters.ts';
 import { readPageById, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -21,7 +21,7 @@ import { rowsInScope, type Scoped } from './scope.ts';
 export const INSTANCE_STATUSES = lists.instances.status.type;
 export type InstanceRowStatus = (typeof INSTANCE_STATUSES)[number];
 
-export type InstanceFilter = Scoped & FilterOf<typeof lists.instances> & Filter<{ ids: readonly string[] }>;
+export type InstanceFilter = Scoped & FilterOf<typeof lists.instances>;
 
 export interface InstanceSummary {
   readonly id: string;
@@ -95,6 +95,7 @@ const CONDITIONS: Conditions<InstanceFilter> = {
   status: stateIs('instance.status', 'failed'),
   failureCode: bound(`instance.status = 'failed' AND failure_code = ?`),
   failureElement: bound(`instance.status = 'failed' AND failure_element = ?`),
+  idSuffix,
   ids: bound('instance.id = ANY(?::uuid[])'),
   elementId: bound(
     `instance.ended_at IS NULL AND ?::text = ANY(string_to_array(instance.active_elements, ' '))`,

@@ -6,7 +6,7 @@ import { returningFirst, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { StepDependency, StepOutcome } from '../runs/steps.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
-import { whereFiltered, type FilterOf } from './filters.ts';
+import { whereFiltered, type FilterOf, idSuffix } from './filters.ts';
 import {
   decodeCursor,
   DIGITS_PART,
@@ -59,6 +59,7 @@ export type RunFilter = Scoped & FilterOf<typeof lists.runs>;
 export function listRuns(database: Database, filter: RunFilter, page: PageRequest): Promise<Page<RunRow>> {
   const builder = rowsInScope(database, 'run', filter.scope).select(database.knex.raw(RUN_COLUMNS));
   whereFiltered(builder, filter, lists.runs, {
+    idSuffix,
     status: (status) =>
       status === 'SUCCEEDED'
         ? ['ended_at IS NOT NULL']

@@ -7,11 +7,11 @@ import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies, type StoredTask } from '../tasks/bodies.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
-import { either, stateIs, whereFiltered, type FilterOf } from './filters.ts';
+import { either, whereFiltered, type FilterOf, idSuffix } from './filters.ts';
 import { readPageById, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-export const TASK_STATES = lists.tasks.state.type;
+export const TASK_STATES = ['open', 'failed', 'blocked'] as const;
 
 export type TaskFilter = Scoped & FilterOf<typeof lists.tasks>;
 
@@ -69,6 +69,17 @@ export const IS_LOCKED = either(
   '(lock_owner IS NULL OR visible_at <= now())',
 );
 
+/** The states of a row, and the words that lists print for them. They are text, so that the plan can use a partial index. */
+const IN_STATE = {
+  open: `state = 'open'`,
+  failed: `state = 'failed'`,
+  blocked: `state = 'blocked'`,
+  terminal: `state = 'failed'`,
+  locked: `state = 'open' AND lock_owner IS NOT NULL AND visible_at > now()`,
+  held: `state = 'open' AND held AND (lock_owner IS NULL OR visible_at <= now())`,
+  waiting: `state = 'open' AND NOT held AND lock_owner IS NULL AND visible_at > now()`,
+};
+
 /**
  * LIST_EXTERNAL_TASKS, oldest first. Uses the primary key, `external_task_instance` or
  * `external_task_failed`.
@@ -80,7 +91,11 @@ export function listExternalTasks(
 ): Promise<Page<TaskSummary>> {
   const { knex } = database;
   const builder = rowsInScope(database, 'external_task', filter.scope).select(knex.raw(SUMMARY_COLUMNS));
-  whereFiltered(builder, filter, lists.tasks, { state: stateIs('state', 'failed'), locked: IS_LOCKED });
+  whereFiltered(builder, filter, lists.tasks, {
+    idSuffix,
+    state: (state) => [IN_STATE[state]],
+    locked: IS_LOCKED,
+  });
   return readPageById(database, { list: 'list_external_tasks', builder, page, open: openSummaries }, 'asc');
 }
 

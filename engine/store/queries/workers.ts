@@ -24,7 +24,7 @@ export function listReleases(
 }
 
 export const WORKER_KINDS = lists.workers.kind.type;
-export const WORKER_STATUSES = lists.workers.status.type;
+export const WORKER_STATUSES = ['active', 'revoked'] as const;
 
 export type WorkerFilter = Scoped & FilterOf<typeof lists.workers>;
 
@@ -86,6 +86,7 @@ export async function listWorkers(
 ): Promise<Page<WorkerSummary | PollerSummary>> {
   const builder = database.knex.fromRaw(`(${REGISTERED} UNION ALL ${POLLING}) AS workers`);
   whereFiltered(builder, filter, lists.workers, {
+    status: bound(`? IN (status, CASE WHEN "isPresent" THEN kind WHEN status = 'active' THEN 'silent' END)`),
     channel: bound('? = ANY (channels)'),
     release: bound('? IN ("releaseId"::text, "releaseDigest")'),
     present: bound('"isPresent" = ?'),

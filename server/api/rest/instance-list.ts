@@ -24,7 +24,7 @@ export type InstanceQuery = z.output<z.ZodObject<typeof instanceFilter>>;
 /**
  * A page of the instances that match, newest first. Only a `nextCursor` of null ends the list: a page may be short, or
  * even empty, before that. A search by value lists what an index finds before what it scans, each newest first.
- * @param ids only among these instances
+ * @param ids only among these instances, which the same filter has found before
  * @throws EngineError SUTRA.HTTP.QUERY_INVALID, SUTRA.OPERATE.CURSOR_INVALID
  */
 export async function findInstances(
@@ -36,12 +36,13 @@ export async function findInstances(
 ): Promise<SearchPage<InstanceSummary>> {
   const { database } = services;
   requireWholeAlias(same.aliasName, same.aliasValue);
-  const filter = { scope, ids, ...same };
+  const filter = { scope, ...same, ids: ids ?? same.ids };
   const wanted = valueQueryOf({ variable, value });
   if (wanted === null) return listInstances(database, filter, page);
   const list: SearchedList<Candidate, InstanceSummary> = {
     concerns: deploymentsWithin(scope, filter),
-    indexed: ids === null ? (lookup, batch) => listIndexedInstances(database, filter, lookup, batch) : null,
+    indexed:
+      filter.ids === null ? (lookup, batch) => listIndexedInstances(database, filter, lookup, batch) : null,
     scanned: (deploymentIds, batch) => listScannedInstances(database, filter, deploymentIds, batch),
     cursorAfter: ({ instanceId }) => cursorAfter(instanceId),
     resultOf: (_, instance) => instance,

@@ -43,6 +43,20 @@ export function uuid(description: string): z.ZodType<string | null> {
   return orNull(parameter({ read, wanted: 'a UUID' })).meta({ description, type: 'string', format: 'uuid' });
 }
 
+/** As many ids as a page has rows fit into it. */
+function uuids(description: string): z.ZodType<readonly string[] | null> {
+  const read = (given: string): string[] | undefined => {
+    const ids = given.toLowerCase().split(',');
+    return ids.every(isUuid) ? ids : undefined;
+  };
+  const maxLength = 200 * 37;
+  return orNull(parameter({ read, wanted: 'UUIDs with commas between them', maxLength })).meta({
+    description,
+    type: 'string',
+    maxLength,
+  });
+}
+
 export function valuePath(description: string): z.ZodType<string | null> {
   const read = (given: string): string | undefined => (isValuePath(given) ? given : undefined);
   return orNull(parameter({ read, wanted: PATH_RULE })).meta({ description, type: 'string' });
@@ -101,7 +115,7 @@ export function paging(defaultLimit = 50): { limit: z.ZodType<number>; cursor: z
   };
 }
 
-const PARAMETER_OF_TYPE = { text, uuid, instant, flag, path: valuePath };
+const PARAMETER_OF_TYPE = { text, uuid, uuids, instant, flag, path: valuePath };
 
 type FilterParameters<Filters extends ListFilters> = {
   readonly [Name in keyof Filters]: z.ZodType<FilterValues<Filters>[Name] | null>;

@@ -4,6 +4,7 @@ import { newId } from '../../../../base/new-id.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { requireTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { Scope, ScopeEntry } from '../../../../engine/ports/scope.ts';
+import { requireFormat } from '../../../../engine/store/format/format.ts';
 import {
   countItemFailures,
   ITEM_OUTCOMES,
@@ -63,7 +64,7 @@ export const operationRoutes: readonly RestRoute[] = [
       200: jsonDoc('A dry run: how many instances match.', 'OperationDryRun'),
       202: jsonDoc('It has begun, and goes on in the engine.', 'Operation'),
     },
-    codes: ['SUTRA.TENANT.NOT_FOUND', ...ADMIN_CODES],
+    codes: ['SUTRA.TENANT.NOT_FOUND', 'SUTRA.STORE.OLD_REPLICA_RUNNING', ...ADMIN_CODES],
     auditDetail: ({ body }) => {
       const { action, dryRun: isDryRun, limit, deploymentId, moves } = body;
       return {
@@ -181,6 +182,11 @@ async function start(
       isCut: counted.nextCursor !== null,
     });
   }
+  // Any replica may go on with the operation, and one of an earlier release cannot read these filters.
+  if (body.filter.ids !== null || body.filter.idSuffix !== null)
+    await services.database.transaction((transaction) =>
+      requireFormat(transaction, 4, 'an operation that selects instances by their ids'),
+    );
   const id = newId();
   const operation = { id, action, request, scope, stopWhenFailing: body.stopWhenFailing, ...ownerOf(caller) };
   await insertOperation(services.database, operation, first);

@@ -94,10 +94,15 @@ function ofStartEvents(
   { scope, criteria }: Search<FoundSubscription>,
 ): readonly FoundSubscription[] {
   const rows: FoundSubscription[] = [];
-  for (const { row, model } of deployments.live()) {
-    if (row.state !== 'active' || !isInScope(scope, row)) continue;
+  for (const { state, model } of deployments.live()) {
+    if (state !== 'active' || !isInScope(scope, model.identity)) continue;
     for (const [index, { nodeId, event }] of [...model.processes.values()].flatMap(startPointsOf).entries()) {
-      const place = { id: `${row.id}:${index}`, tenant: row.tenant, instanceId: null, elementId: nodeId };
+      const place = {
+        id: `${model.deploymentId}:${index}`,
+        tenant: model.identity.tenant,
+        instanceId: null,
+        elementId: nodeId,
+      };
       if (event.kind === 'message')
         rows.push({ eventType: event.kind, eventName: event.source.channel, ...place });
       if (event.kind === 'signal') rows.push({ eventType: event.kind, eventName: event.name, ...place });
