@@ -31,12 +31,12 @@ import { createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
-import { createScheduleLoop, type ScheduleLoop } from '../engine/scheduler/schedule-loop.ts';
+import { createScheduleLoop } from '../engine/scheduler/schedule-loop.ts';
 import { SignalLoop } from '../engine/scheduler/signal-loop.ts';
 import { createStalledSessionLoop } from '../engine/scheduler/stalled-session-loop.ts';
 import { StartTimerLoop } from '../engine/scheduler/start-timer-loop.ts';
 import { TimerLoop } from '../engine/scheduler/timer-loop.ts';
-import { createVacuumLoop, type VacuumLoop } from '../engine/scheduler/vacuum-loop.ts';
+import { createVacuumLoop } from '../engine/scheduler/vacuum-loop.ts';
 import { AUDIT_BACKFILL, linkOldEntries } from '../engine/store/audit/chain.ts';
 import { isDeploymentKnown } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
@@ -46,13 +46,13 @@ import type { Tracer } from '../engine/telemetry/tracer.ts';
 import { ChannelPaths } from './api/channel-paths.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import { Identity } from './api/identity/identity.ts';
-import { OperationLoop } from './api/rest/operations/operation-loop.ts';
 import { ServiceCommands } from './api/service-commands.ts';
 import type { Services } from './api/services.ts';
 import { bindTransports } from './bind-transports.ts';
 import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
 import { instanceBackfill } from './instance-backfill.ts';
+import { OperationLoop } from './operations/operation-loop.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
@@ -81,26 +81,24 @@ export interface Simulation {
   readonly workerId: string;
 }
 
+/**
+ * A background service starts in the order of its list. Its phase says when it stops: a `worker` while it can still report its
+ * tasks, a `producer` of turns before the intake, and `housekeeping` after the last request. Within a phase the order is reversed.
+ */
+export interface BackgroundService {
+  /** The log gives this name if the service fails to stop. */
+  readonly name: string;
+  readonly phase: 'worker' | 'producer' | 'housekeeping';
+  /** This is null if the engine's settings do not need the service. */
+  readonly service: Service | null;
+}
+
 export interface Components {
   readonly identity: Identity;
   readonly registry: DeploymentRegistry;
   readonly intake: Intake;
-  readonly relay: Relay;
-  readonly timerLoop: TimerLoop;
-  readonly startTimerLoop: StartTimerLoop;
-  readonly scheduleLoop: ScheduleLoop;
-  readonly signals: SignalLoop;
-  readonly bufferLoop: BufferLoop;
-  readonly sendLoop: Service;
-  readonly lostLockLoop: Service;
-  readonly stalledSessionLoop: Service;
-  readonly retention: Retention;
-  readonly backfills: Service;
-  readonly operations: Service;
-  /** Null: the pool has one connection, which is not to be held by a vacuum. */
-  readonly vacuum: VacuumLoop | null;
-  readonly deployer: Pick<Deployer, 'migrateStores'>;
-  readonly folderWatch: FolderWatch | null;
+  readonly background: readonly BackgroundService[];
+  readonly deployer: Deployer;
   readonly registeredWorker: RegisteredWorker;
   readonly transports: readonly Transport[];
   readonly server: HttpServer;
@@ -137,7 +135,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const pull = createPullTransport({ ...intakeParts, ...pullParts });
   const { http, transports } = createTransports(deps, access, intake, registry, pull, meter);
   const sinks = directSinks(transports);
-  const loops = createLoops(deps, { intake, registry, transports, tasks: pull.tasks }, meter);
+  const loops = createLoops(deps, { intake, registry, transports }, meter);
   const { relay, startTimerLoop, signals } = loops;
   const deployer = createDeployer(deps, access, registry, transports, paths, () => startTimerLoop.wake());
   const scheduleLoop = createScheduleLoop({ fire: (id) => services.schedules.fire(id), ...intakeParts });
@@ -161,21 +159,47 @@ export function assembleParts(deps: EngineDeps): Parts {
     isReady,
   };
   const operations = new OperationLoop(services);
-  return {
-    identity: services.identity,
-    operations,
-    registry,
-    intake,
-    ...loops,
-    scheduleLoop,
-    sendLoop: createSendLoop(services, intake),
-    ...housekeeping(services),
-    deployer,
-    folderWatch: folderWatch(deps, deployer),
-    registeredWorker: createRegisteredWorker(deps, { tasks: pull.tasks, deployments: registry }, replicaId),
-    transports,
-    ...{ services, pull },
-  };
+  const registeredWorker = createRegisteredWorker(
+    deps,
+    { tasks: pull.tasks, deployments: registry },
+    replicaId,
+  );
+  const { identity } = services;
+  const parts = { identity, registry, intake, deployer, registeredWorker, transports, services, pull };
+  return { ...parts, background: backgroundServices(parts, { ...loops, scheduleLoop, operations }) };
+}
+
+/** This list is all that `engine.ts` knows of the loops, so no loop can be started and never stopped. */
+function backgroundServices(
+  { services, intake, pull, deployer, registeredWorker }: Omit<Parts, 'background'>,
+  woken: Loops & Record<'scheduleLoop' | 'operations', Service>,
+): BackgroundService[] {
+  const { settings, database, log } = services;
+  const { meter } = services.metrics;
+  const lostLocks = createLostLockLoop({
+    settle: (taskId) => pull.tasks.settleLostLock(taskId),
+    database,
+    meter,
+    log,
+  });
+  return [
+    { name: 'relay', phase: 'producer', service: woken.relay },
+    { name: 'clock', phase: 'producer', service: woken.timerLoop },
+    { name: 'start-clock', phase: 'producer', service: woken.startTimerLoop },
+    { name: 'schedules', phase: 'producer', service: woken.scheduleLoop },
+    { name: 'signals', phase: 'producer', service: woken.signals },
+    { name: 'buffer', phase: 'producer', service: woken.bufferLoop },
+    { name: 'send-queue', phase: 'producer', service: createSendLoop(services, intake) },
+    { name: 'waiting-messages', phase: 'producer', service: intake.queued.loop },
+    { name: 'lost-locks', phase: 'producer', service: lostLocks },
+    { name: 'stalled-sessions', phase: 'housekeeping', service: createStalledSessionLoop(database, log) },
+    { name: 'folder-watch', phase: 'producer', service: folderWatch(services, deployer) },
+    { name: 'registered-worker', phase: 'worker', service: registeredWorker },
+    { name: 'retention', phase: 'housekeeping', service: new Retention({ database, settings, log }) },
+    { name: 'backfills', phase: 'producer', service: createBackfills(services) },
+    { name: 'operations', phase: 'producer', service: woken.operations },
+    { name: 'vacuum', phase: 'housekeeping', service: createVacuumLoop({ database, log }) },
+  ];
 }
 
 function createIdentity(
@@ -216,36 +240,27 @@ function createIntake(
   return new Intake({ ...parts, nowMs: simulation.nowMs, random: () => 0.5 });
 }
 
-function housekeeping(services: Services): Pick<Components, 'retention' | 'backfills' | 'vacuum'> {
-  const { database, settings, log } = services;
-  return {
-    retention: new Retention({ database, settings, log }),
-    backfills: createBackfillLoop(
-      database,
-      new Map<string, Backfill>([
-        ['instance-search', instanceBackfill(services)],
-        [AUDIT_BACKFILL, (pass) => linkOldEntries(database, pass)],
-      ]),
-      log,
-    ),
-    vacuum: createVacuumLoop({ database, log }),
-  };
+function createBackfills(services: Services): Service {
+  const { database, log } = services;
+  const backfills = new Map<string, Backfill>([
+    ['instance-search', instanceBackfill(services)],
+    [AUDIT_BACKFILL, (pass) => linkOldEntries(database, pass)],
+  ]);
+  return createBackfillLoop(database, backfills, log);
 }
 
-type Loops = Pick<
-  Components,
-  'relay' | 'timerLoop' | 'startTimerLoop' | 'signals' | 'bufferLoop' | 'lostLockLoop' | 'stalledSessionLoop'
->;
+/** A commit wakes these loops when it has written rows for them. */
+interface Loops {
+  readonly relay: Relay;
+  readonly timerLoop: TimerLoop;
+  readonly startTimerLoop: StartTimerLoop;
+  readonly signals: SignalLoop;
+  readonly bufferLoop: BufferLoop;
+}
 
-/** The loops that turn the rows written by commits into further turns. */
 function createLoops(
   { settings, database, tracer, log }: EngineDeps,
-  {
-    intake,
-    registry,
-    transports,
-    tasks,
-  }: Pick<Components, 'intake' | 'registry' | 'transports'> & Pick<PullTransport, 'tasks'>,
+  { intake, registry, transports }: Pick<Components, 'intake' | 'registry' | 'transports'>,
   meter: Meter,
 ): Loops {
   const isInUse = (): boolean => settings.compat.camunda8 || bufferingOf(registry.live()).size > 0;
@@ -263,13 +278,6 @@ function createLoops(
     startTimerLoop: new StartTimerLoop({ database, starts: intake.starts, meter, log }),
     signals: new SignalLoop({ database, signals: intake.starts, meter, log }),
     bufferLoop: new BufferLoop({ database, buffer: intake.buffer, isInUse, meter, log }),
-    stalledSessionLoop: createStalledSessionLoop(database, log),
-    lostLockLoop: createLostLockLoop({
-      settle: (taskId) => tasks.settleLostLock(taskId),
-      database,
-      meter,
-      log,
-    }),
   };
 }
 
@@ -425,7 +433,7 @@ function httpTransport(
   });
 }
 
-function folderWatch({ settings, database, log }: EngineDeps, deployer: Deployer): FolderWatch | null {
+function folderWatch({ settings, database, log }: Services, deployer: Deployer): FolderWatch | null {
   const { dir, pollIntervalMs } = settings.deployments;
   if (dir === null) return null;
   return new FolderWatch({

@@ -23,7 +23,7 @@ import type { Log } from '../engine/telemetry/observe.ts';
 import { openTracer } from '../engine/telemetry/open-tracer.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
 import type { RequestHandler } from './api/http/mount.ts';
-import { assemble, type Components } from './assemble.ts';
+import { assemble, type BackgroundService, type Components } from './assemble.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
@@ -129,31 +129,13 @@ async function startParts(options: CompleteOptions, database: Database, log: Log
 }
 
 async function start(components: Components, database: Database): Promise<void> {
-  const { registry, transports, intake, relay, timerLoop, startTimerLoop, signals } = components;
-  const { folderWatch, registeredWorker, retention, vacuum } = components;
+  const { registry, transports, intake, background } = components;
   await components.identity.start();
   await registry.start();
   await components.deployer.migrateStores();
   await database.listen(DEPLOYMENTS_CHANGED, () => registry.notify());
-  const loops = [
-    relay,
-    timerLoop,
-    startTimerLoop,
-    components.scheduleLoop,
-    signals,
-    components.bufferLoop,
-    components.sendLoop,
-    intake.queued.loop,
-    components.lostLockLoop,
-    components.stalledSessionLoop,
-    folderWatch,
-    registeredWorker,
-    retention,
-    components.backfills,
-    components.operations,
-    vacuum,
-  ];
-  for (const service of [...transports, intake, ...loops]) await service?.start();
+  for (const service of [...transports, intake]) await service.start();
+  for (const { service } of background) await service?.start();
   for (const { source } of transports) source?.open(intake);
 }
 
@@ -163,33 +145,24 @@ function stopSteps(
   database: Database,
   tracer: Tracer | null,
 ): ShutdownStep[] {
-  const { registry, transports, intake, relay, timerLoop, startTimerLoop, signals } = components;
-  const { folderWatch, registeredWorker, retention, vacuum, server } = components;
+  const { registry, transports, intake, background, server } = components;
   const each = (act: (transport: Transport) => Promise<void> | undefined) => async (): Promise<void> => {
     for (const transport of transports) await act(transport);
   };
+  const stepsOf = (phase: BackgroundService['phase']): ShutdownStep[] =>
+    background
+      .filter((row) => row.phase === phase)
+      .reverse()
+      .map(({ name, service }) => ({ name, run: () => service?.stop() }));
   return [
     { name: 'stop-accepting', run: () => server.stopAccepting() },
-    { name: 'registered-worker', run: () => registeredWorker.stop() },
+    ...stepsOf('worker'),
     { name: 'waiting-fetches', run: each(({ source }) => source?.drain()) },
-    { name: 'send-queue', run: () => components.sendLoop.stop() },
-    { name: 'waiting-messages', run: () => intake.queued.loop.stop() },
-    { name: 'folder-watch', run: () => folderWatch?.stop() },
-    { name: 'start-clock', run: () => startTimerLoop.stop() },
-    { name: 'schedules', run: () => components.scheduleLoop.stop() },
-    { name: 'clock', run: () => timerLoop.stop() },
-    { name: 'signals', run: () => signals.stop() },
-    { name: 'buffer', run: () => components.bufferLoop.stop() },
-    { name: 'lost-locks', run: () => components.lostLockLoop.stop() },
-    { name: 'backfills', run: () => components.backfills.stop() },
-    { name: 'operations', run: () => components.operations.stop() },
-    { name: 'relay', run: () => relay.stop() },
+    ...stepsOf('producer'),
     { name: 'intake', run: () => intake.stop() },
     { name: 'requests', run: () => server.drained() },
     { name: 'transports', run: each((transport) => transport.stop()) },
-    { name: 'stalled-sessions', run: () => components.stalledSessionLoop.stop() },
-    { name: 'retention', run: () => retention.stop() },
-    { name: 'vacuum', run: () => vacuum?.stop() },
+    ...stepsOf('housekeeping'),
     { name: 'registry', run: () => registry.stop() },
     { name: 'sockets', run: () => server.close() },
     { name: 'identity', run: () => components.identity.stop() },

@@ -7,8 +7,8 @@
  * V3 A replica records again what it has just stopped using: it may have made it again after another one removed it.
  */
 import { sha256 } from '../../base/sha256.ts';
+import { WakeLoop } from '../../base/wake-loop.ts';
 import { errorLabel } from '../../engine/scheduler/refusal.ts';
-import { WakeLoop } from '../../engine/scheduler/wake-loop.ts';
 import {
   forgetBrokerSource,
   readBrokerSources,
@@ -52,7 +52,6 @@ export class Leftovers {
       onFailure: (error, failures) => {
         if (failures === 1) options.log.warn('broker.removal-failed', { cause: errorLabel(error) });
       },
-      random: Math.random,
     });
   }
 

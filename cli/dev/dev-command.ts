@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { nodeFetch } from '../../base/http/node-fetch.ts';
-import { Poll } from '../../base/poll.ts';
+import { Poll } from '../../base/wake-loop.ts';
 import { loadSettings, processEnvironment, type LoadedSettings } from '../../config/load.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { EngineOptions } from '../../server/engine.ts';

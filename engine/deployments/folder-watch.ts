@@ -15,7 +15,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asError, isError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
-import { Poll } from '../../base/poll.ts';
+import { Poll } from '../../base/wake-loop.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
 import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
 import { READ_BY_PEOPLE } from '../../definitions/package/layout.ts';

@@ -13,8 +13,8 @@
 import { performance } from 'node:perf_hooks';
 import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
-import { Poll } from '../../base/poll.ts';
 import { runInSlices, type Steps } from '../../base/steps.ts';
+import { Poll } from '../../base/wake-loop.ts';
 import { GENERATED_EDITION } from '../../definitions/edition.ts';
 import type { StoreTable } from '../../definitions/model/data-store.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';

@@ -8,7 +8,7 @@
  */
 import { asError } from '../../base/as-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { Poll } from '../../base/poll.ts';
+import { Poll } from '../../base/wake-loop.ts';
 import type { InstanceOutcome } from '../ports/transport.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { StoredReply } from '../store/instances/inbox.ts';

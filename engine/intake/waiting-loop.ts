@@ -11,10 +11,10 @@ import { backoffDelayMs } from '../../base/backoff.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
+import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { ChannelName, InboundDelivery } from '../ports/transport.ts';
 import { asRefusal, errorLabel, refusalKind, ROOM_CODES } from '../scheduler/refusal.ts';
-import { WakeLoop } from '../scheduler/wake-loop.ts';
 import {
   firstWaitingOfKeys,
   listWaiting,
@@ -87,7 +87,6 @@ export class WaitingLoop implements Service {
       onFailure: (error, failures) => {
         if (failures === 1) options.log.warn('broker.waiting-failed', { cause: errorLabel(error) });
       },
-      random: Math.random,
     });
   }
 

@@ -13,12 +13,12 @@
  * L5 After `stop`, the relay has no statement, request or timer left.
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
+import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Sink, Transport } from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
-import { WakeLoop } from '../scheduler/wake-loop.ts';
 import { nextOutboxDue } from '../store/outbox/delivery.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';

@@ -10,10 +10,10 @@
  */
 import type { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import { Cooldown } from '../scheduler/cooldown.ts';
 import { asRefusal, errorLabel, refusalKind, ROOM_CODES } from '../scheduler/refusal.ts';
-import { WakeLoop } from '../scheduler/wake-loop.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
   channelKeyOf,
@@ -73,7 +73,6 @@ export class SendLoop implements Service {
       onFailure: (error, failures) => {
         if (failures === 1) options.log.warn('send.pass-failed', { cause: errorLabel(error) });
       },
-      random: Math.random,
     });
   }
 

@@ -5,6 +5,7 @@
  * B2 Older replicas keep writing unfilled rows during an upgrade. So passes over the changed rows repeat until the format shuts them out.
  * B3 With nothing to fill, a replica pays one statement at its start.
  */
+import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
@@ -16,7 +17,6 @@ import {
 } from '../store/format/backfills.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel } from './refusal.ts';
-import { WakeLoop } from './wake-loop.ts';
 
 /** Fills the next rows of the pass. It may be called twice for the same rows. */
 export type Backfill = (pass: BackfillPass) => Promise<FilledBatch>;
@@ -30,7 +30,8 @@ export function createBackfillLoop(
   backfills: ReadonlyMap<string, Backfill>,
   log: Log,
 ): Service {
-  const loop = new WakeLoop({
+  return new WakeLoop({
+    firstDelayMs: 0,
     pass: async () => {
       const pending = (await listBackfills(database)).filter(({ name }) => backfills.has(name));
       if (pending.length === 0) return null;
@@ -43,7 +44,5 @@ export function createBackfillLoop(
     },
     onFailure: (error, failures, delayMs) =>
       log.warn('backfill.failed', { cause: errorLabel(error), failures, delayMs }),
-    random: Math.random,
   });
-  return { start: () => loop.start().then(() => loop.wake()), stop: () => loop.stop() };
 }

@@ -14,6 +14,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import { backoffDelayMs } from '../../base/backoff.ts';
+import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { NextTimer } from '../store/triggers/timers.ts';
@@ -21,7 +22,6 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { SettledTurn } from '../turns/ports.ts';
 import { Cooldown } from './cooldown.ts';
 import { errorLabel, refusalKind } from './refusal.ts';
-import { WakeLoop } from './wake-loop.ts';
 
 /** Rows taken together, so that their turns share commits. A guess. */
 const BATCH_SIZE = 200;

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { EngineError } from '../../base/engine-error.ts';
 import { packageVersion } from '../../base/package-version.ts';
+import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { Database } from '../store/driver/database.ts';
 import { NEWEST_FORMAT } from '../store/driver/session-settings.ts';
@@ -10,7 +11,6 @@ import { refreshFormat } from '../store/format/format.ts';
 import { forgetReplica, HEARTBEAT_MS, recordHeartbeat } from '../store/format/replicas.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel, isOutage } from './refusal.ts';
-import { WakeLoop } from './wake-loop.ts';
 
 /** @param onShutOut called if the format has risen past this replica's, as it may while the replica is frozen or cut off */
 export function createHeartbeatLoop(database: Database, onShutOut: () => void, log: Log): Service {
@@ -30,7 +30,7 @@ export function createHeartbeatLoop(database: Database, onShutOut: () => void, l
       onShutOut();
     } else if (failures === 1 && !isOutage(error)) log.warn('heartbeat.failed', { cause: errorLabel(error) });
   };
-  const loop = new WakeLoop({ pass: beat, onFailure, random: Math.random });
+  const loop = new WakeLoop({ pass: beat, onFailure });
   return {
     start: async () => {
       // A replica also starts on a database that takes no writes for now.

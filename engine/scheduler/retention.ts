@@ -7,6 +7,7 @@
  * T3 A database failure neither ends the loop nor makes it spin.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Service } from '../ports/service.ts';
 import { purgeAuditLinks, sealLinks } from '../store/audit/chain.ts';
@@ -34,7 +35,6 @@ import { purgeRuns } from '../store/runs/purge.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { ProcessRetention } from './process-retention.ts';
 import { errorLabel } from './refusal.ts';
-import { WakeLoop } from './wake-loop.ts';
 
 export interface RetentionOptions {
   readonly database: Database;

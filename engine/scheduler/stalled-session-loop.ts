@@ -1,16 +1,17 @@
 /** Releases the row locks of a frozen or cut-off replica where PostgreSQL would not. Every replica runs it. */
+import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { Database } from '../store/driver/database.ts';
 import { endStalledSessions } from '../store/maintenance/stalled-sessions.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel, isOutage } from './refusal.ts';
-import { WakeLoop } from './wake-loop.ts';
 
 /** Such locks last up to this much longer than the timeout. A guess. */
 const INTERVAL_MS = 2_000;
 
 export function createStalledSessionLoop(database: Database, log: Log): Service {
-  const loop = new WakeLoop({
+  return new WakeLoop({
+    firstDelayMs: database.kind === 'postgresql' ? INTERVAL_MS : undefined,
     pass: async () => {
       const pids = await endStalledSessions(database);
       if (pids.length > 0) log.warn('database.stalled-sessions-ended', { pids });
@@ -20,13 +21,5 @@ export function createStalledSessionLoop(database: Database, log: Log): Service 
       if (failures === 1 && !isOutage(error))
         log.warn('database.stalled-sessions-unchecked', { cause: errorLabel(error) });
     },
-    random: Math.random,
   });
-  return {
-    start: async () => {
-      await loop.start();
-      if (database.kind === 'postgresql') loop.wakeIn(INTERVAL_MS);
-    },
-    stop: () => loop.stop(),
-  };
 }

@@ -14,6 +14,7 @@
  * Replicas do not coordinate. They check at different times, and skip a table that was just vacuumed or is being vacuumed.
  */
 import { performance } from 'node:perf_hooks';
+import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
@@ -26,7 +27,6 @@ import {
 } from '../store/maintenance/vacuum.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel } from './refusal.ts';
-import { WakeLoop } from './wake-loop.ts';
 
 export interface VacuumLoopOptions {
   readonly database: Database;
@@ -88,7 +88,6 @@ export class VacuumLoop implements Service {
         pass,
         onFailure: (error, failures, delayMs) =>
           options.log.warn(event, { cause: errorLabel(error), failures, delayMs }),
-        random: Math.random,
       });
     this.#loop = loopOf('vacuum.failed', () => this.#pass());
     this.#checkpoints =

@@ -1,7 +1,7 @@
+/** Tasks whose bodies refer to their instance's large values. Every reader must get the body that a copy would have been. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
-/** Tasks whose bodies refer to their instance's large values. Every reader must get the body that a copy would have been. */
 import { completeSettings } from '../../config/settings.ts';
 import { encodeValue } from '../../definitions/data/values/value-codec.ts';
 import { isContext } from '../../definitions/data/values/value.ts';

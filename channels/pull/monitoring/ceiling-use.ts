@@ -10,7 +10,7 @@ import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { parseDuration } from '../../../base/iso8601.ts';
-import { Poll } from '../../../base/poll.ts';
+import { Poll } from '../../../base/wake-loop.ts';
 import { isCeilingKey, type CeilingKey } from '../../../config/ceilings.ts';
 import { theOnly, type Scope } from '../../../engine/ports/scope.ts';
 import type { TaskFacts } from '../../../engine/ports/task-completion.ts';

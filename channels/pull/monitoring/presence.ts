@@ -7,8 +7,8 @@
  */
 import { asError } from '../../../base/as-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { Poll } from '../../../base/poll.ts';
 import { sha256 } from '../../../base/sha256.ts';
+import { Poll } from '../../../base/wake-loop.ts';
 import { theOnly } from '../../../engine/ports/scope.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import {

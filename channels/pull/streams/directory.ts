@@ -5,9 +5,9 @@
  * Y2 Rows are written by one writer, so a stream's row is never written again after its deletion.
  * Y3 Only sticky routing and queries depend on rows and hints. A failed write is logged, and the next one repairs it.
  */
-import { clearInterval, setInterval } from 'node:timers';
 import { asError } from '../../../base/as-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { Poll } from '../../../base/wake-loop.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import {
   forgetStreams,
@@ -32,7 +32,7 @@ export class StreamDirectory {
   readonly #changed = new Set<Stream>();
   readonly #listeners = new Map<string, (subject: string) => void>();
   #unlisten: Promise<(() => Promise<void>) | null> | null = null;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #poll = new Poll((STREAM_ROW_SECONDS * 1_000) / 3, () => this.#refresh());
   #writing: Promise<void> = Promise.resolve();
 
   constructor(database: Database, log: Log) {
@@ -57,7 +57,7 @@ export class StreamDirectory {
     this.#streams.add(stream);
     for (const [index, key] of this.#placesOf(stream))
       getOrAdd(index, key, () => new Set<Stream>()).add(stream);
-    this.#timer ??= setInterval(() => this.#refresh(), (STREAM_ROW_SECONDS * 1_000) / 3).unref();
+    this.#poll.resume();
     await Promise.all([this.listen(), this.update(stream)]);
   }
 
@@ -105,7 +105,7 @@ export class StreamDirectory {
   }
 
   async stop(): Promise<void> {
-    clearInterval(this.#timer);
+    await this.#poll.stop();
     await this.#writing;
     const unlisten = await this.#unlisten;
     await unlisten?.();

@@ -3,7 +3,7 @@
  * replica, and a notification from each of those commits would slow down installations that use no stream.
  * A task that is done within `MIN_AGE_MS` costs nothing.
  */
-import { Poll } from '../../../base/poll.ts';
+import { Poll } from '../../../base/wake-loop.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { findEndedLocks } from '../../../engine/store/streams/locks.ts';
 import { explainTasks } from '../../../engine/tasks/known-tasks.ts';

@@ -7,11 +7,11 @@
  * M3 A message for which the engine has no room is given back, or the retries of a broker would use up the allowance.
  */
 import { EngineError } from '../../../base/engine-error.ts';
+import { WakeLoop } from '../../../base/wake-loop.ts';
 import { limitOf, type TenantLimit } from '../../../config/tenant-limits.ts';
 import { LABEL } from '../../../definitions/package/identity.ts';
 import type { Service } from '../../ports/service.ts';
 import { errorLabel, isLackOfRoom, isOutage } from '../../scheduler/refusal.ts';
-import { WakeLoop } from '../../scheduler/wake-loop.ts';
 import type { Database } from '../../store/driver/database.ts';
 import { spendAllowances } from '../../store/tenant-use.ts';
 import type { Log, Meter } from '../../telemetry/observe.ts';
@@ -52,7 +52,6 @@ export class MessageRate implements Service {
         if (failures === 1 && !isOutage(error))
           deps.log.warn('tenants.rate-not-shared', { cause: errorLabel(error) });
       },
-      random: Math.random,
     });
   }
 

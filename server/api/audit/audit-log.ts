@@ -8,11 +8,11 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { newId } from '../../../base/new-id.ts';
+import { WakeLoop } from '../../../base/wake-loop.ts';
 import { within } from '../../../base/within.ts';
 import { theOnly, type Scope } from '../../../engine/ports/scope.ts';
 import type { Service } from '../../../engine/ports/service.ts';
 import { errorLabel, isOutage } from '../../../engine/scheduler/refusal.ts';
-import { WakeLoop } from '../../../engine/scheduler/wake-loop.ts';
 import { sealLinks } from '../../../engine/store/audit/chain.ts';
 import { closeAuditEntry, openAuditEntry, type AuditOutcome } from '../../../engine/store/audit/entries.ts';
 import type { Owner } from '../../../engine/store/audit/owners.ts';

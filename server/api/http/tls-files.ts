@@ -9,6 +9,7 @@ import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
+import { Poll } from '../../../base/wake-loop.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 
@@ -28,7 +29,7 @@ export class TlsFiles {
   #pem: Pem;
   #expiresAtMs: number;
   #lastFailure: string | null = null;
-  #timer: NodeJS.Timeout | undefined;
+  #poll: Poll | undefined;
 
   /** @throws EngineError SUTRA.HTTP.TLS_INVALID */
   constructor(settings: TlsSettings, log: Log) {
@@ -49,7 +50,7 @@ export class TlsFiles {
 
   /** Calls `changed` whenever `options` has become another usable set. */
   watch(changed: () => void): void {
-    this.#timer = setInterval(() => {
+    this.#poll = new Poll(POLL_MS, () => {
       try {
         if (this.#reload()) changed();
         this.#lastFailure = null;
@@ -62,11 +63,12 @@ export class TlsFiles {
           });
         this.#lastFailure = reason;
       }
-    }, POLL_MS).unref();
+    });
+    this.#poll.resume();
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    void this.#poll?.stop();
   }
 
   #reload(): boolean {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { WakeLoop } from '../../engine/scheduler/wake-loop.ts';
+import { WakeLoop } from '../../base/wake-loop.ts';
 import { keepProcessAlive } from '../relay/fixtures.ts';
 
 keepProcessAlive();

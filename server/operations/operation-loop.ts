@@ -5,16 +5,16 @@
  * After each step the loop and the operation rest for twice as long as the step took. Live work so has at least two thirds
  * of the time to itself, on any machine and under any load.
  */
-import { EngineError } from '../../../../base/engine-error.ts';
-import { errorLabel, refusalKind } from '../../../../engine/scheduler/refusal.ts';
-import { WakeLoop } from '../../../../engine/scheduler/wake-loop.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { WakeLoop } from '../../base/wake-loop.ts';
+import { errorLabel, refusalKind } from '../../engine/scheduler/refusal.ts';
 import {
   endOperationStep,
   nextOperationDue,
   takeOperation,
   type StepEnd,
-} from '../../../../engine/store/operations/operations.ts';
-import type { Services } from '../../services.ts';
+} from '../../engine/store/operations/operations.ts';
+import type { Services } from '../api/services.ts';
 import { takeStep } from './step.ts';
 
 const REST_FACTOR = 2;
@@ -27,16 +27,11 @@ const POLL_MS = 5_000;
 export class OperationLoop extends WakeLoop {
   constructor(services: Services) {
     super({
+      firstDelayMs: 0,
       pass: () => pass(services),
       onFailure: (error, failures, delayMs) =>
         services.log.warn('operation.step-failed', { cause: errorLabel(error), failures, delayMs }),
-      random: Math.random,
     });
-  }
-
-  override async start(): Promise<void> {
-    await super.start();
-    this.wake();
   }
 }
 

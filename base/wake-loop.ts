@@ -1,6 +1,6 @@
 /**
- * A background loop that runs one pass of work whenever a call or its single timer wakes it. The relay and the scheduler's
- * loops are built on it.
+ * A background loop that runs one pass of work whenever a call or its single timer wakes it. All periodic work of the
+ * engine is built on it. Its timer keeps no process alive.
  *
  *   stopped --start--> idle --wake--> passing --done--> idle
  *                                        |--failed--> recovering --its delay--> passing
@@ -12,8 +12,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import { setTimeout, clearTimeout } from 'node:timers';
-import { backoffDelayMs } from '../../base/backoff.ts';
-import type { Service } from '../ports/service.ts';
+import { backoffDelayMs } from './backoff.ts';
 
 /** After a failed pass. The cap bounds how late work resumes after an outage; both are guesses. */
 const RECOVERY = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as const;
@@ -31,10 +30,13 @@ export interface WakeLoopOptions {
    */
   readonly pass: (isTimed: boolean) => Promise<number | null>;
   readonly onFailure: (error: unknown, failures: number, delayMs: number) => void;
-  readonly random: () => number;
+  /** The first pass runs so long after `start`. Without it, the loop sleeps until it is woken. */
+  readonly firstDelayMs?: number | undefined;
+  /** Spreads the delays after failures. Default: `Math.random`. */
+  readonly random?: () => number;
 }
 
-export class WakeLoop implements Service {
+export class WakeLoop {
   readonly #options: WakeLoopOptions;
   #isStarted = false;
   #isStopped = false;
@@ -52,6 +54,9 @@ export class WakeLoop implements Service {
 
   start(): Promise<void> {
     this.#isStarted = true;
+    const { firstDelayMs } = this.#options;
+    if (firstDelayMs === 0) this.wake();
+    else if (firstDelayMs !== undefined) this.wakeIn(firstDelayMs);
     return Promise.resolve();
   }
 
@@ -100,7 +105,7 @@ export class WakeLoop implements Service {
 
   #recover(error: unknown): void {
     this.#failures += 1;
-    const delayMs = backoffDelayMs(RECOVERY, this.#failures, this.#options.random);
+    const delayMs = backoffDelayMs(RECOVERY, this.#failures, this.#options.random ?? Math.random);
     this.#options.onFailure(error, this.#failures, delayMs);
     this.#isWoken = false;
     if (this.#isStopped) return;
@@ -127,5 +132,30 @@ export class WakeLoop implements Service {
   #clearTimer(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
+  }
+}
+
+/** A poll is a loop with a fixed pause before each pass, for work that reports its own failures. */
+export class Poll extends WakeLoop {
+  readonly #pauseMs: number;
+
+  /** @param isNeeded is asked after each pass. If it returns false, the poll sleeps until `resume`. */
+  constructor(pauseMs: number, work: () => Promise<void> | void, isNeeded = (): boolean => true) {
+    super({
+      pass: async () => {
+        await work();
+        return isNeeded() ? pauseMs : null;
+      },
+      onFailure: (error) => {
+        throw error;
+      },
+    });
+    this.#pauseMs = pauseMs;
+    void this.start();
+  }
+
+  /** Asks for a pass after the pause, unless one is due sooner. */
+  resume(): void {
+    this.wakeIn(this.#pauseMs);
   }
 }

@@ -1,0 +1,53 @@
+/** Each kind of background work has one mechanism. These tests fail when a second one appears. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { readSources } from './source-files.ts';
+
+const sources = new Map(
+  [...readSources()].filter(([path]) => /^(?:base|engine|channels|server)\//.test(path)),
+);
+
+function filesWith(pattern: RegExp): string[] {
+  return [...sources.keys()].filter((path) => pattern.test(sources.get(path))).sort();
+}
+
+it('periodic work is a WakeLoop, apart from the timers that belong to one connection, file or process', () => {
+  assert.deepEqual(filesWith(/\bsetInterval\(/), [
+    'channels/broker/file-rows.ts',
+    'channels/broker/nats.ts',
+    'engine/store/driver/pg-watch.ts',
+    'engine/store/embedded/directory-lock.ts',
+    'engine/store/migrate.ts',
+    'server/api/http/http-server.ts',
+    'server/api/rest/streams/stream-socket.ts',
+    'server/processes/supervisor.ts',
+  ]);
+  assert.deepEqual(
+    filesWith(/\bsetTimeout\b/).filter((path) => path.endsWith('-loop.ts')),
+    ['base/wake-loop.ts'],
+  );
+});
+
+it('start and shutdown know the loops only by their list', () => {
+  const named = [...sources.get('server/engine.ts').matchAll(/(\w+)\??\.(?:start|stop)\(\)/g)].map(
+    ([, name]) => name,
+  );
+  assert.deepEqual([...new Set(named)].sort(), [
+    'heartbeat',
+    'identity',
+    'intake',
+    'registry',
+    'server',
+    'service',
+    'tracer',
+    'transport',
+  ]);
+  assert.doesNotMatch(sources.get('server/assemble.ts'), /\.(?:start|stop)\(\)/);
+});
+
+it('no wire protocol runs a loop', () => {
+  assert.deepEqual(
+    filesWith(/\/wake-loop\.ts'/).filter((path) => /^server\/api\/(?:rest|camunda|weave)\//.test(path)),
+    [],
+  );
+});
