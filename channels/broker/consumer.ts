@@ -29,7 +29,7 @@ import type {
   QueuedMessage,
   QueuePort,
 } from '../../engine/ports/transport.ts';
-import { asRefusal, errorLabel, refusalKind } from '../../engine/scheduler/refusal.ts';
+import { afterRefusal, asRefusal, errorLabel } from '../../engine/scheduler/refusal.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { BrokerAdapter, Flow, IncomingMessage, Settlement } from './adapter.ts';
 import { ExclusiveSession } from './exclusive-session.ts';
@@ -40,7 +40,6 @@ import { PartitionOrder, type PlaceInPartition } from './partition-order.ts';
 
 const RETRY_BACKOFF = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as const;
 const PROBE_INTERVAL_MS = 1_000;
-export const MAX_MESSAGE_ATTEMPTS = 5;
 /** The largest body that is kept as a dead letter although it is over the engine's limit. A guess. */
 export const MAX_KEPT_BYTES = 32 * 2 ** 20;
 const NO_ROOM = 'the channel has as many waiting messages as sutra.broker.max-waiting allows';
@@ -280,9 +279,7 @@ export class Consumer {
   async #fail(arrival: Arrival, error: unknown): Promise<Attempt> {
     const { inbound, maxPayloadBytes } = this.#options;
     const { delivery } = arrival;
-    const kind = refusalKind(error);
-    if (kind === 'retryable') arrival.failures += 1;
-    if (kind !== 'refused' && (kind !== 'retryable' || arrival.failures < MAX_MESSAGE_ATTEMPTS))
+    if (afterRefusal(error, () => (arrival.failures += 1)) !== 'give-up')
       return this.#hold(arrival, errorLabel(error));
     const refusal = asRefusal(error);
     const isTooLarge = delivery.body.length > Math.max(MAX_KEPT_BYTES, maxPayloadBytes);

@@ -12,6 +12,7 @@
  *    Nothing is written or answered, not even a refusal, unless they hold. Otherwise it runs again, and reads.
  * B6 A batch that paused for so long that the database rolled it back runs again with a longer limit. If it exceeds that
  *    too, its turns run one by one, and a turn that exceeds it alone fails.
+ * B7 A committed batch never runs again, whatever its listeners throw.
  */
 import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
@@ -124,7 +125,7 @@ export async function runBatch(
     const parkings: Parking[] = [];
     const calls = conflicts === 0 ? remembered.take(known) : null;
     try {
-      const { answers, written, instances, spans } = await database.transaction(
+      const outcome = await database.transaction(
         (transaction) => {
           const attempt = {
             transaction,
@@ -138,17 +139,12 @@ export async function runBatch(
         },
         { hasLongPauses },
       );
-      remembered.committed(
-        instances.map(({ instanceId }) => instanceId),
-        written.waiting,
-      );
-      for (const parking of parkings) parking.settled(true);
-      for (const [span, error] of spans) span.end(error);
-      meter.add('sutra_batches_total', 1, calls === null ? READ : REMEMBERED);
-      meter.record('sutra_batch_turns', turns.length);
-      meter.record('sutra_batch_seconds', (performance.now() - startedAt) / 1000);
-      options.committed(written, instances);
-      return answers;
+      announce(outcome, parkings, options, () => {
+        meter.add('sutra_batches_total', 1, calls === null ? READ : REMEMBERED);
+        meter.record('sutra_batch_turns', turns.length);
+        meter.record('sutra_batch_seconds', (performance.now() - startedAt) / 1000);
+      });
+      return outcome.answers;
     } catch (error) {
       for (const parking of parkings) parking.settled(false);
       if (calls !== null && isWriteConflict(error)) {
@@ -166,6 +162,28 @@ export async function runBatch(
       return failed(error, turns, options);
     }
   }
+}
+
+/** Tells everybody who waits for the commit. It never throws, and one listener's failure does not keep the news from the others. */
+function announce(
+  { written, instances, spans }: Outcome,
+  parkings: readonly Parking[],
+  options: BatchOptions,
+  measure: () => void,
+): void {
+  const tell = (listener: () => void): void => {
+    try {
+      listener();
+    } catch (error) {
+      options.log.error('commit-listener-failed', { error: errorText(error) });
+    }
+  };
+  const ids = instances.map(({ instanceId }) => instanceId);
+  tell(() => options.remembered.committed(ids, written.waiting));
+  for (const parking of parkings) tell(() => parking.settled(true));
+  for (const [span, error] of spans) tell(() => span.end(error));
+  tell(measure);
+  tell(() => options.committed(written, instances));
 }
 
 function isConflict(error: unknown): boolean {

@@ -6,6 +6,7 @@
  * W3 Starts are tried oldest first, and few at a time while they are refused. The other rows of a channel are tried in turn,
  *    and at once when the row ahead of them has gone.
  * W4 Without a row or a channel on a broker, the loop costs one statement at its start.
+ * W5 A row that stays for a reason of its own is set aside, and delays only the rows that share one of its keys.
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
@@ -14,7 +15,9 @@ import { MemoryGate } from '../../base/memory-gate.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { ChannelName, InboundDelivery } from '../ports/transport.ts';
-import { asRefusal, errorLabel, refusalKind, ROOM_CODES } from '../scheduler/refusal.ts';
+import { Cooldown } from '../scheduler/cooldown.ts';
+import { MAX_SET_ASIDE } from '../scheduler/due-rows.ts';
+import { afterRefusal, asRefusal, errorLabel, isOutage, ROOM_CODES } from '../scheduler/refusal.ts';
 import {
   firstWaitingOfKeys,
   listWaiting,
@@ -33,7 +36,8 @@ import type { DeadLetters } from './dead-letters.ts';
 /** Guesses: how many rows of a channel one pass tries, and how many it looks through to find them. */
 const PAGE_ROWS = 100;
 const SCAN_ROWS = 1_000;
-const MAX_ATTEMPTS = 5;
+/** The loop pauses only so long while it looks through the rows that wait behind a blocked one. This is a guess. */
+const SCAN_PAUSE_MS = 100;
 const BACKOFF = { baseDelayMs: 10, maxDelayMs: 1_000, jitter: true } as const;
 /** How soon the rows of a replica that has died are noticed. */
 const IDLE_MS = 5_000;
@@ -75,6 +79,9 @@ export class WaitingLoop implements Service {
   readonly #freed = new Set<string>();
   /** By row. */
   readonly #failures = new Map<string, number>();
+  readonly #staying = new Cooldown(BACKOFF, MAX_SET_ASIDE, Math.random);
+  /** The last pass met only rows that stay, and has not reached the rows behind them. */
+  #isPassingOver = false;
   #channels: readonly WaitingCount[] = [];
   #countAt = 0;
   #idlePasses = 0;
@@ -127,22 +134,44 @@ export class WaitingLoop implements Service {
     this.#freed.clear();
     const freed = keys.length === 0 ? [] : await firstWaitingOfKeys(database, keys);
     let hasMoved = (await this.#tryAll(freed.filter(({ isBehind }) => !isBehind))).includes('left');
-    for (const channel of this.#channels) if (await this.#tryChannel(channel)) hasMoved = true;
+    const setAside = this.#staying.keys(!this.#isPassingOver);
+    let hasMore = false;
+    for (const channel of this.#channels) {
+      const tried = await this.#tryChannel(channel, setAside);
+      hasMoved ||= tried.hasMoved;
+      hasMore ||= tried.hasMore;
+    }
+    this.#isPassingOver = hasMore && !hasMoved && setAside.length < MAX_SET_ASIDE;
     this.#idlePasses = hasMoved ? 0 : this.#idlePasses + 1;
-    return hasMoved ? 0 : backoffDelayMs(BACKOFF, this.#idlePasses, Math.random);
+    if (hasMoved || this.#isPassingOver) return 0;
+    const isScanning =
+      setAside.length > 0 && [...this.#progress.values()].some(({ position }) => position > 0);
+    return Math.min(
+      isScanning ? SCAN_PAUSE_MS : Infinity,
+      backoffDelayMs(BACKOFF, this.#idlePasses, Math.random),
+    );
   }
 
-  /** Whether a row has left. */
-  async #tryChannel(channel: WaitingCount): Promise<boolean> {
+  /** Returns whether a row has left, and whether further rows are worth trying at once. */
+  async #tryChannel(
+    channel: WaitingCount,
+    setAside: readonly string[],
+  ): Promise<{ readonly hasMoved: boolean; readonly hasMore: boolean }> {
     const { database } = this.#options;
     const progress = getOrAdd(this.#progress, channelText(channel), () => ({ startCount: 1, position: 0 }));
-    const scanned = await listWaiting(database, channel, false, progress.position, SCAN_ROWS);
+    const scanned = await listWaiting(database, channel, false, progress.position, SCAN_ROWS, setAside);
     const free = scanned.filter(({ isBehind }) => !isBehind).slice(0, PAGE_ROWS);
     progress.position = (free[PAGE_ROWS - 1] ?? scanned[SCAN_ROWS - 1])?.position ?? 0;
     const others = await this.#tryAll(free);
-    const starts = await this.#tryAll(await listWaiting(database, channel, true, 0, progress.startCount));
+    const starts = await this.#tryAll(
+      await listWaiting(database, channel, true, 0, progress.startCount, setAside),
+    );
+    const hasMoreStarts = starts.length === progress.startCount && !starts.includes('full');
     progress.startCount = Math.min(PAGE_ROWS, 1 + 2 * starts.filter((each) => each !== 'full').length);
-    return [...others, ...starts].includes('left');
+    return {
+      hasMoved: [...others, ...starts].includes('left'),
+      hasMore: hasMoreStarts || others.length === PAGE_ROWS,
+    };
   }
 
   /** The rows are read one by one, so that their turns are submitted in order, and still share commits. */
@@ -152,7 +181,7 @@ export class WaitingLoop implements Service {
       if (this.#loop.isStopping) break;
       const leave = await this.#bodies.enter(head.bodyBytes);
       const read = readWaiting(this.#options.database, head.id);
-      const outcome = read.then((delivery) => this.#try(head, delivery), unlessDamaged).finally(leave);
+      const outcome = this.#try(head, read).finally(leave);
       outcomes.push(outcome);
       outcome.catch(() => {});
       if (await read.then(() => false).catch((error: unknown) => !isDamage(error))) break;
@@ -161,8 +190,13 @@ export class WaitingLoop implements Service {
     return Promise.all(outcomes);
   }
 
-  async #try(head: WaitingHead, delivery: InboundDelivery | null): Promise<Outcome> {
-    const outcome = delivery === null ? 'left' : await this.#deliver(head, delivery);
+  async #try(head: WaitingHead, read: Promise<InboundDelivery | null>): Promise<Outcome> {
+    const outcome = await read.then(
+      (delivery) => (delivery === null ? 'left' : this.#deliver(head, delivery)),
+      unlessDamaged,
+    );
+    if (outcome === 'stays') this.#staying.put(head.id);
+    else this.#staying.release(head.id);
     if (outcome === 'left') {
       for (const key of head.keys) this.#freed.add(key);
       this.#failures.delete(head.id);
@@ -179,18 +213,20 @@ export class WaitingLoop implements Service {
       if (answer.kind === 'buffered') buffered(answer);
       return settledTurn(answer) === 'busy' ? 'stays' : 'left';
     } catch (error) {
-      const kind = refusalKind(error);
-      if (kind === 'outage') throw error;
-      if (kind === 'pressed' || errorLabel(error) === 'SUTRA.DEPLOYMENT.EDITION_UNKNOWN') return 'stays';
-      if (!ROOM_CODES.has(errorLabel(error))) {
-        const failures = (this.#failures.get(id) ?? 0) + 1;
-        this.#failures.set(id, failures);
-        if (kind === 'retryable' && failures < MAX_ATTEMPTS) return 'stays';
+      if (isOutage(error)) throw error;
+      const next = afterRefusal(error, () => this.#countFailure(id));
+      if (next === 'give-up') {
         if ((await deadLetters.keepWaiting(id, delivery, asRefusal(error))) === 'kept') return 'left';
-      }
+      } else if (!ROOM_CODES.has(errorLabel(error))) return 'stays';
       if (needsPlace(error) !== head.needsPlace) await markWaiting(database, id, !head.needsPlace);
       return needsPlace(error) ? 'full' : 'stays';
     }
+  }
+
+  #countFailure(id: string): number {
+    const count = (this.#failures.get(id) ?? 0) + 1;
+    this.#failures.set(id, count);
+    return count;
   }
 }
 

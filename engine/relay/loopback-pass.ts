@@ -3,79 +3,62 @@
  * delivery needs no further write.
  *
  * K1 The rows of a batch are submitted together, so that their turns share a commit.
- * K2 A busy row gets a short cooldown. It is not submitted again at once, and does not block later rows.
+ * K2 A row that is busy or cannot be decrypted is set aside, and does not delay later rows.
  * K3 If the engine is at capacity, the pass ends. The remaining rows are delivered later, and no attempt is counted.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Delivery } from '../ports/transport.ts';
-import { Cooldown } from '../scheduler/cooldown.ts';
+import { DueRows, pageOf, type RowSource } from '../scheduler/due-rows.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
-import { peekDeliveries } from '../store/outbox/delivery.ts';
+import { openDelivery, peekSealedDeliveries } from '../store/outbox/delivery.ts';
+import type { SettledTurn } from '../turns/ports.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 
-/** Rows in one batch. A guess: it bounds the bodies in memory, and fills a turn batch. */
+/** A batch has so many rows. This is a guess: it bounds the bodies in memory, and fills a batch of turns. */
 const BATCH_SIZE = 100;
-
-/** A busy row is held for the length of one turn, mostly a few milliseconds. */
-const ASIDE_BACKOFF = { baseDelayMs: 20, maxDelayMs: 1_000, jitter: true } as const;
-const ASIDE_CAPACITY = 2_000;
 
 export class LoopbackPass implements DeliveryPass {
   readonly #options: DeliveryPassOptions;
-  readonly #aside: Cooldown;
+  readonly #rows: DueRows<Delivery>;
 
   constructor(options: DeliveryPassOptions) {
     this.#options = options;
-    this.#aside = new Cooldown(ASIDE_BACKOFF, ASIDE_CAPACITY, options.random);
+    const { runner, transport, meter } = options;
+    const source: RowSource<Delivery> = {
+      take: async (setAside) =>
+        pageOf(await peekSealedDeliveries(runner, transport, BATCH_SIZE, setAside), BATCH_SIZE),
+      keyOf: ({ id }) => id,
+      settle: (sealed) => this.#deliver(openDelivery(runner, sealed)),
+      settled: () => meter.add('sutra_outbox_delivered_total', 1, { transport }),
+      failed: (delivery, error) => this.#warn(delivery, error),
+    };
+    this.#rows = new DueRows(source, options.random);
   }
 
-  async run(): Promise<number | null> {
-    const { runner, transport } = this.#options;
-    while (!this.#options.isStopping()) {
-      const away = this.#aside.keys();
-      if (away.length + BATCH_SIZE > ASIDE_CAPACITY) break;
-      const deliveries = await peekDeliveries(runner, transport, BATCH_SIZE, away);
-      const results = await Promise.allSettled(deliveries.map((delivery) => this.#take(delivery)));
-      const failure = results.find((result) => result.status === 'rejected');
-      if (failure !== undefined) throw failure.reason;
-      const isPressed = results.some((result) => result.status === 'fulfilled' && result.value === 'pressed');
-      if (isPressed || deliveries.length < BATCH_SIZE) break;
-    }
-    return this.#aside.nextMs();
+  run(): Promise<number | null> {
+    return this.#rows.settleAll(this.#options.isStopping);
   }
 
-  async #take(delivery: Delivery): Promise<'taken' | 'busy' | 'pressed'> {
+  /** The outbox stores a failed attempt in its row, which is then no longer due and so counts as `gone`. */
+  async #deliver(delivery: Delivery): Promise<SettledTurn> {
+    const { loopback, settlement } = this.#options;
     try {
-      const outcome = await this.#options.loopback.deliverFromOutbox(delivery, null);
-      if (outcome === 'busy') {
-        this.#aside.put(delivery.id);
-        return 'busy';
-      }
-      this.#aside.release(delivery.id);
-      if (outcome === 'done') {
-        this.#options.meter.add('sutra_outbox_delivered_total', 1, { transport: this.#options.transport });
-      }
-      return 'taken';
+      return await loopback.deliverFromOutbox(delivery, null);
     } catch (error) {
-      return await this.#refused(delivery, error);
+      const kind = refusalKind(error);
+      if (kind === 'outage' || kind === 'pressed') throw error;
+      if (kind === 'refused' && error instanceof EngineError) {
+        await settlement.poisoned(delivery, error.code, error.message);
+      } else {
+        this.#warn(delivery, error);
+        await settlement.failed(delivery, `the inbound path failed: ${errorLabel(error)}`);
+      }
+      return 'gone';
     }
   }
 
-  async #refused(delivery: Delivery, error: unknown): Promise<'taken' | 'pressed'> {
-    const { settlement, transport, log } = this.#options;
-    const kind = refusalKind(error);
-    if (kind === 'outage') throw error;
-    if (kind === 'pressed') {
-      this.#aside.put(delivery.id);
-      return 'pressed';
-    }
-    this.#aside.release(delivery.id);
-    if (kind === 'refused' && error instanceof EngineError) {
-      await settlement.poisoned(delivery, error.code, error.message);
-      return 'taken';
-    }
-    log.warn('outbox.delivery-put-off', { transport, deliveryId: delivery.id, cause: errorLabel(error) });
-    await settlement.failed(delivery, `the inbound path failed: ${errorLabel(error)}`);
-    return 'taken';
+  #warn({ id }: Delivery, error: unknown): void {
+    const { transport, log } = this.#options;
+    log.warn('outbox.delivery-put-off', { transport, deliveryId: id, cause: errorLabel(error) });
   }
 }

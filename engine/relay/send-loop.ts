@@ -13,7 +13,7 @@ import { getOrAdd } from '../../base/get-or-add.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import { Cooldown } from '../scheduler/cooldown.ts';
-import { asRefusal, errorLabel, refusalKind, ROOM_CODES } from '../scheduler/refusal.ts';
+import { afterRefusal, asRefusal, errorLabel, isOutage } from '../scheduler/refusal.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
   channelKeyOf,
@@ -29,7 +29,6 @@ import type { SentOutcome, SentPort } from '../turns/ports.ts';
 /** Guesses: a page fills a batch of turns, and bounds the bodies in memory. */
 const PAGE_ROWS = 100;
 const PAGE_BYTES = 4 * 2 ** 20;
-const MAX_ATTEMPTS = 5;
 
 /** Between two looks. Without notifications, as behind a pooler in transaction mode, polling alone must be quick. */
 const POLL_MS = { unused: 5_000, notified: 1_000, unnotified: 20 } as const;
@@ -37,13 +36,6 @@ const POLL_MS = { unused: 5_000, notified: 1_000, unnotified: 20 } as const;
 const COOLDOWN = { baseDelayMs: 10, maxDelayMs: 1_000, jitter: true } as const;
 /** Of modules and channels. Each needs a grant. */
 const MAX_COOLING = 100_000;
-
-/** These say nothing against the row itself, and pass by themselves or with an upgrade. */
-const HOLDING_CODES: ReadonlySet<string> = new Set([
-  ...ROOM_CODES,
-  'SUTRA.STORE.OLD_REPLICA_RUNNING',
-  'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',
-]);
 
 export interface SendLoopOptions {
   readonly database: Database;
@@ -133,11 +125,10 @@ export class SendLoop implements Service {
   async #settle(row: SentRow, outcome: SentOutcome): Promise<boolean> {
     if (typeof outcome === 'string') return outcome !== 'busy' || this.#wait(row);
     const { error } = outcome;
-    const kind = refusalKind(error);
-    if (kind === 'outage') throw error;
-    if (kind === 'pressed') return this.#wait(row);
-    if (HOLDING_CODES.has(errorLabel(error))) return this.#hold(row, errorLabel(error));
-    if (kind === 'retryable' && this.#countFailure(row) < MAX_ATTEMPTS) return this.#wait(row);
+    if (isOutage(error)) throw error;
+    const next = afterRefusal(error, () => this.#countFailure(row));
+    if (next === 'retry') return this.#wait(row);
+    if (next === 'hold') return this.#hold(row, errorLabel(error));
     const letter = await this.#options.giveUp(row, asRefusal(error, row.kind));
     if (letter === 'busy') return this.#wait(row);
     if (letter === 'full') return this.#hold(row, 'sutra.dead-letter.max-count');

@@ -5,8 +5,9 @@
  */
 import { takeBufferChecks, type BufferCheck } from '../store/buffer/checks.ts';
 import type { BufferPort, BufferSweep } from '../turns/ports.ts';
-import { DueLoop, type DueLoopOptions, type TakenRows } from './due-loop.ts';
-import { errorLabel } from './refusal.ts';
+import { DueLoop, type DueLoopOptions } from './due-loop.ts';
+import type { TakenRows } from './due-rows.ts';
+import { errorLabel, isOutage } from './refusal.ts';
 
 /** Below the loop's longest sleep, so that an idle loop sweeps each time it wakes. */
 const SWEEP_INTERVAL_MS = 4_000;
@@ -26,7 +27,6 @@ export class BufferLoop extends DueLoop<BufferCheck> {
         next: () => Promise.resolve({ nowMs: 0, isOneDue: false, nextDueAtMs: null }),
         keyOf: ({ lookupKey }) => lookupKey,
         settle: (check) => buffer.check(check),
-        settled: () => {},
         failed: (_, error) => log.error('buffer.delivery-failed', { cause: errorLabel(error) }),
         passFailure: { of: 'buffer', event: 'buffer.pass-failed' },
       },
@@ -36,16 +36,21 @@ export class BufferLoop extends DueLoop<BufferCheck> {
 }
 
 /** The sweep is part of taking, because under load a pass of the loop does not end. */
-function checksOf({ database, buffer, isInUse }: BufferLoopOptions) {
+function checksOf({ database, buffer, isInUse, log }: BufferLoopOptions) {
   let swept: BufferSweep = 'more';
   let sweptAtMs = 0;
-  return async (away: ReadonlySet<string>, count: number): Promise<TakenRows<BufferCheck>> => {
+  return async (setAside: readonly string[], count: number): Promise<TakenRows<BufferCheck>> => {
     if (swept === 'empty' && !isInUse()) return { rows: [], hasMore: false };
     if (swept === 'more' || performance.now() - sweptAtMs >= SWEEP_INTERVAL_MS) {
-      swept = await buffer.sweep();
+      swept = await buffer.sweep().catch((error: unknown) => {
+        if (isOutage(error)) throw error;
+        // A message that cannot be expired must not keep the others from being delivered.
+        log.error('buffer.pass-failed', { cause: errorLabel(error) });
+        return 'done' as const;
+      });
       sweptAtMs = performance.now();
     }
-    const { rows, hasMore } = await takeBufferChecks(database, [...away], count);
+    const { rows, hasMore } = await takeBufferChecks(database, setAside, count);
     return { rows, hasMore: hasMore || swept === 'more' };
   };
 }

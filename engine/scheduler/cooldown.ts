@@ -4,11 +4,19 @@
  *
  * A1 Each repeated cooldown of a key is longer, up to the cap.
  * A2 At most `capacity` keys are kept. The oldest is dropped, which only means that it is retried sooner.
+ * A3 Keys return a few at a time while they keep being put back, so the retries of ten thousand blocked rows cost no more than
+ *    those of a hundred. Each key that is not put back makes room for two more, so a backlog drains quickly once it is free.
  */
 import { performance } from 'node:perf_hooks';
 import { backoffDelayMs, type BackoffSettings } from '../../base/backoff.ts';
 
+/** So many keys may return in each interval, and at most `MAX_RETURNS` at once. These are guesses. */
+const MIN_RETURNS = 32;
+const MAX_RETURNS = 200;
+const MIN_INTERVAL_MS = 100;
+
 interface Entry {
+  readonly key: string;
   readonly times: number;
   readonly until: number;
   /** False once `keys` has let it back: it counts as tried, and is kept only for its `times`. */
@@ -21,6 +29,10 @@ export class Cooldown {
   readonly #random: () => number;
   readonly #now: () => number;
   readonly #entries = new Map<string, Entry>();
+  /** These keys returned last, and have not been put back. */
+  readonly #returned = new Set<string>();
+  #allowance = 0;
+  #refillAt = -Infinity;
 
   /** @param now a monotonic clock in milliseconds. */
   constructor(
@@ -38,8 +50,8 @@ export class Cooldown {
   put(key: string): void {
     const times = (this.#entries.get(key)?.times ?? 0) + 1;
     const until = this.#now() + backoffDelayMs(this.#backoff, times, this.#random);
-    this.#entries.delete(key);
-    this.#entries.set(key, { times, until, isAway: true });
+    this.#returned.delete(key);
+    this.#entries.set(key, { key, times, until, isAway: true });
     for (const oldest of this.#entries.keys()) {
       if (this.#entries.size <= this.#capacity) break;
       this.#entries.delete(oldest);
@@ -51,28 +63,53 @@ export class Cooldown {
     this.#entries.delete(key);
   }
 
-  /**
-   * The keys that must wait; the others are let back. Forgets those that were let back long ago: nobody
-   * put them aside again.
-   */
-  keys(): readonly string[] {
-    const now = this.#now();
-    const keys: string[] = [];
-    for (const [key, entry] of this.#entries) {
-      entry.isAway = entry.until > now;
-      if (entry.isAway) keys.push(key);
-      else if (entry.until + this.#backoff.maxDelayMs * 2 < now) this.#entries.delete(key);
-    }
-    return keys;
+  has(key: string): boolean {
+    return this.#entries.has(key);
   }
 
-  /** Milliseconds until `keys` lets the next key back (0: it would at once), or null when none is away. */
-  nextMs(): number | null {
-    const now = this.#now();
-    let next: number | null = null;
-    for (const { until, isAway } of this.#entries.values()) {
-      if (isAway) next = Math.min(next ?? Infinity, Math.max(until - now, 0));
-    }
-    return next;
+  /** Returns the keys that must wait. @param mayReturn is false while the keys that returned last may not have been tried yet. */
+  keys(mayReturn = true): readonly string[] {
+    if (mayReturn && this.#entries.size > 0) this.#letReturn();
+    return [...this.#entries.values()].filter(({ isAway }) => isAway).map(({ key }) => key);
   }
+
+  /** Returns the milliseconds until `keys` lets the next key return, or null if none is waiting. */
+  nextMs(): number | null {
+    let next = Infinity;
+    for (const { until, isAway } of this.#entries.values()) if (isAway) next = Math.min(next, until);
+    if (next === Infinity) return null;
+    const hasAllowance = this.#allowance + this.#returned.size > 0;
+    return Math.max((hasAllowance ? next : Math.max(next, this.#refillAt)) - this.#now(), 0);
+  }
+
+  #letReturn(): void {
+    const now = this.#now();
+    if (now >= this.#refillAt) {
+      this.#allowance = MIN_RETURNS;
+      this.#refillAt = now + Math.max(MIN_INTERVAL_MS, this.#backoff.baseDelayMs);
+    }
+    this.#allowance = Math.min(MAX_RETURNS, this.#allowance + 2 * this.#returned.size);
+    this.#returned.clear();
+    const due = [...this.#entries.values()].filter(({ isAway, until }) => isAway && until <= now);
+    for (const entry of chosenToReturn(due, this.#allowance)) {
+      entry.isAway = false;
+      this.#returned.add(entry.key);
+      this.#allowance -= 1;
+    }
+    // A key that returned long ago and was not put back belongs to a row that another replica has settled.
+    for (const { key, isAway, until } of this.#entries.values()) {
+      const isRecent = this.#returned.has(key) || until + this.#backoff.maxDelayMs * 2 >= now;
+      if (!isAway && !isRecent) this.#entries.delete(key);
+    }
+  }
+}
+
+/**
+ * Half of the places go to the keys that were blocked last, because most locks are brief and such a row must not queue behind
+ * thousands that stay blocked. The other half go to the keys that have waited longest, so every key has its turn.
+ */
+function chosenToReturn(due: Entry[], count: number): readonly Entry[] {
+  if (count === 0) return [];
+  const newest = due.splice(-Math.ceil(count / 2));
+  return [...newest, ...due.sort((one, other) => one.until - other.until).slice(0, count - newest.length)];
 }

@@ -4,7 +4,8 @@
  */
 import { dueLostLocks, nextLockExpiry } from '../store/tasks/lost-locks.ts';
 import type { SettledTurn } from '../turns/ports.ts';
-import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
+import { DueLoop, type DueLoopOptions } from './due-loop.ts';
+import { pageOf } from './due-rows.ts';
 import { errorLabel } from './refusal.ts';
 
 export interface LostLockLoopOptions extends DueLoopOptions {
@@ -14,29 +15,23 @@ export interface LostLockLoopOptions extends DueLoopOptions {
 /** Nobody tells the loop of a lock. One that is shorter than this, or was revoked, is settled up to this much late. */
 const MAX_SLEEP_MS = 500;
 
-export function createLostLockLoop(options: LostLockLoopOptions): DueLoop<string> {
+export function createLostLockLoop(options: LostLockLoopOptions): DueLoop<{ readonly id: string }> {
   const { database, settle, log } = options;
-  const keyOf = (taskId: string): string => taskId;
   // While no such lock is held, a pass is one look into an empty index.
   let hasLocks = false;
-  return new DueLoop<string>(
+  return new DueLoop<{ readonly id: string }>(
     {
-      take: (away, count) =>
-        takeBeside(
-          async (limit) => (hasLocks ? await dueLostLocks(database, limit) : []),
-          keyOf,
-          away,
-          count,
-        ),
+      take: async (setAside, count) =>
+        pageOf(hasLocks ? await dueLostLocks(database, count, setAside) : [], count),
       next: async () => {
         const next = await nextLockExpiry(database);
         hasLocks = next.isOneDue || next.nextDueAtMs !== null;
         return next;
       },
-      keyOf,
-      settle,
-      settled: () => {},
-      failed: (taskId, error) => log.error('lost-lock.settle-failed', { taskId, cause: errorLabel(error) }),
+      keyOf: ({ id }) => id,
+      settle: ({ id }) => settle(id),
+      failed: ({ id: taskId }, error) =>
+        log.error('lost-lock.settle-failed', { taskId, cause: errorLabel(error) }),
       passFailure: { of: 'locks', event: 'lost-lock.pass-failed' },
     },
     { maxSleepMs: MAX_SLEEP_MS, ...options },

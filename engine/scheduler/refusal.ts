@@ -49,6 +49,34 @@ export function isOutage(error: unknown): boolean {
   return refusalKind(error) === 'outage';
 }
 
+/** The engine would refuse any other turn too, so there is no point in trying further rows now. */
+export function isEngineFull(error: unknown): boolean {
+  const code = errorLabel(error);
+  return code === 'SUTRA.INTAKE.CAPACITY' || code === 'SUTRA.INTAKE.STOPPING';
+}
+
+/** A message that has no sender to ask gets so many attempts. This is a guess. */
+export const MAX_MESSAGE_ATTEMPTS = 5;
+
+/** These refusals say nothing against the message itself. They pass when other work ends, or with an upgrade. */
+const HOLDING_CODES: ReadonlySet<string> = new Set([
+  ...ROOM_CODES,
+  'SUTRA.STORE.OLD_REPLICA_RUNNING',
+  'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',
+]);
+
+/**
+ * Decides what becomes of a refused message from a broker or the send queue. With `retry` it is tried again soon, with `hold`
+ * it waits for as long as its obstacle lasts, and with `give-up` it becomes a dead letter.
+ * @param countFailure records a failed attempt of the message, and returns how many it has had.
+ */
+export function afterRefusal(error: unknown, countFailure: () => number): 'retry' | 'hold' | 'give-up' {
+  const kind = refusalKind(error);
+  if (kind === 'outage' || kind === 'pressed') return 'retry';
+  if (HOLDING_CODES.has(errorLabel(error))) return 'hold';
+  return kind === 'retryable' && countFailure() < MAX_MESSAGE_ATTEMPTS ? 'retry' : 'give-up';
+}
+
 /** The refusal says nothing about the message itself, which has to come again. */
 export function isLackOfRoom(error: unknown): boolean {
   const kind = refusalKind(error);

@@ -1,7 +1,8 @@
 /** Adds the jobs of schedules that are due. `due-loop.ts` describes how replicas share the rows, sleep and recover. */
 import { dueSchedules, nextScheduleDue } from '../store/runs/schedules.ts';
 import type { SettledTurn } from '../turns/ports.ts';
-import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
+import { DueLoop, type DueLoopOptions } from './due-loop.ts';
+import { pageOf } from './due-rows.ts';
 import { errorLabel } from './refusal.ts';
 
 /** Each is a transaction of its own, and many schedules are due at the same full hour. A guess: less than a pool. */
@@ -17,11 +18,11 @@ export function createScheduleLoop(
   const keyOf = ({ id }: Due): string => id;
   // While there is no schedule, a pass is one look into an empty index.
   let hasSchedules = false;
-  const due = async (limit: number): Promise<readonly Due[]> =>
-    hasSchedules ? await dueSchedules(database, limit) : [];
   return new DueLoop<Due>(
     {
-      take: (away) => takeBeside(due, keyOf, away, MAX_TOGETHER),
+      take: async (setAside, count) =>
+        pageOf(hasSchedules ? await dueSchedules(database, count, setAside) : [], count),
+      concurrency: MAX_TOGETHER,
       next: async () => {
         const next = await nextScheduleDue(database);
         hasSchedules = next.isOneDue || next.nextDueAtMs !== null;
@@ -29,7 +30,6 @@ export function createScheduleLoop(
       },
       keyOf,
       settle: ({ id }) => fire(id),
-      settled: () => {},
       failed: ({ id }, error) =>
         log.error('schedule.fire-failed', { scheduleId: id, cause: errorLabel(error) }),
       passFailure: { of: 'schedules', event: 'schedule.pass-failed' },

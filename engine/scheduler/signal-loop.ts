@@ -27,13 +27,14 @@ export class SignalLoop extends DueLoop<DueSignal> {
     const { database, meter, log } = options;
     super(
       {
-        take: async (away, count) => {
-          const rows = await dueSignalDeliveries(database, [...away].map(Number), count, MAX_BATCH_BYTES);
+        take: async (setAside, count) => {
+          const rows = await dueSignalDeliveries(database, setAside, count, MAX_BATCH_BYTES);
           // Fewer may have come for their size alone; then the next look finds none.
           return { rows, hasMore: rows.length > 0 };
         },
         next: async () => ({ nowMs: 0, isOneDue: await isSignalDue(database), nextDueAtMs: null }),
         keyOf: ({ id }) => String(id),
+        groupOf: ({ id, target }) => (target.kind === 'instance' ? target.instanceId : String(id)),
         settle: async (signal) => {
           const outcome = await options.signals.deliverSignal(signal);
           meter.add('sutra_signal_deliveries_total', 1, { outcome });

@@ -3,9 +3,15 @@
  * next due time, or deletes it. If the start is refused permanently, the timer still advances and a dead letter is stored.
  * `due-loop.ts` describes how replicas share the rows, sleep and recover. Source: BPMN 2.0.2 §10.5.2, timer start event.
  */
-import { dueStartTimers, nextStartTimerDue, type DueStartTimer } from '../store/triggers/start-timers.ts';
+import {
+  dueStartTimers,
+  nextStartTimerDue,
+  startTimerKeyText,
+  type DueStartTimer,
+} from '../store/triggers/start-timers.ts';
 import type { StartTimerPort } from '../turns/ports.ts';
-import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
+import { DueLoop, type DueLoopOptions } from './due-loop.ts';
+import { pageOf } from './due-rows.ts';
 import { errorLabel } from './refusal.ts';
 
 export interface StartTimerLoopOptions extends DueLoopOptions {
@@ -17,9 +23,9 @@ export class StartTimerLoop extends DueLoop<DueStartTimer> {
     const { database, starts, meter, log } = options;
     super(
       {
-        take: (away, count) => takeBeside((limit) => dueStartTimers(database, limit), keyOf, away, count),
+        take: async (setAside, count) => pageOf(await dueStartTimers(database, count, setAside), count),
         next: () => nextStartTimerDue(database),
-        keyOf,
+        keyOf: startTimerKeyText,
         settle: (timer) => starts.fireStartTimer(timer),
         settled: ({ lateMs }) => {
           meter.add('sutra_start_timers_fired_total', 1);
@@ -34,9 +40,4 @@ export class StartTimerLoop extends DueLoop<DueStartTimer> {
       options,
     );
   }
-}
-
-function keyOf(timer: DueStartTimer): string {
-  const { deploymentId, processId, startEventId, trigger } = timer;
-  return JSON.stringify([deploymentId, processId, startEventId, trigger]);
 }

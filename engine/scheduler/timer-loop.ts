@@ -2,9 +2,10 @@
  * Fires the due timers of instances. Each timer wait has a row, which the turn that fires it deletes. `due-loop.ts`
  * describes how replicas share the rows, sleep and recover.
  */
-import { dueTimers, nextTimerDue, type DueTimer } from '../store/triggers/timers.ts';
+import { dueTimers, nextTimerDue, timerKeyText, type DueTimer } from '../store/triggers/timers.ts';
 import type { TimerPort } from '../turns/ports.ts';
-import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
+import { DueLoop, type DueLoopOptions } from './due-loop.ts';
+import { pageOf } from './due-rows.ts';
 import { errorLabel } from './refusal.ts';
 
 export interface TimerLoopOptions extends DueLoopOptions {
@@ -16,9 +17,10 @@ export class TimerLoop extends DueLoop<DueTimer> {
     const { database, timers, meter, log } = options;
     super(
       {
-        take: (away, count) => takeBeside((limit) => dueTimers(database, limit), keyOf, away, count),
+        take: async (setAside, count) => pageOf(await dueTimers(database, count, setAside), count),
         next: () => nextTimerDue(database),
-        keyOf,
+        keyOf: timerKeyText,
+        groupOf: ({ instanceId }) => instanceId,
         settle: (timer) => timers.fireTimer(timer),
         settled: ({ lateMs }) => {
           meter.add('sutra_timers_fired_total', 1);
@@ -32,8 +34,4 @@ export class TimerLoop extends DueLoop<DueTimer> {
       options,
     );
   }
-}
-
-function keyOf(timer: { readonly instanceId: string; readonly waitId: number }): string {
-  return `${timer.instanceId} ${String(timer.waitId)}`;
 }

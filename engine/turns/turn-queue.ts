@@ -11,7 +11,7 @@
  *    twice that number. Such turns are limited by the work that callers already hold, and if refused they would wait
  *    behind the messages for which they make room.
  * Q4 A turn whose instance is locked elsewhere is retried with backoff and jitter, a limited number of times. It then
- *    answers `busy`.
+ *    answers `busy`. The turn of a due row answers `busy` at once, because its loop retries it and must not wait.
  * Q5 `stop` refuses new turns, and resolves when every accepted turn is answered.
  * Q6 A message is refused if it would wait longer than `maxWaitMs`. The estimate uses the age of the oldest message, the
  *    queue's length and its drain rate. Latency thus stays bounded on a slow machine or a stalled database.
@@ -23,7 +23,7 @@ import { equalJitter, growingDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Service } from '../ports/service.ts';
 import { eventLoopShare, Pacing } from './pacing.ts';
-import { isFollower, isQueued, type TurnAnswer, type TurnRequest } from './turn.ts';
+import { isFollower, isQueued, isRetriedByLoop, type TurnAnswer, type TurnRequest } from './turn.ts';
 import { WaitingTurns, type Batch } from './waiting-turns.ts';
 
 export interface TurnQueueOptions {
@@ -321,7 +321,7 @@ export class TurnQueue implements Service {
     if (
       answer.kind !== 'busy' ||
       turn.busyCount >= maxBusy ||
-      isQueued(request.settles) ||
+      isRetriedByLoop(request.settles) ||
       isFollower(request)
     ) {
       turn.answer(answer);

@@ -163,6 +163,12 @@ export function isQueued(settles: Settlement | null): boolean {
   return settles?.kind === 'sent' || settles?.kind === 'waiting';
 }
 
+/** A loop has taken the turn's row from a table and will take it again, so the queue does not retry the turn when it is busy. */
+export function isRetriedByLoop(settles: Settlement | null): boolean {
+  if (settles?.kind === 'task') return settles.action.kind === 'lockLost';
+  return settles !== null && settles.kind !== 'deadLetter' && settles.kind !== 'item';
+}
+
 export interface BufferPlan {
   readonly message: BufferedMessage;
   /** How long to keep a message that has just arrived. Zero: it is not kept. */

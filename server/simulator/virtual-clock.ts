@@ -112,7 +112,7 @@ export class VirtualClock {
   async #work(): Promise<boolean> {
     const { database, parts, workers } = this.#options;
     const lost = await dueLostLocks(database, LOST_LOCK_BATCH);
-    for (const id of lost) await parts.pull.tasks.settleLostLock(id);
+    for (const { id } of lost) await parts.pull.tasks.settleLostLock(id);
     let hasWorked = lost.length > 0;
     for (let task = await this.#fetch(); task !== null; task = await this.#fetch()) {
       hasWorked = true;

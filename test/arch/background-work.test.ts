@@ -51,3 +51,15 @@ it('no wire protocol runs a loop', () => {
     [],
   );
 });
+
+it('due rows are retried by DueRows, apart from the two queues that keep an order', () => {
+  assert.deepEqual(filesWith(/\bnew Cooldown\(/), [
+    'engine/intake/waiting-loop.ts',
+    'engine/relay/send-loop.ts',
+    'engine/scheduler/due-rows.ts',
+  ]);
+});
+
+it('one function decides when a message has had enough attempts', () => {
+  assert.deepEqual(filesWith(/MAX_MESSAGE_ATTEMPTS|[=!]== 'retryable'/), ['engine/scheduler/refusal.ts']);
+});

@@ -67,8 +67,37 @@ test('A2: over its capacity the oldest key is forgotten', () => {
 test('keys that nobody puts aside again are forgotten', () => {
   const { aside, clock } = withClock();
   aside.put('a');
+  clock.nowMs = 20;
+  aside.keys();
   clock.nowMs = 10_000;
   aside.keys();
   aside.put('a');
   assert.equal(aside.nextMs(), 20);
+});
+
+test('A3: keys that stay blocked return a few at a time, each has its turn, and a new one does not queue', () => {
+  const { aside, clock } = withClock(10_000);
+  const keys = Array.from({ length: 1_000 }, (_, index) => String(index));
+  const returning = () => {
+    clock.nowMs += aside.nextMs();
+    const away = new Set(aside.keys());
+    return keys.filter((key) => !away.has(key));
+  };
+  for (const key of keys) aside.put(key);
+  const tried = new Set();
+  for (let round = 0; round < 70; round += 1) {
+    const returned = returning();
+    assert.equal(returned.length, 32);
+    for (const key of returned) {
+      tried.add(key);
+      aside.put(key);
+    }
+  }
+  assert.equal(tried.size, 1_000);
+  keys.push('new');
+  aside.put('new');
+  assert.ok(returning().includes('new'));
+  clock.nowMs += backoff.maxDelayMs;
+  for (let round = 0; round < 6; round += 1) aside.keys();
+  assert.deepEqual(aside.keys(), []);
 });

@@ -191,6 +191,18 @@ for (const target of testDatabases()) {
       assert.equal((await timersExist(database, broken === undefined ? [] : [broken])).length, 1);
     });
 
+    test(`C3: a timer fires behind 10,000 that keep failing (${target.name})`, async () => {
+      await setTimers(10_000, -60_000);
+      const [sound] = await setTimers(1, -1_000);
+      const bug = new TypeError('a bug');
+      port.before = ({ instanceId }) => {
+        if (instanceId !== sound.instanceId) throw bug;
+        return 'fire';
+      };
+      await clockOver().clock.start();
+      await port.signal.until(() => port.fired.length === 1);
+    });
+
     test(`a full engine ends the pass, and the timers come later (${target.name})`, async () => {
       await setTimers(300, -1_000);
       let isFull = true;

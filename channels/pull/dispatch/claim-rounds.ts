@@ -3,10 +3,11 @@
  * the rows that it picked, or their locks have expired. The next round skips or has settled those rows, so every round
  * makes progress.
  */
+import { errorLabel, refusalKind } from '../../../engine/scheduler/refusal.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { MAX_FAIR_TASKS } from '../../../engine/store/tasks/fair-claim.ts';
 import type { QueueLimit } from '../../../engine/store/tasks/fetch.ts';
-import type { Meter } from '../../../engine/telemetry/observe.ts';
+import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
 import { planClaim, shareOut } from './claim-plan.ts';
 import type { LockedTask } from './claim-plan.ts';
 import type { EmptyQueues } from './empty-queues.ts';
@@ -22,6 +23,7 @@ const MAX_ROUNDS = 3;
 export interface ClaimOptions {
   readonly database: Database;
   readonly meter: Meter;
+  readonly log: Log;
   readonly gates: readonly Gate[];
   readonly services: ServiceGates;
   /** By fair queue that has a backlog: the fairness key whose turn is next. */
@@ -110,10 +112,23 @@ export async function claimRounds<Fetch extends WaitingFetch>(
   return { stopped, taskCount, leftover, isContended, firstExpiryMs };
 }
 
-/** Answers the tasks whose attempts could not be ended. A later claim finds them again. */
-async function settleExpired(ids: readonly string[], { settleLostLocks }: ClaimOptions): Promise<string[]> {
-  const settled = await Promise.all(settleLostLocks(ids).map((each) => each.catch(() => 'busy')));
-  return ids.filter((_, index) => settled[index] === 'busy');
+/**
+ * Returns the tasks whose attempts could not be ended, which a later claim finds again. One task's failure does not fail the
+ * fetch, so it is logged here. An outage needs no line, because the next round reports it.
+ */
+async function settleExpired(
+  ids: readonly string[],
+  { settleLostLocks, log }: ClaimOptions,
+): Promise<string[]> {
+  const results = await Promise.allSettled(settleLostLocks(ids));
+  return ids.filter((taskId, index) => {
+    const result = results[index];
+    if (result?.status !== 'rejected') return result?.value === 'busy';
+    const kind = refusalKind(result.reason);
+    if (kind !== 'outage' && kind !== 'pressed')
+      log.error('lost-lock.settle-failed', { taskId, cause: errorLabel(result.reason) });
+    return true;
+  });
 }
 
 /** @param notEmpty null: what is remembered of the queues is not trusted */

@@ -6,6 +6,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing, returningOne } from '../driver/returning.ts';
+import { notSetAside } from '../triggers/set-aside.ts';
 import { MESSAGE_COLUMNS, storedMessageOf, type MessageRow, type StoredMessage } from './messages.ts';
 
 export const INSERT_BUFFER_CHECKS = {
@@ -29,9 +30,7 @@ export interface BufferCheck {
  * Uses `buffer_check_pkey` and `buffered_message_lookup`. Most checks find no message; the statement deletes those
  * itself. Its row locks end with it.
  */
-export const TAKE_BUFFER_CHECKS = {
-  name: 'take_buffer_checks',
-  text: `
+const takeChecks = (filter: string): string => `
 WITH taken AS MATERIALIZED (
   SELECT c.id, c.lookup_key, c.created_at, EXISTS (
     SELECT
@@ -41,7 +40,7 @@ WITH taken AS MATERIALIZED (
   FROM (
     SELECT id, lookup_key, created_at
     FROM buffer_check
-    WHERE id > 0 AND lookup_key <> ALL($1::text[])
+    WHERE id > 0 AND ${filter}
     ORDER BY id
     LIMIT $2::integer
     FOR UPDATE SKIP LOCKED
@@ -53,7 +52,16 @@ WITH taken AS MATERIALIZED (
 SELECT CASE WHEN has_messages THEN lookup_key END AS "lookupKey", jsonb_agg(id) AS ids,
   (extract(epoch FROM min(created_at)) * 1000)::double precision AS "sinceMs"
 FROM taken
-GROUP BY 1`,
+GROUP BY 1`;
+
+export const TAKE_BUFFER_CHECKS = {
+  name: 'take_buffer_checks',
+  text: takeChecks('lookup_key <> ALL($1::text[])'),
+};
+
+export const TAKE_BUFFER_CHECKS_EXCEPT = {
+  name: 'take_buffer_checks_except',
+  text: takeChecks(notSetAside('$1', 'lookup_key')),
 };
 
 /** Looks at the oldest `limit` checks, except those of the keys in `away`. Returns the ones that have messages. */
@@ -63,7 +71,8 @@ export async function takeBufferChecks(
   limit: number,
 ): Promise<{ readonly rows: readonly BufferCheck[]; readonly hasMore: boolean }> {
   type Group = Omit<BufferCheck, 'lookupKey'> & { readonly lookupKey: string | null };
-  const groups = await runner.run<Group>(TAKE_BUFFER_CHECKS, [away, limit]);
+  const statement = away.length === 0 ? TAKE_BUFFER_CHECKS : TAKE_BUFFER_CHECKS_EXCEPT;
+  const groups = await runner.run<Group>(statement, [away, limit]);
   const rows = groups.filter((group): group is BufferCheck => group.lookupKey !== null);
   const count = groups.reduce((sum, { ids }) => sum + ids.length, 0);
   return { rows, hasMore: rows.length > 0 || count === limit };

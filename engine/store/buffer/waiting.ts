@@ -10,6 +10,7 @@ import {
   returningRows,
 } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { notSetAside } from '../triggers/set-aside.ts';
 
 export interface WaitingWrite extends InboundDelivery {
   readonly id: string;
@@ -97,14 +98,20 @@ export const LIST_WAITING: Statement = {
 SELECT ${HEAD_COLUMNS}
 FROM waiting_message AS m
 WHERE m.tenant = $1::text AND m.module = $2::text AND m.channel = $3::text AND m.needs_place = $4::boolean
-  AND m.position > $5::bigint
+  AND m.position > $5::bigint AND ${notSetAside('$7', 'm.id')}
 ORDER BY m.position
 LIMIT $6::integer`,
 };
 
 export const listWaiting = returningRows<
   WaitingHead,
-  [channel: ChannelName, needsPlace: boolean, afterPosition: number, maxCount: number]
+  [
+    channel: ChannelName,
+    needsPlace: boolean,
+    afterPosition: number,
+    maxCount: number,
+    exceptIds: readonly string[],
+  ]
 >(LIST_WAITING, { bind: ({ tenant, module, channel }, ...rest) => [tenant, module, channel, ...rest] });
 
 /** Uses `waiting_key_pkey` and `waiting_message_position_key`. */
@@ -142,7 +149,7 @@ export const MARK_WAITING: Statement = {
   text: `
 UPDATE waiting_message
 SET needs_place = $2::boolean
-WHERE id = $1::uuid`,
+WHERE id = (SELECT id FROM waiting_message WHERE id = $1::uuid FOR UPDATE SKIP LOCKED)`,
 };
 
 export const markWaiting = returningNothing<[id: string, needsPlace: boolean]>(MARK_WAITING);

@@ -20,6 +20,7 @@ import type { Delivery } from '../../ports/transport.ts';
 import { storableText } from '../driver/storable-text.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
+import { notSetAside } from '../triggers/set-aside.ts';
 
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
@@ -95,31 +96,43 @@ export async function prolongDelivery(
  * Uses `outbox_due`. Run outside a transaction, the locks end with the statement: they only keep rows out
  * of the answer that a turn is settling at this moment.
  */
-export const PEEK_DELIVERIES = {
-  name: 'peek_deliveries',
-  text: `
+const selectDue = (filter: string): string => `
 SELECT ${COLUMNS}, attempts + 1 AS attempt
 FROM outbox
 WHERE transport = $1
   AND state = 'open'
   AND visible_at <= now()
   AND (deadline IS NULL OR deadline > now())
-  AND id <> ALL($3::uuid[])
+  AND ${filter}
 ORDER BY visible_at, id
 LIMIT $2::integer
-FOR UPDATE SKIP LOCKED`,
+FOR UPDATE SKIP LOCKED`;
+
+export const PEEK_DELIVERIES = { name: 'peek_deliveries', text: selectDue('id <> ALL($3::uuid[])') };
+
+export const PEEK_DELIVERIES_EXCEPT = {
+  name: 'peek_deliveries_except',
+  text: selectDue(notSetAside('$3', 'id')),
 };
 
 /** At most `limit` due rows that no turn holds, oldest first; `exceptIds` are left out. Changes nothing. */
-export async function peekDeliveries(
+export function peekSealedDeliveries(
   runner: StatementRunner,
   transport: string,
   limit: number,
   exceptIds: readonly string[] = [],
 ): Promise<readonly Delivery[]> {
-  const rows = await runner.run<Delivery>(PEEK_DELIVERIES, [transport, limit, exceptIds]);
-  return openDeliveries(runner.cipher, rows);
+  const statement = exceptIds.length === 0 ? PEEK_DELIVERIES : PEEK_DELIVERIES_EXCEPT;
+  return runner.run<Delivery>(statement, [transport, limit, exceptIds]);
 }
+
+/** Decrypts one row of `peekSealedDeliveries`, so that a damaged row fails only its own delivery. */
+export function openDelivery({ cipher }: StatementRunner, sealed: Delivery): Delivery {
+  return openDeliveries(cipher, [sealed] as const)[0];
+}
+
+export const peekDeliveries: typeof peekSealedDeliveries = async (runner, ...rest) =>
+  openDeliveries(runner.cipher, await peekSealedDeliveries(runner, ...rest));
 
 /** What became of an attempt that did not get through. */
 export interface FailedAttempt {

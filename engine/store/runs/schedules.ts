@@ -10,12 +10,12 @@ import {
   returningFirst,
   returningNothing,
   returningOne,
-  returningRows,
 } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { whereFiltered, type FilterOf } from '../queries/filters.ts';
 import { readPageById, type Page, type PageRequest } from '../queries/list.ts';
 import { inScopeSql, rowsInScope, type Scoped } from '../queries/scope.ts';
+import { notSetAside, returningDue } from '../triggers/set-aside.ts';
 import { selectNextDue, type NextTimer } from '../triggers/timers.ts';
 
 export const OVERLAPS = ['allow', 'skip'] as const;
@@ -130,18 +130,22 @@ export function listSchedules(
 }
 
 /** Uses `schedule_due`. The locks end with the statement: they only leave out those that another replica is firing. */
-export const DUE_SCHEDULES: Statement = {
-  name: 'due_schedules',
-  text: `
+const selectDue = (filter: string): string => `
 SELECT id
 FROM schedule
-WHERE due_at <= now()
+WHERE due_at <= now()${filter}
 ORDER BY due_at
 LIMIT $1::integer
-FOR UPDATE SKIP LOCKED`,
+FOR UPDATE SKIP LOCKED`;
+
+export const DUE_SCHEDULES: Statement = { name: 'due_schedules', text: selectDue('') };
+
+export const DUE_SCHEDULES_EXCEPT: Statement = {
+  name: 'due_schedules_except',
+  text: selectDue(` AND ${notSetAside('$2', 'id')}`),
 };
 
-export const dueSchedules = returningRows<{ readonly id: string }, [limit: number]>(DUE_SCHEDULES);
+export const dueSchedules = returningDue<{ readonly id: string }>(DUE_SCHEDULES, DUE_SCHEDULES_EXCEPT);
 
 export const NEXT_SCHEDULE_DUE: Statement = { name: 'next_schedule_due', text: selectNextDue('schedule') };
 

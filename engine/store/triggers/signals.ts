@@ -10,6 +10,7 @@
 import type { TraceContext } from '../../../base/trace-context.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningIds, returningNothing } from '../driver/returning.ts';
+import { notSetAside } from './set-aside.ts';
 
 /** An instance waits for the signal `name` of its tenant, at however many of its waits. */
 export interface SignalWait {
@@ -215,9 +216,7 @@ export type SignalTarget =
  * only keep out what a turn is delivering at this moment. The running sum of bytes bounds what is held in memory;
  * the first row comes whatever its size.
  */
-export const DUE_SIGNAL_DELIVERIES = {
-  name: 'due_signal_deliveries',
-  text: `
+const selectDue = (filter: string): string => `
 SELECT s.id, s.tenant, s.name, s.payload, s.instance_id AS "instanceId", s.deployment_id AS "deploymentId",
   d.module, s.process_id AS "processId", s.start_event_id AS "startEventId", s.trigger, s.trace,
   (extract(epoch FROM now() - s.created_at) * 1000)::double precision AS "lagMs"
@@ -227,7 +226,7 @@ FROM (
   FROM (
     SELECT id, tenant, name, payload, instance_id, deployment_id, process_id, start_event_id, trigger, trace, created_at
     FROM signal_delivery
-    WHERE NOT held AND id > 0 AND id <> ALL($1::bigint[])
+    WHERE NOT held AND id > 0 AND ${filter}
     ORDER BY id
     LIMIT $2::integer
     FOR UPDATE SKIP LOCKED
@@ -235,7 +234,16 @@ FROM (
 ) AS s
 LEFT JOIN deployment AS d ON d.id = s.deployment_id
 WHERE s.bytes_before < $3::double precision
-ORDER BY s.id`,
+ORDER BY s.id`;
+
+export const DUE_SIGNAL_DELIVERIES = {
+  name: 'due_signal_deliveries',
+  text: selectDue('id <> ALL($1::bigint[])'),
+};
+
+export const DUE_SIGNAL_DELIVERIES_EXCEPT = {
+  name: 'due_signal_deliveries_except',
+  text: selectDue(notSetAside('$1', 'id', "COALESCE(instance_id::text, '')")),
 };
 
 interface DueSignalRow {
@@ -253,19 +261,23 @@ interface DueSignalRow {
   readonly lagMs: number;
 }
 
-/** At most `limit`, and about `maxBytes` of payload, in the order of their throws; none of `away`. */
+/** At most `limit`, and about `maxBytes` of payload, in the order of their throws; `away` has ids of deliveries and instances to leave out. */
 export async function dueSignalDeliveries(
   runner: StatementRunner,
-  away: readonly number[],
+  away: readonly string[],
   limit: number,
   maxBytes: number,
 ): Promise<readonly DueSignal[]> {
-  const rows = await runner.run<DueSignalRow>(DUE_SIGNAL_DELIVERIES, [away, limit, maxBytes]);
+  const statement = away.length === 0 ? DUE_SIGNAL_DELIVERIES : DUE_SIGNAL_DELIVERIES_EXCEPT;
+  const rows = await runner.run<DueSignalRow>(statement, [away, limit, maxBytes]);
   return rows.map((row) => ({
     id: row.id,
     tenant: row.tenant,
     name: row.name,
-    payload: runner.cipher.open(row.payload, row.tenant),
+    // The payload is decrypted when it is used, so that a damaged one fails only its own delivery.
+    get payload() {
+      return runner.cipher.open(row.payload, row.tenant);
+    },
     target: targetOf(row),
     lagMs: row.lagMs,
     ...(row.trace && { trace: row.trace }),

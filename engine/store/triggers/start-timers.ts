@@ -8,6 +8,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
+import { notSetAside, returningDue } from './set-aside.ts';
 import { selectNextDue, type NextTimer } from './timers.ts';
 
 /** Names a start timer: a trigger of a start event of a process of a deployment. */
@@ -207,21 +208,32 @@ export interface DueStartTimer extends StartTimerKey {
  * Uses `start_timer_due`. Run outside a transaction, the locks end with the statement: they only keep timers out
  * of the answer that a turn is firing at this moment.
  */
-export const DUE_START_TIMERS = {
-  name: 'due_start_timers',
-  text: `
+const selectDue = (filter: string): string => `
 SELECT ${KEY_COLUMNS}, d.tenant, d.module,
   (extract(epoch FROM now() - t.due_at) * 1000)::double precision AS "lateMs"
 FROM start_timer AS t
 JOIN deployment AS d ON d.id = t.deployment_id
-WHERE t.due_at <= now()
+WHERE t.due_at <= now()${filter}
 ORDER BY t.due_at
 LIMIT $1::integer
-FOR UPDATE OF t SKIP LOCKED`,
+FOR UPDATE OF t SKIP LOCKED`;
+
+export const DUE_START_TIMERS = { name: 'due_start_timers', text: selectDue('') };
+
+export const DUE_START_TIMERS_EXCEPT = {
+  name: 'due_start_timers_except',
+  text: selectDue(
+    ` AND ${notSetAside('$2', "concat_ws(' ', t.deployment_id, t.process_id, t.start_event_id, t.trigger)")}`,
+  ),
 };
 
 /** At most `limit` due timers that no turn holds, the longest due first. */
-export const dueStartTimers = returningRows<DueStartTimer, [limit: number]>(DUE_START_TIMERS);
+export const dueStartTimers = returningDue<DueStartTimer>(DUE_START_TIMERS, DUE_START_TIMERS_EXCEPT);
+
+/** `dueStartTimers` leaves a timer out by this key. */
+export function startTimerKeyText({ deploymentId, processId, startEventId, trigger }: StartTimerKey): string {
+  return `${deploymentId} ${processId} ${startEventId} ${trigger}`;
+}
 
 export const NEXT_START_TIMER_DUE = { name: 'next_start_timer_due', text: selectNextDue('start_timer') };
 

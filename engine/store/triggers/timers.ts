@@ -7,6 +7,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningOne, returningRows } from '../driver/returning.ts';
+import { notSetAside, returningDue } from './set-aside.ts';
 
 /** Names a timer: the wait of an instance. */
 export interface TimerKey {
@@ -117,16 +118,20 @@ export const timersExist = returningRows<TimerKey, [keys: readonly TimerKey[]]>(
  * Uses `timer_due`. Run outside a transaction, the locks end with the statement: they only keep timers out
  * of the answer that a turn is firing at this moment.
  */
-export const DUE_TIMERS = {
-  name: 'due_timers',
-  text: `
+const selectDue = (filter: string): string => `
 SELECT instance_id AS "instanceId", wait_id AS "waitId",
   (extract(epoch FROM now() - due_at) * 1000)::double precision AS "lateMs"
 FROM timer
-WHERE due_at <= now() AND NOT held
+WHERE due_at <= now() AND NOT held${filter}
 ORDER BY due_at
 LIMIT $1::integer
-FOR UPDATE SKIP LOCKED`,
+FOR UPDATE SKIP LOCKED`;
+
+export const DUE_TIMERS = { name: 'due_timers', text: selectDue('') };
+
+export const DUE_TIMERS_EXCEPT = {
+  name: 'due_timers_except',
+  text: selectDue(` AND ${notSetAside('$2', 'instance_id', "instance_id || ' ' || wait_id")}`),
 };
 
 export interface DueTimer extends TimerKey {
@@ -135,7 +140,12 @@ export interface DueTimer extends TimerKey {
 }
 
 /** At most `limit` due timers that no turn holds, the longest due first. */
-export const dueTimers = returningRows<DueTimer, [limit: number]>(DUE_TIMERS);
+export const dueTimers = returningDue<DueTimer>(DUE_TIMERS, DUE_TIMERS_EXCEPT);
+
+/** `dueTimers` leaves a timer out by this key, or by the id of its instance. */
+export function timerKeyText({ instanceId, waitId }: TimerKey): string {
+  return `${instanceId} ${waitId}`;
+}
 
 /** Selects a `NextTimer`. Uses the table's index of due times, twice. */
 export const selectNextDue = (table: string, andAlso = ''): string => `
