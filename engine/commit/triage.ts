@@ -287,5 +287,7 @@ export function afterTurn(work: InstanceWork): InstanceAfterTurn {
     failure: failure === null ? null : { code: failure.code, message: failure.message },
     reply: work.reply,
     isNew: work.isNew,
+    readTurn: work.readTurn,
+    turn: work.turn,
   };
 }

@@ -1,153 +1,195 @@
 /**
- * Requests that are held until their instance replies, ends or fails.
+ * Holds requests until their instance replies, ends or fails. Every API and transport waits through it.
  *
- * H1 What this replica commits is seen at once, from the commit's own callback.
- * H2 What another replica commits (or was missed) is seen by one statement a poll for all watched instances.
- * H3 A watch ends: by its outcome, by its hold time, by its client's leaving, or by `stop`. After `stop`
- *    none begins: the turns that are still to commit must not hold their requests.
+ * H1 A commit of this replica answers a request at once, unless the request has missed a turn, which may have replied.
+ * H2 What other replicas commit is read by one statement a poll for all requests. The answer is the same either way.
+ * H3 A request is told that its instance is running only after a last read, unless the engine stops or the database is slow.
+ * H4 After `stop` no request is held, so the turns that are still to commit do not hold up the shutdown.
  */
 import { asError } from '../../base/as-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { Poll } from '../../base/wake-loop.ts';
+import { WakeLoop } from '../../base/wake-loop.ts';
 import type { InstanceOutcome } from '../ports/transport.ts';
 import type { Database } from '../store/driver/database.ts';
-import type { StoredReply } from '../store/instances/inbox.ts';
-import { readInstanceStates, type InstanceState } from '../store/instances/instances.ts';
+import { onlyRow } from '../store/driver/returning.ts';
+import { recordReplies, type InboxKey, type StoredReply } from '../store/instances/inbox.ts';
+import { openReply, readOutcomes, type Awaited, type StoredOutcome } from '../store/instances/outcomes.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { InstanceAfterTurn } from '../turns/turn.ts';
 
-/** A reply on another replica is seen this late at most; one statement a poll, none when idle. */
-const pollMs = 250;
+/** A reply on another replica is seen at most this late. No statement runs while no request waits. */
+const POLL_MS = 250;
 
-interface Watcher {
-  /** Whether a reply that is stored answers this request too; one from before a later message does not. */
-  readonly takesStoredReply: boolean;
-  resolve(outcome: InstanceOutcome): void;
+/** A request whose time is up waits at most so long for its last read. This is a guess. */
+const LAST_READ_MS = 250;
+
+type State = Pick<InstanceAfterTurn, 'failure' | 'reply'> & Pick<StoredOutcome, 'status'>;
+
+const RUNNING: State = { status: 'running', failure: null, reply: null };
+
+interface Watcher extends Awaited {
+  turn: number;
+  isOverdue: boolean;
+  resolve(state: State): void;
 }
 
 export class InstanceWatch {
   readonly #database: Database;
   readonly #log: Log;
   readonly #watchers = new Map<string, Set<Watcher>>();
-  readonly #polling = new Poll(
-    pollMs,
-    () => this.#poll(),
-    () => this.#watchers.size > 0,
-  );
-  #isStopped = false;
+  /** These requests are read at once, without waiting for the next poll. */
+  readonly #urgent = new Set<Watcher>();
+  readonly #loop = new WakeLoop({
+    pass: (isTimed) => this.#poll(isTimed),
+    onFailure: (error) => this.#warn(error),
+  });
 
   constructor(database: Database, log: Log) {
     this.#database = database;
     this.#log = log;
+    void this.#loop.start();
   }
 
   stop(): void {
-    this.#isStopped = true;
-    // Not awaited: a poll under way has nobody left to answer.
-    void this.#polling.stop();
-    for (const watchers of this.#watchers.values()) {
-      for (const watcher of watchers) watcher.resolve({ kind: 'running' });
-    }
-    this.#watchers.clear();
+    // A poll under way has nobody left to answer, so it is not awaited.
+    void this.#loop.stop();
+    for (const watcher of this.#all()) watcher.resolve(RUNNING);
   }
 
   get size(): number {
     return this.#watchers.size;
   }
 
-  /**
-   * Begins at once; resolves with `running` when `holdMs` has passed or `signal` aborts. A request that
-   * resumed an instance takes only a reply that comes after it, so `takesStoredReply` is for starts.
-   */
-  watch(
-    instanceId: string,
+  /** Waits for the answer to a message whose own commit has just left the instance as given. */
+  async afterTurn(
+    instance: InstanceAfterTurn,
+    key: InboxKey | null,
     holdMs: number,
     signal: AbortSignal,
-    takesStoredReply: boolean,
   ): Promise<InstanceOutcome> {
-    if (this.#isStopped || signal.aborted || holdMs <= 0) return Promise.resolve({ kind: 'running' });
-    return new Promise((resolve) => {
-      const finish = (outcome: InstanceOutcome): void => {
-        clearTimeout(hold);
-        signal.removeEventListener('abort', leave);
-        this.#remove(instanceId, watcher);
-        resolve(outcome);
-      };
-      const leave = (): void => {
-        finish({ kind: 'running' });
-      };
-      const watcher: Watcher = { takesStoredReply, resolve: finish };
-      const hold = setTimeout(leave, holdMs);
-      hold.unref();
-      signal.addEventListener('abort', leave, { once: true });
-      getOrAdd(this.#watchers, instanceId, () => new Set()).add(watcher);
-      this.#polling.resume();
-    });
+    const { instanceId, turn, isNew } = instance;
+    const kind = isNew ? 'start' : 'resume';
+    const state = isAnswer(instance)
+      ? instance
+      : await this.#hold({ instanceId, kind, turn, key }, holdMs, signal);
+    // A commit keeps a reply only beside the key of the start, and duplicates of this message must get it too.
+    if (!isNew && key !== null && state.reply !== null)
+      await recordReplies(this.#database, [{ reply: state.reply, ...key }]).catch((error: unknown) =>
+        this.#warn(error),
+      );
+    return outcomeOf(state);
   }
 
-  /** Called right after each commit with what its instances became. */
+  /** Waits for an instance of which the caller knows nothing yet. */
+  async lookUp(
+    request: Omit<Awaited, 'turn'>,
+    holdMs: number,
+    signal: AbortSignal,
+  ): Promise<InstanceOutcome> {
+    const awaited = { turn: 0, ...request };
+    const stored = onlyRow(await readOutcomes(this.#database, [awaited]));
+    const state = this.#open(awaited, stored);
+    return outcomeOf(
+      isAnswer(state) ? state : await this.#hold({ ...awaited, turn: stored.turn ?? 0 }, holdMs, signal),
+    );
+  }
+
+  /** This is called right after each commit with what its instances became. */
   committed(instances: readonly InstanceAfterTurn[]): void {
     if (this.#watchers.size === 0) return;
     for (const instance of instances) {
-      const outcome = outcomeAfter(instance);
-      if (outcome !== null) this.#settle(instance.instanceId, outcome);
+      for (const watcher of this.#watchers.get(instance.instanceId) ?? []) {
+        const state = watcher.kind === 'end' ? { ...instance, reply: null } : instance;
+        if (watcher.turn !== instance.readTurn) this.#readSoon(watcher);
+        else if (isAnswer(state)) watcher.resolve(state);
+        else watcher.turn = instance.turn;
+      }
     }
   }
 
-  #settle(instanceId: string, outcome: InstanceOutcome): void {
-    for (const watcher of [...(this.#watchers.get(instanceId) ?? [])]) watcher.resolve(outcome);
+  #hold(awaited: Awaited, holdMs: number, signal: AbortSignal): Promise<State> {
+    if (this.#loop.isStopping || signal.aborted || holdMs <= 0) return Promise.resolve(RUNNING);
+    return new Promise((resolve) => {
+      const finish = (state: State): void => {
+        clearTimeout(timer);
+        signal.removeEventListener('abort', expire);
+        this.#remove(watcher);
+        resolve(state);
+      };
+      const expire = (): void => {
+        clearTimeout(timer);
+        timer = setTimeout(finish, LAST_READ_MS, RUNNING).unref();
+        watcher.isOverdue = true;
+        this.#readSoon(watcher);
+      };
+      const watcher: Watcher = { isOverdue: false, resolve: finish, ...awaited };
+      let timer = setTimeout(expire, holdMs).unref();
+      signal.addEventListener('abort', expire, { once: true });
+      getOrAdd(this.#watchers, watcher.instanceId, () => new Set()).add(watcher);
+      this.#loop.wakeIn(POLL_MS);
+    });
   }
 
-  #settleStored(state: InstanceState): void {
-    for (const watcher of [...(this.#watchers.get(state.id) ?? [])]) {
-      const outcome = outcomeOf(state, watcher.takesStoredReply);
-      if (outcome !== null) watcher.resolve(outcome);
-    }
+  #readSoon(watcher: Watcher): void {
+    this.#urgent.add(watcher);
+    this.#loop.wake();
   }
 
-  #remove(instanceId: string, watcher: Watcher): void {
-    const watchers = this.#watchers.get(instanceId);
+  #remove(watcher: Watcher): void {
+    const watchers = this.#watchers.get(watcher.instanceId);
     watchers?.delete(watcher);
-    if (watchers?.size === 0) this.#watchers.delete(instanceId);
+    if (watchers?.size === 0) this.#watchers.delete(watcher.instanceId);
+    this.#urgent.delete(watcher);
   }
 
-  async #poll(): Promise<void> {
-    if (this.#watchers.size === 0) return;
-    try {
-      const states = await readInstanceStates(this.#database, [...this.#watchers.keys()]);
-      for (const state of states) this.#settleStored(state);
-    } catch (error) {
-      this.#log.warn('watch-poll-failed', { error: asError(error).message });
+  #all(): Watcher[] {
+    return [...this.#watchers.values()].flatMap((watchers) => [...watchers]);
+  }
+
+  async #poll(isTimed: boolean): Promise<number | null> {
+    const watchers = isTimed ? this.#all() : [...this.#urgent];
+    this.#urgent.clear();
+    const rows = watchers.length === 0 ? [] : await readOutcomes(this.#database, watchers);
+    for (const [index, stored] of rows.entries()) {
+      const watcher = watchers[index];
+      if (watcher === undefined) continue;
+      try {
+        const state = this.#open(watcher, stored);
+        if (isAnswer(state) || (watcher.isOverdue && !this.#urgent.has(watcher))) watcher.resolve(state);
+      } catch (error) {
+        this.#warn(error);
+      }
     }
+    return this.#watchers.size > 0 ? POLL_MS : null;
+  }
+
+  #open(awaited: Awaited, stored: StoredOutcome): State {
+    const { status, failureCode: code } = stored;
+    const message = this.#database.cipher.open(stored.failureMessage, awaited.instanceId) ?? '';
+    return {
+      status,
+      failure: code === null ? null : { code, message },
+      reply: openReply(this.#database, awaited, stored),
+    };
+  }
+
+  #warn(error: unknown): void {
+    this.#log.warn('watch-poll-failed', { error: asError(error).message });
   }
 }
 
-/** Null: neither replied nor ended nor failed. A failed instance that replied before has replied. */
-export function outcomeAfter(instance: InstanceAfterTurn): InstanceOutcome | null {
-  if (instance.reply !== null) return replied(instance.reply);
-  if (instance.failure !== null) return { kind: 'failed', ...instance.failure };
-  if (instance.status === 'completed' || instance.status === 'terminated')
-    return { kind: 'ended', status: instance.status };
-  return null;
+function isAnswer({ status, reply }: State): boolean {
+  return reply !== null || status !== 'running';
 }
 
-/** The same of what is stored; null also when only a reply is there that does not answer the request. */
-export function outcomeOf(state: InstanceState, takesStoredReply: boolean): InstanceOutcome | null {
-  return outcomeAfter({
-    instanceId: state.id,
-    status: state.status,
-    failure:
-      state.failureCode === null ? null : { code: state.failureCode, message: state.failureMessage ?? '' },
-    reply: takesStoredReply ? state.reply : null,
-    isNew: false,
-  });
+/** An instance that replied before it failed or ended has replied. */
+function outcomeOf({ status, failure, reply }: State): InstanceOutcome {
+  if (reply !== null) return replied(reply);
+  if (failure !== null) return { kind: 'failed', ...failure };
+  if (status === null) return { kind: 'ended' };
+  return status === 'completed' || status === 'terminated' ? { kind: 'ended', status } : { kind: 'running' };
 }
 
-export function replied(reply: StoredReply): InstanceOutcome {
-  return {
-    kind: 'replied',
-    contentType: reply.contentType,
-    headers: reply.headers,
-    body: Buffer.from(reply.bodyBase64, 'base64'),
-  };
+function replied({ contentType, headers, bodyBase64 }: StoredReply): InstanceOutcome {
+  return { kind: 'replied', contentType, headers, body: Buffer.from(bodyBase64, 'base64') };
 }

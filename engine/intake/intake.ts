@@ -37,8 +37,7 @@ import type {
 } from '../ports/transport.ts';
 import type { StoredMessage } from '../store/buffer/messages.ts';
 import type { Database } from '../store/driver/database.ts';
-import { readInboxReply, type InboxKey } from '../store/instances/inbox.ts';
-import { readInstanceStates } from '../store/instances/instances.ts';
+import type { InboxKey } from '../store/instances/inbox.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
@@ -63,7 +62,7 @@ import { connectorStimulus } from './connector-answer.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { Erasure } from './erasure/erasure.ts';
 import { InstanceCommands } from './instance-commands.ts';
-import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watch.ts';
+import { InstanceWatch } from './instance-watch.ts';
 import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
@@ -319,7 +318,9 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   async #take({ request, ackMode }: PreparedMessage): Promise<InboundOutcome | BufferedOutcome> {
     const answer = await this.#submit(request);
     if (isFollower(request) && (answer.kind === 'busy' || answer.kind === 'refused')) throw busyError('');
-    return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, ackMode);
+    return answer.kind === 'buffered'
+      ? this.#buffered(answer)
+      : this.#outcome(answer, ackMode, request.dedup);
   }
 
   async publish(
@@ -352,6 +353,10 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       turnFor({ kind: 'instance', instanceId, scope: { tenant, module }, stimulus }),
     );
     return this.#outcome(answer, channel.ackMode);
+  }
+
+  awaitEnd(instanceId: string, holdMs: number, signal: AbortSignal): Promise<InstanceOutcome> {
+    return this.#watch.lookUp({ instanceId, kind: 'end', key: null }, holdMs, signal);
   }
 
   async failFromOutbox(
@@ -506,7 +511,11 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return { ...turnFor(instanceTarget(instanceId, stimulus)), dedup };
   }
 
-  #outcome(answer: TurnAnswer, ackMode: InboundOutcome['ackMode']): InboundOutcome {
+  #outcome(
+    answer: TurnAnswer,
+    ackMode: InboundOutcome['ackMode'],
+    key: InboxKey | null = null,
+  ): InboundOutcome {
     const labels = answer.kind === 'applied' ? APPLIED : { outcome: answer.kind };
     this.#options.meter.add('sutra_messages_total', 1, labels);
     if (answer.kind === 'refused') throw answer.error;
@@ -515,7 +524,12 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
         instanceId: answer.instanceId,
         isDuplicate: true,
         ackMode,
-        settled: (holdMs, signal) => this.#settledDuplicate(answer.instanceId, answer.key, holdMs, signal),
+        settled: (holdMs, signal) =>
+          this.#watch.lookUp(
+            { instanceId: answer.instanceId, kind: 'duplicate', key: answer.key },
+            holdMs,
+            signal,
+          ),
       };
     }
     const first = answer.kind === 'applied' ? answer.instances[0] : undefined;
@@ -525,31 +539,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       callId: answer.kind === 'applied' ? answer.callId : undefined,
       isDuplicate: false,
       ackMode,
-      settled: (holdMs, signal) => {
-        const outcome = outcomeAfter(first);
-        return outcome === null
-          ? this.#watch.watch(first.instanceId, holdMs, signal, first.isNew)
-          : Promise.resolve(outcome);
-      },
+      settled: (holdMs, signal) => this.#watch.afterTurn(first, key, holdMs, signal),
     };
-  }
-
-  async #settledDuplicate(
-    instanceId: string,
-    key: InboxKey | null,
-    holdMs: number,
-    signal: AbortSignal,
-  ): Promise<InstanceOutcome> {
-    const { database } = this.#options;
-    // The instance first: its reply and the key's are one commit, so one that is seen here is there too.
-    const [state] = await readInstanceStates(database, [instanceId]);
-    const reply = key === null || state?.reply === null ? null : await readInboxReply(database, key);
-    if (reply !== null) return replied(reply);
-    // Its retention has passed, the inbox row's has not: it ended, and without a reply.
-    if (state === undefined) return { kind: 'ended', status: 'completed' };
-    // A reply that is not kept beside this key belongs to an earlier message.
-    const hasReplied = state.reply !== null;
-    return outcomeOf(state, false) ?? this.#watch.watch(instanceId, holdMs, signal, !hasReplied);
   }
 }
 

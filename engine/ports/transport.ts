@@ -223,7 +223,8 @@ export type InstanceOutcome =
       readonly headers: Readonly<Record<string, string>>;
       readonly body: Uint8Array;
     }
-  | { readonly kind: 'ended'; readonly status: 'completed' | 'terminated' }
+  /** The status is absent if the instance has gone without a record of how it ended, as after an erasure. */
+  | { readonly kind: 'ended'; readonly status?: 'completed' | 'terminated' }
   | { readonly kind: 'failed'; readonly code: string; readonly message: string }
   /** Still under way when the hold ended. */
   | { readonly kind: 'running' };
@@ -288,6 +289,8 @@ export interface AddressedInboundPort extends InboundPort {
    * @throws EngineError as `deliver`; SUTRA.INBOUND.NOT_CORRELATED when the instance does not wait there.
    */
   deliverTo(instanceId: string, delivery: InboundDelivery, callId?: number): Promise<InboundOutcome>;
+  /** Waits until the instance ends or fails, whatever it replies meanwhile. */
+  awaitEnd(instanceId: string, holdMs: number, signal: AbortSignal): Promise<InstanceOutcome>;
   /**
    * Correlates a message by Camunda 8's rules with the tenant's Camunda 8 models, and keeps it for `keepMs`.
    * @param checked the modules whose channel has admitted the sender; a channel with `auth` of any other never gets it

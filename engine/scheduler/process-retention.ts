@@ -15,6 +15,7 @@ import {
   purgeChosenInstances,
   type EndedInstance,
 } from '../store/maintenance/purge.ts';
+import type { Sweep, SweptRows } from './sweep.ts';
 
 /** Far longer than a turn's transaction lasts. */
 const LAG_MS = 10 * 60_000;
@@ -27,31 +28,31 @@ const START: Position = { endedAt: '-infinity', id: '00000000-0000-0000-0000-000
 
 export class ProcessRetention {
   readonly #runner: StatementRunner;
-  readonly #settings: Settings['instance'];
+  readonly #settings: Pick<Settings, 'instance' | 'inbox'>;
   /** By retention. */
   readonly #positions = new Map<number, Position>();
   /** By deployment and process. */
   #own = new Map<string, number>();
 
-  constructor(runner: StatementRunner, settings: Settings['instance']) {
+  constructor(runner: StatementRunner, settings: Pick<Settings, 'instance' | 'inbox'>) {
     this.#runner = runner;
     this.#settings = settings;
   }
 
   /** Call it before each sweep. False: no process has a retention of its own. */
   async load(): Promise<boolean> {
-    const { maxRetentionMs } = this.#settings;
+    const { maxRetentionMs } = this.#settings.instance;
     const rows = await listOwnRetentions(this.#runner);
     this.#own = new Map(rows.map((row) => [processText(row), Math.min(row.retentionMs, maxRetentionMs)]));
     return rows.length > 0;
   }
 
-  /** Yields after each step the number of instances that it deleted, at most `limit`. */
-  async *steps(limit: number): AsyncGenerator<number> {
-    const { retentionMs: defaultMs } = this.#settings;
+  /** Deletes at most `limit` instances in one transaction. */
+  async purge(sweep: Sweep, limit: number, stopping: AbortSignal): Promise<void> {
+    const { retentionMs: defaultMs } = this.#settings.instance;
     for (const retentionMs of new Set([defaultMs, ...this.#own.values()])) {
       let isClean = true;
-      for (let after = this.#positions.get(retentionMs) ?? START; ;) {
+      for (let after = this.#positions.get(retentionMs) ?? START; !stopping.aborted;) {
         const { endedAt, id } = after;
         const rows = await listEndedInstances(this.#runner, retentionMs, endedAt, id, WINDOW_ROWS);
         const due = rows.filter((row) => (this.#own.get(processText(row)) ?? defaultMs) <= retentionMs);
@@ -60,13 +61,28 @@ export class ProcessRetention {
         if (last === undefined) break;
         const ownIds = chosen.filter((row) => this.#own.has(processText(row))).map((row) => row.id);
         const ids = chosen.map((row) => row.id);
-        const count = ids.length === 0 ? 0 : await purgeChosenInstances(this.#runner, ids, ownIds);
+        const count = ids.length === 0 ? 0 : await sweep.purge(this.#rowsOf(ids, ownIds));
         isClean &&= count === chosen.length;
         if (isClean && last.ageMs > LAG_MS) this.#positions.set(retentionMs, last);
         after = last;
-        yield count;
+        await sweep.pause();
       }
     }
+  }
+
+  /** The limit is above the number of ids, so their one batch counts as the last. */
+  #rowsOf(ids: readonly string[], ownIds: readonly string[]): SweptRows {
+    return {
+      name: 'instances',
+      limit: ids.length + 1,
+      deleteRange: (runner, { offset, count }) =>
+        purgeChosenInstances(
+          runner,
+          ids.slice(offset, offset + count),
+          ownIds,
+          this.#settings.inbox.retentionMs,
+        ),
+    };
   }
 }
 

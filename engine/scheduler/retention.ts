@@ -5,8 +5,8 @@
  * T1 A sweep is many small transactions with a pause after each, so turns never queue behind it.
  * T2 After `stop`, a running sweep ends within one batch.
  * T3 A database failure neither ends the loop nor makes it spin.
+ * T4 A row that cannot be deleted keeps no other row from being deleted (`sweep.ts`).
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Service } from '../ports/service.ts';
@@ -25,6 +25,7 @@ import {
   purgeOperations,
   purgeReceipts,
   purgeReleases,
+  purgeReplyNotes,
   purgeSubjects,
   purgeTaskValues,
   purgeTaskKeys,
@@ -35,6 +36,7 @@ import { purgeRuns } from '../store/runs/purge.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { ProcessRetention } from './process-retention.ts';
 import { errorLabel } from './refusal.ts';
+import { Sweep, type SweptRows } from './sweep.ts';
 
 export interface RetentionOptions {
   readonly database: Database;
@@ -54,8 +56,11 @@ export const WORKER_RETENTION_MS = 7 * 86_400_000;
 /** Of operations on sets, from their last change. Long enough to read on Monday what ran the week before. */
 const OPERATION_RETENTION_MS = 7 * 86_400_000;
 
-/** Leaves the embedded database's one session to others for most of the time. A guess. */
-const PAUSE_MS = 50;
+/** A waiting replica reads a reply within a second. The rest is for a request that a broker delivers again after a crash. */
+const REPLY_NOTE_RETENTION_MS = 5 * 60_000;
+
+/** A sweep searches its failed batches for a tenth of its interval, but for at least so long. This is a guess. */
+const MIN_RETRY_MS = 5_000;
 
 /** The first sweep does not wait for a whole interval, nor compete with a start. */
 const FIRST_SWEEP_MAX_MS = 60_000;
@@ -71,7 +76,7 @@ export class Retention implements Service {
   constructor(options: RetentionOptions) {
     this.#options = options;
     this.#random = options.random ?? Math.random;
-    this.#ofProcesses = new ProcessRetention(options.database, options.settings.instance);
+    this.#ofProcesses = new ProcessRetention(options.database, options.settings);
     this.#loop = new WakeLoop({
       pass: () => this.#pass(),
       onFailure: (error, failures, delayMs) =>
@@ -92,30 +97,12 @@ export class Retention implements Service {
 
   /** One sweep, to its end or to `stop`. Returns how many rows of each kind it deleted. */
   async sweep(): Promise<Readonly<Record<string, number>>> {
-    const { inbox, instance, run, history, deadLetter, audit } = this.#options.settings;
-    const { database } = this.#options;
-    const swept = {
-      instances: await this.#purgeInstances(),
-      taskValues: await this.#purge(purgeTaskValues, 0, INSTANCE_BATCH),
-      runRows: await this.#purge(() => purgeRuns(database, run, ROW_BATCH), 0, ROW_BATCH),
-      // After the instances: where both are kept as long, the history of those that have just gone goes too.
-      historyRows: await this.#purge(purgeHistory, history.retentionMs, ROW_BATCH),
-      inboxRows:
-        (await this.#purge(purgeInbox, inbox.retentionMs, ROW_BATCH)) +
-        (await this.#purge(purgeErasedKeys, inbox.retentionMs, ROW_BATCH)),
-      receipts:
-        (await this.#purge(purgeReceipts, inbox.retentionMs, ROW_BATCH)) +
-        (await this.#purge(purgeAttempts, inbox.retentionMs, ROW_BATCH)),
-      deadLetters: await this.#purge(purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
-      incidents: await this.#purge(purgeIncidents, instance.retentionMs, ROW_BATCH),
-      auditEntries: await this.#purge(purgeAuditEntries, audit.retentionMs, ROW_BATCH),
-      auditLinks: await this.#purge(purgeAuditLinks, 0, ROW_BATCH),
-      operationRows: await this.#purge(purgeOperations, OPERATION_RETENTION_MS, ROW_BATCH),
-      workers: await this.#purge(purgeWorkers, WORKER_RETENTION_MS, ROW_BATCH),
-      taskKeys: await this.#purge(purgeTaskKeys, 60_000, ROW_BATCH),
-      releases: await this.#purge(purgeReleases, WORKER_RETENTION_MS, ROW_BATCH),
-    };
-    await this.#purge(purgeSubjects, inbox.retentionMs, ROW_BATCH);
+    const { database, settings, log } = this.#options;
+    const sweep = new Sweep(database, log, this.#stopping.signal);
+    await this.#purgeInstances(sweep);
+    for (const rows of rowsAfterInstances(settings)) await sweep.purge(rows);
+    await sweep.retryFailed(Math.max(MIN_RETRY_MS, settings.instance.retentionSweepIntervalMs / 10));
+    const { subjects: _uncounted, ...swept } = sweep.counts;
     // Those of this purge, of killed replicas, and of replicas of release 0.2.0.
     while (!this.#stopping.signal.aborted && (await sealLinks(database)));
     for (const deploymentId of await reopenDeployments(database)) {
@@ -136,31 +123,53 @@ export class Retention implements Service {
     return intervalMs * (0.9 + this.#random() / 10);
   }
 
-  async #purgeInstances(): Promise<number> {
-    if (!(await this.#ofProcesses.load()))
-      return this.#purge(purgeInstances, this.#options.settings.instance.retentionMs, INSTANCE_BATCH);
-    let total = 0;
-    for await (const count of this.#ofProcesses.steps(INSTANCE_BATCH)) {
-      total += count;
-      await this.#pause();
-      if (this.#stopping.signal.aborted) break;
+  async #purgeInstances(sweep: Sweep): Promise<void> {
+    const { instance, inbox } = this.#options.settings;
+    sweep.counts['instances'] = 0;
+    if (await this.#ofProcesses.load()) {
+      await this.#ofProcesses.purge(sweep, INSTANCE_BATCH, this.#stopping.signal);
+      return;
     }
-    return total;
+    const purge: Purge = (runner, retentionMs, limit, range) =>
+      purgeInstances(runner, retentionMs, limit, range, inbox.retentionMs);
+    await sweep.purge(rowsOf('instances', purge, instance.retentionMs, INSTANCE_BATCH));
   }
+}
 
-  async #purge(purge: Purge, retentionMs: number, limit: number): Promise<number> {
-    let total = 0;
-    while (!this.#stopping.signal.aborted) {
-      const count = await purge(this.#options.database, retentionMs, limit);
-      total += count;
-      if (count < limit) break;
-      await this.#pause();
-    }
-    return total;
-  }
+/** These purges follow that of the instances, so that a history with the same retention goes in the same sweep. */
+function rowsAfterInstances({
+  inbox,
+  instance,
+  run,
+  history,
+  deadLetter,
+  audit,
+}: RetentionOptions['settings']): SweptRows[] {
+  return [
+    rowsOf('taskValues', purgeTaskValues, 0, INSTANCE_BATCH),
+    {
+      name: 'runRows',
+      limit: ROW_BATCH,
+      deleteRange: (runner, range) => purgeRuns(runner, run, ROW_BATCH, range),
+    },
+    rowsOf('historyRows', purgeHistory, history.retentionMs),
+    rowsOf('inboxRows', purgeInbox, inbox.retentionMs),
+    rowsOf('inboxRows', purgeErasedKeys, inbox.retentionMs),
+    rowsOf('inboxRows', purgeReplyNotes, REPLY_NOTE_RETENTION_MS),
+    rowsOf('receipts', purgeReceipts, inbox.retentionMs),
+    rowsOf('receipts', purgeAttempts, inbox.retentionMs),
+    rowsOf('deadLetters', purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
+    rowsOf('incidents', purgeIncidents, instance.retentionMs),
+    rowsOf('auditEntries', purgeAuditEntries, audit.retentionMs),
+    rowsOf('auditLinks', purgeAuditLinks, 0),
+    rowsOf('operationRows', purgeOperations, OPERATION_RETENTION_MS),
+    rowsOf('workers', purgeWorkers, WORKER_RETENTION_MS),
+    rowsOf('taskKeys', purgeTaskKeys, 60_000),
+    rowsOf('releases', purgeReleases, WORKER_RETENTION_MS),
+    rowsOf('subjects', purgeSubjects, inbox.retentionMs),
+  ];
+}
 
-  #pause(): Promise<void> {
-    // Rejects only when it is aborted, by `stop`.
-    return delay(PAUSE_MS, undefined, { signal: this.#stopping.signal }).catch(() => {});
-  }
+function rowsOf(name: string, purge: Purge, retentionMs: number, limit = ROW_BATCH): SweptRows {
+  return { name, limit, deleteRange: (runner, range) => purge(runner, retentionMs, limit, range) };
 }

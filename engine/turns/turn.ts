@@ -213,6 +213,9 @@ export interface InstanceAfterTurn {
   readonly reply: StoredReply | null;
   /** The commit started it. */
   readonly isNew: boolean;
+  /** The instance had so many turns before the commit, and has `turn` after it. */
+  readonly readTurn: number;
+  readonly turn: number;
 }
 
 /** No instance has received the message yet; it is in the buffer. */

@@ -63,3 +63,14 @@ it('due rows are retried by DueRows, apart from the two queues that keep an orde
 it('one function decides when a message has had enough attempts', () => {
   assert.deepEqual(filesWith(/MAX_MESSAGE_ATTEMPTS|[=!]== 'retryable'/), ['engine/scheduler/refusal.ts']);
 });
+
+it('one class waits for the end of an instance, and no API polls for it', () => {
+  assert.deepEqual(filesWith(/\breadOutcomes\(/), ['engine/intake/instance-watch.ts']);
+  const sleepers = filesWith(/node:timers\/promises/).filter((path) =>
+    /^(?:server\/api|channels)\//.test(path),
+  );
+  assert.deepEqual(
+    sleepers.filter((path) => /\breadInstance\w*\(/.test(sources.get(path))),
+    [],
+  );
+});

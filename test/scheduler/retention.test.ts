@@ -104,6 +104,34 @@ for (const target of testDatabases()) {
       assert.equal(await countRows(database, 'history'), 2);
     });
 
+    it('deletes all but the rows that the database refuses to delete (T4)', async (test) => {
+      await insertMany(database, { inboxRows: 3, instances: 450, agedMs: 2 * HOUR_MS });
+      await database.knex.raw('CREATE TABLE invoice (instance_id uuid REFERENCES instance)');
+      test.after(() => database.knex.raw('DROP TABLE invoice'));
+      await database.knex.raw('INSERT INTO invoice SELECT id FROM instance ORDER BY id LIMIT 3');
+      const { log, next } = listeningLog('retention.failed');
+      const warning = next();
+      const swept = await new Retention({ database, settings: settings(HOUR_MS), log }).sweep();
+      assert.deepEqual([swept.instances, swept.inboxRows, (await warning).rows], [447, 3, 'instances']);
+    });
+
+    if (target.name === 'postgresql') {
+      it('waits neither for a locked row that goes with another, nor for a locked table (T4)', async () => {
+        await insertMany(database, { inboxRows: 3, instances: 20, agedMs: 2 * HOUR_MS });
+        await insertReceipt(database, 1, 2 * HOUR_MS);
+        const retention = new Retention({ database, settings: settings(HOUR_MS), log: silentLog });
+        await database.knex.transaction(async (application) => {
+          await application.raw('SET LOCAL idle_in_transaction_session_timeout = 0');
+          await application.raw('SELECT FROM history LIMIT 1 FOR UPDATE');
+          await application.raw('LOCK TABLE receipt IN SHARE MODE');
+          const swept = await retention.sweep();
+          assert.deepEqual([swept.historyRows, swept.inboxRows, swept.receipts], [19, 3, 0]);
+        });
+        const swept = await retention.sweep();
+        assert.deepEqual([swept.historyRows, swept.receipts], [1, 1]);
+      });
+    }
+
     it('is many small transactions, and turns go through meanwhile (T1)', async () => {
       const engine = await TestEngine.start({ database: await target.open() });
       try {

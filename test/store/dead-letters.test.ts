@@ -47,7 +47,7 @@ const plans: readonly (readonly [Statement, string, readonly string[]])[] = [
   [RESOLVE_DEAD_LETTER_INCIDENTS, `(${IDS})`, ['incident_subject']],
   [REFUSE_DEAD_LETTER, `(gen_random_uuid(), 'c', 'm')`, ['dead_letter_pkey', 'incident_subject']],
   [READ_DEAD_LETTER, `(gen_random_uuid())`, ['dead_letter_pkey']],
-  [PURGE_DEAD_LETTERS, `(99000000, 200)`, ['dead_letter_updated', 'incident_subject']],
+  [PURGE_DEAD_LETTERS, `(99000000, 200, 0)`, ['dead_letter_updated', 'incident_subject']],
 ];
 
 const letter = (messageKey: string | null, message = 'm'): DeadLetterWrite => ({

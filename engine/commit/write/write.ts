@@ -18,6 +18,7 @@ import {
 } from '../../store/instances/inbox.ts';
 import { deleteInstances } from '../../store/instances/instances.ts';
 import { insertHistoryEnds } from '../../store/instances/journal.ts';
+import { endNote, replyNote, type Note } from '../../store/instances/outcomes.ts';
 import { deleteValues, insertValues, type ValueKey, type ValueRow } from '../../store/instances/values.ts';
 import { withdrawDeliveries, withdrawInstances } from '../../store/instances/withdrawals.ts';
 import {
@@ -223,7 +224,9 @@ function writeMain(
   const rows: TurnWrites = {
     inserts,
     updates,
-    inbox: settled.inbox.map((row) => inboxWriteOf(row, takeReply(replies, row))),
+    inbox: settled.inbox
+      .map((row) => inboxWriteOf(row, takeReply(replies, row)))
+      .concat(notesOf(works, gone)),
     taskIds: settled.taskIds,
     receipts: settled.receipts,
     history: historyOf(works, options),
@@ -309,6 +312,18 @@ function instanceRowsOf(
 function inboxWriteOf(row: InboxRow, reply: StoredReply | null): TurnWrites['inbox'][number] {
   const { tenant, module, channel, dedupKey, instanceId } = row;
   return { tenant, module, channel, dedupKey, instanceId, reply };
+}
+
+/** The sender of a new instance gets this commit's own answer, so only its duplicates need a note, and only of the end. */
+function notesOf(works: readonly InstanceWork[], gone: readonly InstanceWork[]): Note[] {
+  const notes: Note[] = [];
+  for (const work of works)
+    if (work.reply !== null && !work.isNew) notes.push(replyNote(work.origin.id, work.turn, work.reply));
+  for (const work of gone) {
+    const { status, replyTo } = snapshotOf(work);
+    if (!work.isNew || replyTo?.dedupKey !== null) notes.push(endNote(work.origin.id, status));
+  }
+  return notes;
 }
 
 function callKeysOf({ waits }: Snapshot): readonly string[] {

@@ -3,7 +3,6 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningIdSet, returningNothing, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { leaveSubjects } from '../erasure/subjects.ts';
-import type { StoredReply } from './inbox.ts';
 import { dropValues } from './values.ts';
 
 export interface LockedInstance {
@@ -100,27 +99,3 @@ WHERE history.instance_id = ANY($1::uuid[])
 
 export const deleteInstances =
   returningNothing<[ids: readonly string[], keepsHistory: boolean]>(DELETE_INSTANCES);
-
-export interface InstanceState {
-  readonly id: string;
-  readonly status: 'running' | 'completed' | 'terminated' | 'failed';
-  readonly failureCode: string | null;
-  readonly failureMessage: string | null;
-  readonly reply: StoredReply | null;
-}
-
-/** Uses `instance_pkey`. For requests that are held while the instance runs on another replica. */
-export const READ_INSTANCE_STATES = {
-  name: 'read_instance_states',
-  text: `
-SELECT id, status, failure_code AS "failureCode", failure_message AS "failureMessage", reply
-FROM instance
-WHERE id = ANY($1::uuid[])`,
-};
-
-export const readInstanceStates = returningRows<InstanceState, [ids: readonly string[]]>(
-  READ_INSTANCE_STATES,
-  {
-    open: opening<InstanceState>((row) => row.id, ['failureMessage'], ['reply']),
-  },
-);

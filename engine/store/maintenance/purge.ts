@@ -5,32 +5,76 @@
  * Each function deletes at most `limit` rows (instances: with all that is theirs but history) and answers how many.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Statement } from '../driver/database.ts';
-import { onlyRow, returningRows } from '../driver/returning.ts';
+import { onlyRow, returningNothing, returningRows } from '../driver/returning.ts';
 import { leaveSubjects } from '../erasure/subjects.ts';
+import { IS_REPLY_NOTE, noteEnds } from '../instances/outcomes.ts';
+import { tableNamesWith } from '../catalogue/selections.ts';
 import { dropValues } from '../instances/values.ts';
 import { isKeyFree } from '../tasks/key-limits.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
 
-export type Purge = (runner: StatementRunner, retentionMs: number, limit: number) => Promise<number>;
+/** A range chooses among the rows that are due, so that a sweep can step over those that it cannot delete. */
+export interface RowRange {
+  readonly offset: number;
+  readonly count: number;
+}
+
+export type Purge = (
+  runner: StatementRunner,
+  retentionMs: number,
+  limit: number,
+  range?: RowRange,
+) => Promise<number>;
+
+async function deleted(
+  runner: StatementRunner,
+  statement: Statement,
+  values: readonly unknown[],
+): Promise<number> {
+  return onlyRow(await runner.run<{ readonly deleted: number }>(statement, values)).deleted;
+}
 
 function purgeOf(statement: Statement): Purge {
-  return async (runner, retentionMs, limit) =>
-    onlyRow(await runner.run<{ readonly deleted: number }>(statement, [retentionMs, limit])).deleted;
+  return (runner, retentionMs, limit, { offset, count } = { offset: 0, count: limit }) =>
+    deleted(runner, statement, [retentionMs, count, offset]);
 }
+
+/** The range of such a statement chooses owners, and its limit bounds their rows, of which one owner may have thousands. */
+function purgeByOwner(statement: Statement): Purge {
+  return (runner, retentionMs, limit, { offset, count } = { offset: 0, count: limit }) =>
+    deleted(runner, statement, [retentionMs, limit, offset, count]);
+}
+
+/** A purge skips a locked row of its own table, but would wait for a locked row that goes with it. The limit is a guess. */
+export const LIMIT_PURGE_WAIT: Statement = {
+  name: 'limit_purge_wait',
+  text: `
+SELECT set_config('lock_timeout', '10ms', true)`,
+};
+
+export const limitPurgeWait = returningNothing(LIMIT_PURGE_WAIT);
+
+const RANGE = 'LIMIT $2::integer OFFSET $3::integer';
+const OWNER_RANGE = 'LIMIT $4::integer OFFSET $3::integer';
 
 const CUTOFF = `now() - $1::double precision * interval '1 millisecond'`;
 
 /** @param isDue a condition on the row `r` @param alongside further clauses of the WITH, which may read `gone` */
-const deleting = (table: string, key: 'id' | 'ctid', isDue: string, alongside = '', limit = '$2'): string => `
+const deleting = (
+  table: string,
+  key: 'id' | 'ctid',
+  isDue: string,
+  alongside = '',
+  range = RANGE,
+): string => `
 WITH gone AS (
   DELETE FROM ${table}
   WHERE ${key} = ANY(ARRAY(
     SELECT r.${key}
     FROM ${table} AS r
     WHERE ${isDue}
-    LIMIT ${limit}::integer
+    ${range}
     FOR UPDATE OF r SKIP LOCKED))
   RETURNING ${key})${alongside}
 SELECT count(*)::integer AS deleted
@@ -44,6 +88,14 @@ export const PURGE_INBOX: Statement = {
 
 /** Dedup keys and their outcomes. A message that comes again after this is a new one. */
 export const purgeInbox = purgeOf(PURGE_INBOX);
+
+/** Uses `inbox_pkey`. `IS TRUE` keeps the planner from `inbox_received`, in which nearly every row is that old. */
+export const PURGE_REPLY_NOTES: Statement = {
+  name: 'purge_reply_notes',
+  text: deleting('inbox', 'ctid', `${IS_REPLY_NOTE} AND (r.received_at <= ${CUTOFF}) IS TRUE`),
+};
+
+export const purgeReplyNotes = purgeOf(PURGE_REPLY_NOTES);
 
 /** A scan: they are few. */
 export const PURGE_ERASED_KEYS: Statement = {
@@ -103,14 +155,18 @@ WITH gone AS (
     WHERE a.ended_at <= ${CUTOFF}
       AND (a.status = 'lost' OR NOT EXISTS (SELECT FROM external_task AS t WHERE t.id = a.task_id OFFSET 0))
       AND NOT EXISTS (SELECT FROM run_step AS s WHERE s.id = a.task_id OFFSET 0)
-    LIMIT $2::integer
+    ${RANGE}
     FOR UPDATE OF a SKIP LOCKED))
   RETURNING 1
 ), unblocked AS (
-  DELETE FROM policy_block AS b
-  WHERE b.created_at <= ${CUTOFF}
-    AND NOT EXISTS (SELECT FROM instance WHERE instance.id = b.instance_id OFFSET 0)
-    AND NOT EXISTS (SELECT FROM task_attempt AS a WHERE a.instance_id = b.instance_id OFFSET 0)
+  DELETE FROM policy_block
+  WHERE ctid = ANY(ARRAY(
+    SELECT b.ctid
+    FROM policy_block AS b
+    WHERE b.created_at <= ${CUTOFF}
+      AND NOT EXISTS (SELECT FROM instance WHERE instance.id = b.instance_id OFFSET 0)
+      AND NOT EXISTS (SELECT FROM task_attempt AS a WHERE a.instance_id = b.instance_id OFFSET 0)
+    FOR UPDATE OF b SKIP LOCKED))
 )
 SELECT count(*)::integer AS deleted
 FROM gone`,
@@ -126,7 +182,7 @@ export const purgeAttempts = purgeOf(PURGE_ATTEMPTS);
  * still has to do. Its parts and calls went when it ended; the look is cheap, and what a fault left goes with it.
  * Its history is left to PURGE_HISTORY, however long it is kept: one instance may have thousands of turns.
  */
-const purgingInstances = (chosen: string, historyEnd: string): string => `
+const purgingInstances = (chosen: string, historyEnd: string, inboxRetention: string): string => `
 WITH gone AS (
   DELETE FROM instance
   WHERE id = ANY(ARRAY(
@@ -134,8 +190,8 @@ WITH gone AS (
     FROM instance
     WHERE ${chosen}
     FOR UPDATE SKIP LOCKED))
-  RETURNING id, ended_at
-), journal AS (
+  RETURNING id, status, ended_at
+),${noteEnds(inboxRetention)}, journal AS (
   INSERT INTO history_end (instance_id, ended_at)
   SELECT id, ${historyEnd}
   FROM gone
@@ -160,11 +216,19 @@ FROM gone`;
 
 export const PURGE_INSTANCES: Statement = {
   name: 'purge_instances',
-  text: purgingInstances(`ended_at <= ${CUTOFF} ORDER BY ended_at LIMIT $2::integer`, 'ended_at'),
+  text: purgingInstances(`ended_at <= ${CUTOFF} ORDER BY ended_at ${RANGE}`, 'ended_at', '$4'),
 };
 
 /** Ended instances, without their history. Failed ones have not ended. */
-export const purgeInstances = purgeOf(PURGE_INSTANCES);
+export function purgeInstances(
+  runner: StatementRunner,
+  retentionMs: number,
+  limit: number,
+  { offset, count }: RowRange = { offset: 0, count: limit },
+  inboxRetentionMs = 0,
+): Promise<number> {
+  return deleted(runner, PURGE_INSTANCES, [retentionMs, count, offset, inboxRetentionMs]);
+}
 
 /** The history of the instances in $2 is due at once: the retention of their process is also that of their history. */
 export const PURGE_CHOSEN_INSTANCES: Statement = {
@@ -172,16 +236,17 @@ export const PURGE_CHOSEN_INSTANCES: Statement = {
   text: purgingInstances(
     'id = ANY ($1::uuid[])',
     `CASE WHEN id = ANY ($2::uuid[]) THEN '-infinity' ELSE ended_at END`,
+    '$3',
   ),
 };
 
-export async function purgeChosenInstances(
+export function purgeChosenInstances(
   runner: StatementRunner,
   ids: readonly string[],
   withHistoryIds: readonly string[],
+  inboxRetentionMs: number,
 ): Promise<number> {
-  return onlyRow(await runner.run<{ deleted: number }>(PURGE_CHOSEN_INSTANCES, [ids, withHistoryIds]))
-    .deleted;
+  return deleted(runner, PURGE_CHOSEN_INSTANCES, [ids, withHistoryIds, inboxRetentionMs]);
 }
 
 export interface EndedInstance {
@@ -231,13 +296,17 @@ export const PURGE_TASK_VALUES: Statement = {
     'ctid',
     'NOT EXISTS (SELECT FROM external_task AS t WHERE t.id = ANY (r.task_ids) OFFSET 0)',
     '',
-    '$1',
+    'LIMIT $1::integer OFFSET $2::integer',
   ),
 };
 
 /** They have no retention of their own: a value goes after the last of its tasks. */
-export const purgeTaskValues: Purge = async (runner, _retentionMs, limit) =>
-  onlyRow(await runner.run<{ readonly deleted: number }>(PURGE_TASK_VALUES, [limit])).deleted;
+export const purgeTaskValues: Purge = (
+  runner,
+  _retentionMs,
+  limit,
+  { offset, count } = { offset: 0, count: limit },
+) => deleted(runner, PURGE_TASK_VALUES, [count, offset]);
 
 /**
  * Uses `history_end_ended` and `history_pkey`. The journals of several instances, in the order of their ids, as far as
@@ -252,7 +321,7 @@ WITH due AS MATERIALIZED (
   FROM history_end
   WHERE ended_at <= ${CUTOFF}
   ORDER BY ended_at
-  LIMIT $2::integer
+  ${OWNER_RANGE}
   FOR UPDATE SKIP LOCKED
 ), chosen AS MATERIALIZED (
   SELECT h.instance_id, h.ctid AS place
@@ -276,7 +345,7 @@ FROM gone`,
 };
 
 /** History of instances whose row has gone, a turn a row. */
-export const purgeHistory = purgeOf(PURGE_HISTORY);
+export const purgeHistory = purgeByOwner(PURGE_HISTORY);
 
 /** A scan of the incidents, which are few; once a sweep. */
 export const PURGE_INCIDENTS: Statement = {
@@ -351,7 +420,7 @@ export const PURGE_OPERATIONS: Statement = {
   name: 'purge_operations',
   text: `
 WITH due AS MATERIALIZED (
-  SELECT id, state FROM operation WHERE state <> 'running' AND updated_at <= ${CUTOFF} FOR UPDATE SKIP LOCKED
+  SELECT id, state FROM operation WHERE state <> 'running' AND updated_at <= ${CUTOFF} ${OWNER_RANGE} FOR UPDATE SKIP LOCKED
 ), abandoned AS (
   UPDATE operation SET state = 'cancelled', code = NULL, updated_at = now()
   WHERE id IN (SELECT id FROM due WHERE state = 'paused')
@@ -372,4 +441,4 @@ SELECT ((SELECT count(*) FROM items) + (SELECT count(*) FROM gone))::integer AS 
 };
 
 /** Operations on sets that have ended, with their items. */
-export const purgeOperations = purgeOf(PURGE_OPERATIONS);
+export const purgeOperations = purgeByOwner(PURGE_OPERATIONS);

@@ -1,5 +1,7 @@
 /** The retention of runs. A run goes with its steps, and with the tasks and incidents that are left of it. */
-import type { Database, Statement } from '../driver/database.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
+import type { RowRange } from '../maintenance/purge.ts';
 
 /** Of a run `r`: a worker has one of its tasks, or can get one. */
 const HAS_WORK = `EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = r.id AND t.state <> 'failed' AND NOT t.held OFFSET 0)`;
@@ -19,7 +21,7 @@ FROM (
     FROM run AS r
     WHERE r.ended_at <= ${ago('$1')}
       OR (r.ended_at IS NULL AND r.updated_at <= ${ago('$2')} AND NOT ${HAS_WORK})
-    LIMIT $3::integer
+    LIMIT $5::integer OFFSET $4::integer
     FOR UPDATE OF r SKIP LOCKED
   ) AS r
 ) AS expired
@@ -58,12 +60,15 @@ export interface RunRetention {
 }
 
 /** Deletes whole runs until they have `limit` rows of runs and steps together, and returns that number. */
-export function purgeRuns(database: Database, retention: RunRetention, limit: number): Promise<number> {
-  return database.transaction(async (transaction) => {
-    const values = [retention.retentionMs, retention.idleRetentionMs, limit];
-    const ids = (await transaction.run<{ id: string }>(LOCK_EXPIRED_RUNS, values)).map(({ id }) => id);
-    if (ids.length === 0) return 0;
-    await transaction.run(LOCK_RUN_TASKS, [ids]);
-    return (await transaction.run<{ deleted: number }>(DELETE_RUNS, [ids]))[0]?.deleted ?? 0;
-  });
+export async function purgeRuns(
+  transaction: StatementRunner,
+  retention: RunRetention,
+  limit: number,
+  range: RowRange = { offset: 0, count: limit },
+): Promise<number> {
+  const values = [retention.retentionMs, retention.idleRetentionMs, limit, range.offset, range.count];
+  const ids = (await transaction.run<{ id: string }>(LOCK_EXPIRED_RUNS, values)).map(({ id }) => id);
+  if (ids.length === 0) return 0;
+  await transaction.run(LOCK_RUN_TASKS, [ids]);
+  return (await transaction.run<{ deleted: number }>(DELETE_RUNS, [ids]))[0]?.deleted ?? 0;
 }

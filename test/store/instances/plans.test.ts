@@ -14,10 +14,10 @@ import {
   INSTANCES_EXIST,
   LOCK_INSTANCES,
   LOCK_INSTANCES_OF_TASKS,
-  READ_INSTANCE_STATES,
 } from '../../../engine/store/instances/instances.ts';
 import { RESOLVE_INSTANCE_INCIDENTS } from '../../../engine/store/instances/journal.ts';
 import { MOVE_INSTANCE_INCIDENTS } from '../../../engine/store/instances/migrated-instances.ts';
+import { READ_OUTCOMES } from '../../../engine/store/instances/outcomes.ts';
 import { WRITE_TURNS } from '../../../engine/store/instances/writes.ts';
 import { testDatabases } from '../../support/database.ts';
 import { planOf, seededRows } from '../plan-of.ts';
@@ -73,7 +73,7 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [CONFIRM_NEW_KEYS, `(${keys}, '{c1,c2}', '{k1,k9}')`, ['inbox_pkey']],
   [WRITE_TURNS, writeTurnsCall, ['instance_pkey', 'external_task_pkey']],
   [DELETE_INSTANCES, `(${ids}, false)`, ['instance_pkey', 'history_pkey']],
-  [READ_INSTANCE_STATES, `(${ids})`, ['instance_pkey']],
+  [READ_OUTCOMES, `(${ids}, '{}', '{}', '{}', '{}', '{}', '{}')`, ['instance_pkey', 'inbox_pkey']],
   [FIND_INSTANCES_BY_ALIAS, `(${keys}, '{orderId,orderId}', '{v1,v2}')`, ['alias_pkey']],
   [FIND_UNIQUE_CONFLICTS, `(${keys}, '{orderId,orderId}', '{v1,v2}')`, ['alias_unique']],
   [DELETE_ALIASES, `(${ids})`, ['alias_instance']],

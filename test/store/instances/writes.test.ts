@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { findInboxRows, type InboxRow } from '../../../engine/store/instances/inbox.ts';
-import { instancesExist, readInstanceStates } from '../../../engine/store/instances/instances.ts';
+import { instancesExist } from '../../../engine/store/instances/instances.ts';
 import { isWriteConflict, writeTurns, type InstanceWrite } from '../../../engine/store/instances/writes.ts';
 import { findReceipts, type Receipt } from '../../../engine/store/tasks/receipts.ts';
 import { readTasks } from '../../../engine/store/tasks/settle.ts';
@@ -104,7 +104,7 @@ for (const target of testDatabases()) {
       assert.equal(database.statementCount() - statementsBefore, 1);
       assert.equal(await turnOf(begun), 1);
       assert.equal(await turnOf(ended), 2);
-      assert.equal((await readInstanceStates(database, [ended]))[0]?.status, 'completed');
+      assert.equal((await database.knex('instance').where({ id: ended }))[0]?.status, 'completed');
       const found = await findInboxRows(database, [inboxRow(begun, begun)], []);
       assert.deepEqual(
         found.rows.map(({ instanceId }) => instanceId),

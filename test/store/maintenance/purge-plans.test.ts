@@ -42,11 +42,11 @@ const seeds: readonly string[] = [
  * Statement, its arguments as SQL, the indexes it names, and the tables it must not read whole.
  */
 const plans: readonly (readonly [Statement, string, readonly string[], readonly string[]])[] = [
-  [PURGE_INBOX, '(5970000000, 1000)', ['inbox_received'], ['inbox']],
-  [PURGE_RECEIPTS, '(5970000000, 1000)', ['receipt_created'], ['receipt']],
+  [PURGE_INBOX, '(5970000000, 1000, 0)', ['inbox_received'], ['inbox']],
+  [PURGE_RECEIPTS, '(5970000000, 1000, 0)', ['receipt_created'], ['receipt']],
   [
     PURGE_INSTANCES,
-    '(5970000000, 200)',
+    '(5970000000, 200, 0, 0)',
     [
       ...['instance_ended', 'instance_pkey', 'incident_instance'],
       ...['instance_part_pkey', 'instance_value_pkey', 'instance_call_instance'],
@@ -55,7 +55,7 @@ const plans: readonly (readonly [Statement, string, readonly string[], readonly 
   ],
   [
     PURGE_HISTORY,
-    '(5970000000, 1000)',
+    '(5970000000, 1000, 0, 1000)',
     ['history_end_ended', 'history_end_pkey', 'history_pkey'],
     ['history', 'history_end'],
   ],
@@ -71,7 +71,7 @@ const plans: readonly (readonly [Statement, string, readonly string[], readonly 
     ['instance_live', 'external_task_fetch', 'instance_call_pkey'],
     ['instance', 'external_task', 'instance_call'],
   ],
-  [PURGE_INCIDENTS, '(5970000000, 1000)', ['instance_pkey'], ['instance']],
+  [PURGE_INCIDENTS, '(5970000000, 1000, 0)', ['instance_pkey'], ['instance']],
 ];
 
 // Planning is the same on both; seeding takes the embedded one long, so it does it only when it is alone.

@@ -1,40 +1,22 @@
-/**
- * Waits for a process instance to end by polling its row, which works whichever replica ends it.
- *
- * W1 The wait ends at the caller's timeout, or when the call's signal aborts.
- */
-import { setTimeout as delay } from 'node:timers/promises';
+/** Translates the end of an awaited process instance into Camunda 8's answers. */
 import { EngineError } from '../../../../base/engine-error.ts';
-import { readInstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
 import type { Services } from '../../services.ts';
 import { keyOf } from './keys.ts';
 
-/** Guesses: a process of tasks that others do ends within tens of milliseconds, or much later. */
-const FIRST_LOOK_MS = 20;
-const LAST_LOOK_MS = 500;
-
-/** Resolves when it has completed. @throws SUTRA.COMPAT.COMPLETION_TIMEOUT, SUTRA.COMPAT.NOT_COMPLETED */
+/** Resolves when the instance has completed. @throws SUTRA.COMPAT.COMPLETION_TIMEOUT, SUTRA.COMPAT.NOT_COMPLETED */
 export async function awaitEnd(
-  { database }: Pick<Services, 'database'>,
+  { inbound }: Pick<Services, 'inbound'>,
   instanceId: string,
   waitMs: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const endsAt = performance.now() + waitMs;
-  for (let pauseMs = FIRST_LOOK_MS; ; pauseMs = Math.min(pauseMs * 1.5, LAST_LOOK_MS)) {
-    const standing = await readInstanceStanding(database, instanceId);
-    // What has ended is deleted at once where nothing is kept: it has ended one way or the other.
-    if (standing === null || standing.status === 'completed') return;
-    if (standing.status !== 'running') throw notCompleted(instanceId, standing.status, standing.failureCode);
-    const leftMs = endsAt - performance.now();
-    if (leftMs <= 0 || signal.aborted) throw timedOut(instanceId, waitMs);
-    // Rejects only when it is aborted.
-    await delay(Math.min(pauseMs, leftMs), undefined, { signal, ref: false }).catch(() => {});
-  }
+  const outcome = await inbound.awaitEnd(instanceId, waitMs, signal);
+  if (outcome.kind === 'failed') throw notCompleted(instanceId, `failed with ${outcome.code}`);
+  if (outcome.kind !== 'ended') throw timedOut(instanceId, waitMs);
+  if (outcome.status !== 'completed') throw notCompleted(instanceId, outcome.status ?? 'deleted');
 }
 
-function notCompleted(instanceId: string, status: string, failureCode: string | null): EngineError {
-  const why = failureCode === null ? status : `${status} with ${failureCode}`;
+function notCompleted(instanceId: string, why: string): EngineError {
   return new EngineError(
     'SUTRA.COMPAT.NOT_COMPLETED',
     `Process instance ${keyOf(instanceId)} will not complete by itself: it is ${why}.`,

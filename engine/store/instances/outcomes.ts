@@ -1,0 +1,124 @@
+/**
+ * Tells a request that waits on any replica what became of its instance.
+ *
+ * The instance's row cannot tell it: it holds only the first reply, and retention may delete it in the commit that ends it. So
+ * commits leave *notes* of replies, and of the ends of deleted instances. A note is a row of the inbox whose tenant and module are
+ * empty, which no label can be. Its channel says what happened. A table of its own was rejected, because it would cost the commit
+ * a statement, and replicas of earlier releases would neither erase nor re-encrypt its rows.
+ */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
+import type { InboxKey, InboxRow, StoredReply } from './inbox.ts';
+
+export type Note = InboxRow & { readonly reply: StoredReply | null };
+
+const IS_NOTE = `r.tenant = '' AND r.module = ''`;
+export const IS_REPLY_NOTE = `${IS_NOTE} AND r.channel = 'replied'`;
+
+/** The turn is padded so that the keys of one instance sort by it. */
+function replyKey(instanceId: string, turn: number): string {
+  return `${instanceId}/${String(turn).padStart(10, '0')}`;
+}
+
+export function replyNote(instanceId: string, turn: number, reply: StoredReply): Note {
+  return {
+    tenant: '',
+    module: '',
+    channel: 'replied',
+    dedupKey: replyKey(instanceId, turn),
+    instanceId,
+    reply,
+  };
+}
+
+export function endNote(instanceId: string, status: string): Note {
+  return { tenant: '', module: '', channel: status, dedupKey: instanceId, instanceId, reply: null };
+}
+
+/** Returns a clause of a WITH that notes the ends of the instances in `gone` whose messages may still be repeated. */
+export const noteEnds = (inboxRetentionMs: string): string => ` noted AS (
+  INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id, received_at)
+  SELECT '', '', status, id::text, id, ended_at
+  FROM gone
+  WHERE ended_at > now() - ${inboxRetentionMs}::double precision * interval '1 millisecond'
+  ON CONFLICT DO NOTHING
+)`;
+
+export interface Awaited {
+  readonly instanceId: string;
+  /** A `start` or `resume` has just reached the instance, a `duplicate` did so earlier, and an `end` wants no reply. */
+  readonly kind: 'start' | 'resume' | 'duplicate' | 'end';
+  /** The request is known to have no answer up to this turn of the instance. */
+  readonly turn: number;
+  readonly key: InboxKey | null;
+}
+
+/** The payloads are still sealed, so that a damaged one fails only its own request. */
+export interface StoredOutcome {
+  /** This is null if the instance has gone without a note: it was erased, or an earlier release deleted it. */
+  readonly status: 'running' | 'completed' | 'terminated' | 'failed' | null;
+  readonly turn: number | null;
+  readonly failureCode: string | null;
+  readonly failureMessage: string | null;
+  readonly firstReply: StoredReply | null;
+  readonly keyReply: StoredReply | null;
+  readonly notedReply: StoredReply | null;
+}
+
+/** Uses `instance_pkey` and `inbox_pkey`. A duplicate does not know the turn of its first message, so it goes by that message's time. */
+export const READ_OUTCOMES: Statement = {
+  name: 'read_outcomes',
+  text: `
+SELECT i.turn, i.failure_code AS "failureCode", i.failure_message AS "failureMessage", own.reply AS "keyReply",
+  CASE WHEN w.kind = 'start' THEN i.reply END AS "firstReply",
+  COALESCE(i.status, (
+    SELECT r.channel
+    FROM inbox AS r
+    WHERE ${IS_NOTE} AND r.channel IN ('completed', 'terminated') AND r.dedup_key = w.id::text
+  )) AS status,
+  (
+    SELECT r.reply
+    FROM inbox AS r
+    WHERE ${IS_REPLY_NOTE} AND r.dedup_key > w.after_key AND r.dedup_key <= w.id || '/9999999999' AND r.instance_id = w.id
+      AND (w.kind IN ('start', 'resume') OR r.received_at >= own.received_at)
+    ORDER BY r.dedup_key
+    LIMIT 1
+  ) AS "notedReply"
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[]) WITH ORDINALITY
+  AS w (id, kind, after_key, tenant, module, channel, dedup_key, number)
+LEFT JOIN LATERAL (
+  SELECT status, turn, failure_code, failure_message, reply FROM instance WHERE id = w.id OFFSET 0
+) AS i ON true
+LEFT JOIN LATERAL (
+  SELECT reply, received_at
+  FROM inbox
+  WHERE tenant = w.tenant AND module = w.module AND channel = w.channel AND dedup_key = w.dedup_key
+  OFFSET 0
+) AS own ON true
+ORDER BY w.number`,
+};
+
+/** Returns one row for each request, in their order. */
+export const readOutcomes = returningRows<StoredOutcome, [requests: readonly Awaited[]]>(READ_OUTCOMES, {
+  bind: (requests) => [
+    requests.map(({ instanceId }) => instanceId),
+    requests.map(({ kind }) => kind),
+    requests.map(({ instanceId, turn }) => replyKey(instanceId, turn)),
+    requests.map(({ key }) => key?.tenant ?? null),
+    requests.map(({ key }) => key?.module ?? null),
+    requests.map(({ key }) => key?.channel ?? null),
+    requests.map(({ key }) => key?.dedupKey ?? null),
+  ],
+});
+
+/** Replicas of earlier releases leave no notes, but they too keep the first reply in the instance and beside its start's key. */
+export function openReply(
+  { cipher }: StatementRunner,
+  { instanceId, kind, key }: Awaited,
+  stored: StoredOutcome,
+): StoredReply | null {
+  if (key !== null && stored.keyReply !== null && (kind === 'duplicate' || stored.status === null))
+    return cipher.openJson(stored.keyReply, key.tenant);
+  return cipher.openJson(stored.firstReply, instanceId) ?? cipher.openJson(stored.notedReply, '');
+}
