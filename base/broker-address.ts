@@ -6,6 +6,9 @@ export const DEFAULT_SESSION_TIMEOUT_MS = 30_000;
 /** The header in which a delivery names the routing key, subject or topic that its channel has computed. */
 export const TARGET_HEADER = ':target';
 
+/** This header holds the key of a Kafka record. On every broker, sends with different keys need not wait for each other. */
+export const KEY_HEADER = 'record-key';
+
 /** Of a queue or consumer that the engine has named, for one module. */
 export const OWN_NAME = /^sutra-[\w-]+-[0-9a-f]{12}$/;
 

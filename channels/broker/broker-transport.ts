@@ -50,6 +50,7 @@ export class BrokerTransport implements Transport {
 
   readonly sink = {
     kind: 'network',
+    keepsOrder: true,
     deliver: (delivery: Delivery, signal: AbortSignal) => this.#deliver(delivery, signal),
   } as const;
 

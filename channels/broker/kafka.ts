@@ -1,6 +1,7 @@
 /** Kafka: a consumer group whose offsets the engine commits, and a producer that waits for all replicas in sync. */
 import { isUtf8 } from 'node:buffer';
 import type { KafkaMessage, Producer } from 'kafkajs';
+import { KEY_HEADER } from '../../base/broker-address.ts';
 import { KAFKA_TOPIC } from '../../base/broker-address.ts';
 import {
   UnsendableError,
@@ -11,7 +12,6 @@ import {
 import { causeOf, explained, KafkaClient, load, typeOf } from './kafka-client.ts';
 import { GroupMember } from './kafka-group.ts';
 
-const KEY_HEADER = 'record-key';
 /** Error codes of the protocol after which sending the same record again cannot help. */
 const PERMANENT = new Set([
   'MESSAGE_TOO_LARGE',

@@ -74,6 +74,8 @@ export type DeliveryResult =
 
 export interface NetworkSink {
   readonly kind: 'network';
+  /** The receiver keeps the order of its messages, so a send waits for the earlier ones with its key. */
+  readonly keepsOrder?: boolean | undefined;
   /** Bounded by `signal`; never throws for what the peer does. */
   deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult>;
   /** How long the delivery's channel lets one attempt take. Undefined: it does not say. */

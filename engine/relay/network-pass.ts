@@ -14,6 +14,7 @@
  *    therefore blocks only its own channel.
  * N3 A row is claimed only when its request can start at once.
  * N4 `drain` waits for requests in flight, then aborts them. A row whose result was not stored becomes due again.
+ * N5 When an ordered send is settled, the next one with its key takes over its place among the requests in flight.
  */
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
@@ -21,7 +22,13 @@ import { setTimeout, clearTimeout } from 'node:timers';
 import { within } from '../../base/within.ts';
 import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
-import { channelKey, claimDeliveries, prolongDelivery } from '../store/outbox/delivery.ts';
+import {
+  channelKey,
+  claimDeliveries,
+  claimNextDelivery,
+  prolongDelivery,
+  type ClaimedDelivery,
+} from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { withoutReservedHeaders } from './delivery-pass.ts';
 import { settleDial } from './dial-settlement.ts';
@@ -50,6 +57,9 @@ export const defaultDialLimits: DialLimits = {
   drainMs: 5_000,
 };
 
+/** One key keeps its place for so many sends, and then competes with the other rows again. This is a guess. */
+const MAX_SENDS_IN_A_ROW = 100;
+
 export class NetworkPass implements DeliveryPass {
   readonly #sink: NetworkSink;
   readonly #options: DeliveryPassOptions;
@@ -77,7 +87,14 @@ export class NetworkPass implements DeliveryPass {
       this.#hasLeftRows = limit === 0 || fullChannels.length > 0;
       if (limit === 0) break;
       const claimedAt = performance.now();
-      const deliveries = await claimDeliveries(runner, transport, limit, visibilityMs, fullChannels);
+      const deliveries = await claimDeliveries(
+        runner,
+        transport,
+        limit,
+        visibilityMs,
+        fullChannels,
+        this.#sink.keepsOrder,
+      );
       for (const delivery of deliveries) this.#begin(delivery, claimedAt);
       if (deliveries.length < limit) break;
     }
@@ -96,10 +113,10 @@ export class NetworkPass implements DeliveryPass {
     return [...this.#dialsPerChannel].filter(([, count]) => count > most).map(([key]) => key);
   }
 
-  #begin(delivery: Delivery, claimedAt: number): void {
+  #begin(delivery: ClaimedDelivery, claimedAt: number): void {
     const key = channelKey(delivery);
     this.#dialsPerChannel.set(key, (this.#dialsPerChannel.get(key) ?? 0) + 1);
-    const work = this.#deliver(delivery, claimedAt).finally(() => {
+    const work = this.#deliverInOrder(delivery, claimedAt).finally(() => {
       this.#dials.delete(work);
       const count = (this.#dialsPerChannel.get(key) ?? 1) - 1;
       if (count === 0) this.#dialsPerChannel.delete(key);
@@ -107,6 +124,20 @@ export class NetworkPass implements DeliveryPass {
       if (this.#hasLeftRows) this.#options.wake();
     });
     this.#dials.add(work);
+  }
+
+  async #deliverInOrder(first: ClaimedDelivery, firstClaimedAt: number): Promise<void> {
+    const { runner, isStopping, wake } = this.#options;
+    await this.#deliver(first, firstClaimedAt);
+    if (typeof first.orderKey !== 'string') return;
+    for (let count = 1; count < MAX_SENDS_IN_A_ROW && !isStopping(); count += 1) {
+      const claimedAt = performance.now();
+      // If the claim fails, the next pass finds the row, and reports the failure if it lasts.
+      const next = await claimNextDelivery(runner, first.orderKey, this.#limits.visibilityMs).catch(wake);
+      if (next === undefined) return;
+      await this.#deliver(next, claimedAt);
+    }
+    wake();
   }
 
   async #deliver(delivery: Delivery, claimedAt: number): Promise<void> {

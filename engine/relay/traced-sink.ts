@@ -6,6 +6,7 @@ import type { Tracer } from '../telemetry/tracer.ts';
 export function tracedSink(sink: NetworkSink, transport: string, tracer: Tracer): NetworkSink {
   return {
     kind: 'network',
+    keepsOrder: sink.keepsOrder,
     timeoutMsOf: (delivery) => sink.timeoutMsOf?.(delivery),
     deliver: async (delivery, signal) => {
       const { channel, instanceId, attempt, headers } = delivery;

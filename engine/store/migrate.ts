@@ -65,6 +65,7 @@ import * as dataStores from './migrations/0039-data-stores.ts';
 import * as brokerWaiting from './migrations/0040-broker-waiting.ts';
 import * as format4 from './migrations/0041-format-4.ts';
 import * as jobKeys from './migrations/0042-job-keys.ts';
+import * as orderedSends from './migrations/0043-ordered-sends.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -117,6 +118,7 @@ export const migrations: readonly Migration[] = [
   brokerWaiting,
   format4,
   jobKeys,
+  orderedSends,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

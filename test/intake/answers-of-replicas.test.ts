@@ -17,10 +17,10 @@ const REPLY = { reply: '=done' };
 const alias = { ref: '=payload.ref' };
 const FLOWS = {
   quote: [{ start: 'quote' }, WORK, REPLY],
-  early: [{ start: 'early' }, WORK, REPLY, WORK],
+  early: [{ start: 'early' }, WORK, REPLY, { id: 'again', ...WORK }],
   silent: [{ start: 'silent' }, WORK],
   swept: [{ start: 'swept' }, WORK],
-  dialogue: [{ start: 'dialogue', alias }, WORK, REPLY, { wait: 'more', alias }, WORK, REPLY],
+  dialogue: [{ start: 'dialogue', alias }, WORK, REPLY, { wait: 'more', alias }, { id: 'again', ...WORK }, { id: 'second', ...REPLY }],
   direct: [WORK],
 };
 const inbound = ['quote', 'early', 'silent', 'swept', 'dialogue', 'more'].map((name) => ({

@@ -71,6 +71,33 @@ for (const target of testDatabases()) {
       assert.equal(network.dials[0]?.attempt, 1);
     });
 
+    test(`N5: later sends of a key wait for one that is retried, and go on once it is given up (${target.name})`, async () => {
+      for (const [orderKey, turn] of [
+        ['a', 10],
+        ['a', 9],
+        ['a', 2],
+        ['b', 11],
+      ])
+        await insertRows(database, 1, { policy: { orderKey, turn }, elementId: `${orderKey}${turn}` });
+      Object.assign(network, { keepsOrder: true });
+      network.answer = ({ elementId }) =>
+        elementId === 'a2'
+          ? { kind: 'retry', error: 'unavailable', retryAfterMs: null }
+          : { kind: 'delivered' };
+      const sent = () => network.dials.map(({ elementId }) => elementId);
+      const { relay, runner } = await started({ settings: retrySettings(2) });
+      await started({ settings: retrySettings(2) });
+      await runner.signal.until(async () => {
+        const rows = await storedRows(database);
+        return rows.length === 3 && rows.some((row) => row.last_error !== null);
+      });
+      assert.deepEqual(sent().sort(), ['a2', 'b11']);
+      await makeDue(database);
+      relay.wake(net);
+      await network.signal.until(() => sent().length === 5);
+      assert.deepEqual(sent().slice(2), ['a2', 'a9', 'a10']);
+    });
+
     test(`E1: delays double with every failure, up to the cap, for ever (${target.name})`, async () => {
       await insertRows(database, 1);
       network.answer = () => ({ kind: 'retry', error: 'HTTP 503', retryAfterMs: null });

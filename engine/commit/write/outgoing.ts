@@ -5,6 +5,7 @@ import type { Parking, TransactionalSink } from '../../ports/transport.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
+import { withOrder } from './send-order.ts';
 import type { StoredValues } from './stored-values.ts';
 
 /** By transport: sinks that take what turns send in the turns' own commit. The others' rows go into the outbox. */
@@ -33,7 +34,7 @@ export function sentRows(
     for (const send of work.sends) {
       const row = outboxRowOf(work.origin, send, models.get(send.deploymentId), values?.get(work.origin.id));
       const sink = sinks.get(row.transport);
-      if (sink === undefined) outbox.push(row);
+      if (sink === undefined) outbox.push(withOrder(row, models.get(send.deploymentId), work.turn));
       else if (direct.get(sink)?.push(row) === undefined) direct.set(sink, [row]);
     }
   }

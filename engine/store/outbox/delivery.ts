@@ -11,6 +11,7 @@
  *    starts the count again.
  * O3 A row past its `deadline` is never offered; the turn that ends its wait withdraws it.
  * O4 Poisoning a row and raising its incident are one statement.
+ * O5 For a sink that keeps order, a row is claimed only when every earlier row with its key is delivered or given up.
  *
  * Where ids are given, rows are asked for as not poisoned and by `= ANY`: see `outbox.ts`.
  */
@@ -38,9 +39,7 @@ export function channelKey(delivery: Pick<Delivery, 'tenant' | 'module' | 'chann
  * not estimated from the LIMIT; joined as a relation, a generic plan expects a tenth of the table and
  * reads all of it.
  */
-export const CLAIM_DELIVERIES = {
-  name: 'claim_deliveries',
-  text: `
+const claiming = (filter = '', moreColumns = ''): string => `
 UPDATE outbox
 SET visible_at = now() + $3::double precision * interval '1 millisecond', attempts = attempts + 1
 WHERE id = ANY(ARRAY(
@@ -50,13 +49,69 @@ WHERE id = ANY(ARRAY(
     AND due.state = 'open'
     AND due.visible_at <= now()
     AND (due.deadline IS NULL OR due.deadline > now())
-    AND due.tenant || '/' || due.module || '/' || due.channel <> ALL($4::text[])
+    AND due.tenant || '/' || due.module || '/' || due.channel <> ALL($4::text[])${filter}
   ORDER BY due.visible_at, due.id
   LIMIT $2::integer
   FOR UPDATE SKIP LOCKED
 ))
-RETURNING ${COLUMNS}, attempts AS attempt`,
+RETURNING ${COLUMNS}, attempts AS attempt${moreColumns}`;
+
+export const CLAIM_DELIVERIES = { name: 'claim_deliveries', text: claiming() };
+
+/** These rows `o` have the key and are still to be sent. `outbox_order` finds them. */
+const pendingOfKey = (key: string): string => `outbox AS o
+      WHERE o.policy ->> 'orderKey' = ${key} AND o.state <> 'poisoned' AND (o.deadline IS NULL OR o.deadline > now())`;
+
+/** The search goes backwards from the row, so that it does not pass the dead index entries of the sends that have left. */
+const IS_FIRST_OF_KEY = `
+    AND (
+      SELECT o.id
+      FROM ${pendingOfKey("due.policy ->> 'orderKey'")}
+        AND (o.policy -> 'turn', o.id) < (due.policy -> 'turn', due.id)
+      ORDER BY o.policy -> 'turn' DESC, o.id DESC
+      LIMIT 1
+    ) IS NULL`;
+
+const ORDER_KEY_COLUMN = `, policy ->> 'orderKey' AS "orderKey"`;
+
+export const CLAIM_ORDERED_DELIVERIES = {
+  name: 'claim_ordered_deliveries',
+  text: claiming(IS_FIRST_OF_KEY, ORDER_KEY_COLUMN),
 };
+
+/** Uses `outbox_order` and `outbox_pkey`. */
+export const CLAIM_NEXT_DELIVERY = {
+  name: 'claim_next_delivery',
+  text: `
+UPDATE outbox
+SET visible_at = now() + $2::double precision * interval '1 millisecond', attempts = attempts + 1
+WHERE id = (
+  SELECT due.id
+  FROM outbox AS due
+  WHERE due.state <> 'poisoned' AND due.visible_at <= now()
+    AND due.id = (
+      SELECT o.id
+      FROM ${pendingOfKey('$1::text')}
+      ORDER BY o.policy -> 'turn', o.id
+      LIMIT 1)
+  FOR UPDATE SKIP LOCKED)
+RETURNING ${COLUMNS}, attempts AS attempt${ORDER_KEY_COLUMN}`,
+};
+
+export interface ClaimedDelivery extends Delivery {
+  /** Sends with the same key leave one after another (O5). */
+  readonly orderKey?: string | null;
+}
+
+/** Claims the first pending send of a key if it is due, without reading the sends that wait behind it. */
+export async function claimNextDelivery(
+  runner: StatementRunner,
+  orderKey: string,
+  visibilityMs: number,
+): Promise<ClaimedDelivery | undefined> {
+  const rows = await runner.run<Delivery>(CLAIM_NEXT_DELIVERY, [orderKey, visibilityMs]);
+  return withoutDamaged(openDeliveries, runner.cipher, rows)[0];
+}
 
 /**
  * Takes at most `limit` due rows of a network transport and hides them for `visibilityMs`, so that they
@@ -68,8 +123,10 @@ export async function claimDeliveries(
   limit: number,
   visibilityMs: number,
   exceptChannels: readonly string[] = [],
-): Promise<readonly Delivery[]> {
-  const rows = await runner.run<Delivery>(CLAIM_DELIVERIES, [transport, limit, visibilityMs, exceptChannels]);
+  keepsOrder = false,
+): Promise<readonly ClaimedDelivery[]> {
+  const statement = keepsOrder ? CLAIM_ORDERED_DELIVERIES : CLAIM_DELIVERIES;
+  const rows = await runner.run<Delivery>(statement, [transport, limit, visibilityMs, exceptChannels]);
   return withoutDamaged(openDeliveries, runner.cipher, rows);
 }
 

@@ -105,6 +105,30 @@ export function waitingStarts(stage: Stage): OverRestarts {
 export function waitingAndOrder(stage: Stage, target): void {
   const { end } = stage;
 
+  if (end.name !== 'file') {
+    it("delivers one instance's sends with one key in their order", async () => {
+      const sends = numbers(6).map((n) => ({
+        send: 'out',
+        body: { id: '=order.id', n },
+        headers: { 'record-key': '=string(order.id)' },
+      }));
+      const channels = {
+        in: { transport: 'http', bind: 'POST /sequence', 'ack-mode': 'on-persist' },
+        out: end.channel('sequence-out', 'outbound'),
+      };
+      const out = await stage.listen('sequence-out');
+      await stage.engine.deploy(
+        filesOf('sequence', channels, [{ start: 'in', variable: 'order' }, ...sends]),
+      );
+      await Promise.all(numbers(10).map((id) => stage.engine.post('/sequence', { id })));
+      const arrived = (id) => [
+        ...new Set(out.filter(({ body }) => body.id === id).map(({ body }) => body.n)),
+      ];
+      await eventually(() => numbers(10).every((id) => arrived(id).length === 6));
+      for (const id of numbers(10)) assert.deepEqual(arrived(id), numbers(6));
+    });
+  }
+
   it('stores messages while the buffer or the dead letters are full, and pauses at max-waiting', async (test) => {
     const env = {
       SUTRA_BUFFER_MAX_COUNT: '0',

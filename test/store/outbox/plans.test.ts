@@ -4,6 +4,8 @@ import { after, before, describe, test } from 'node:test';
 import type { Database, Statement } from '../../../engine/store/driver/database.ts';
 import {
   CLAIM_DELIVERIES,
+  CLAIM_NEXT_DELIVERY,
+  CLAIM_ORDERED_DELIVERIES,
   NEXT_OUTBOX_DUE,
   PEEK_DELIVERIES,
   POISON_DELIVERIES,
@@ -52,6 +54,8 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [DELETE_OUTBOX_ROWS, `(${IDS})`, ['outbox_pkey']],
   [CLAIM_DELIVERIES, `('http', 8, 45000, '{}')`, ['outbox_due', 'outbox_pkey']],
   [CLAIM_DELIVERIES, `('http', 8, 45000, '{acme/scoring/c1}')`, ['outbox_due', 'outbox_pkey']],
+  [CLAIM_ORDERED_DELIVERIES, `('http', 8, 45000, '{}')`, ['outbox_due', 'outbox_order', 'outbox_pkey']],
+  [CLAIM_NEXT_DELIVERY, `('key', 45000)`, ['outbox_order', 'outbox_pkey']],
   [PEEK_DELIVERIES, `('local', 100, '{}')`, ['outbox_due']],
   [RESCHEDULE_DELIVERIES, `(${IDS}, '{1,1}', '{5,5}', '{x,x}')`, ['outbox_pkey']],
   [POISON_DELIVERIES, `(${IDS}, '{1,1}', '{x,x}', '{x,x}', ${IDS})`, ['outbox_pkey']],
