@@ -20,7 +20,14 @@ const FLOWS = {
   early: [{ start: 'early' }, WORK, REPLY, { id: 'again', ...WORK }],
   silent: [{ start: 'silent' }, WORK],
   swept: [{ start: 'swept' }, WORK],
-  dialogue: [{ start: 'dialogue', alias }, WORK, REPLY, { wait: 'more', alias }, { id: 'again', ...WORK }, { id: 'second', ...REPLY }],
+  dialogue: [
+    { start: 'dialogue', alias },
+    WORK,
+    REPLY,
+    { wait: 'more', alias },
+    { id: 'again', ...WORK },
+    { id: 'second', ...REPLY },
+  ],
   direct: [WORK],
 };
 const inbound = ['quote', 'early', 'silent', 'swept', 'dialogue', 'more'].map((name) => ({

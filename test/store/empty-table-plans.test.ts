@@ -145,13 +145,15 @@ for (const target of testDatabases()) {
       }
       for (const text of fill(target.name === 'embedded' ? 10_000 : 50_000)) await sql(text);
       const indexes = await sql<{ name: string; table: string; column: string }>(`
-SELECT c.relname::text AS name, x.indrelid::regclass::text AS table, a.attname::text AS column
+SELECT c.relname::text AS name, x.indrelid::regclass::text AS table,
+  CASE WHEN x.indkey[0] = 0 THEN pg_get_indexdef(x.indexrelid, 1, true) ELSE a.attname::text END AS column
 FROM pg_index AS x
 JOIN pg_class AS c ON c.oid = x.indexrelid
 JOIN pg_attribute AS a ON a.attrelid = x.indexrelid AND a.attnum = 1`);
       for (const { name, table, column } of indexes.filter(({ table }) => HOT_TABLES.includes(table))) {
         tableOf.set(name, table);
-        firstColumnOf.set(name, column);
+        // An index may begin with an expression, whose parentheses must be matched literally.
+        firstColumnOf.set(name, column.replaceAll(/[()]/g, '\\$&'));
       }
     });
     after(async () => {

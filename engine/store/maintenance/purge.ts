@@ -5,11 +5,11 @@
  * Each function deletes at most `limit` rows (instances: with all that is theirs but history) and answers how many.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Statement } from '../driver/database.ts';
 import { onlyRow, returningNothing, returningRows } from '../driver/returning.ts';
 import { leaveSubjects } from '../erasure/subjects.ts';
 import { IS_REPLY_NOTE, noteEnds } from '../instances/outcomes.ts';
-import { tableNamesWith } from '../catalogue/selections.ts';
 import { dropValues } from '../instances/values.ts';
 import { isKeyFree } from '../tasks/key-limits.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
