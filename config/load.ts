@@ -90,9 +90,9 @@ export function loadSettings(options: LoadOptions = {}): LoadedSettings {
   return loaded;
 }
 
-const loadedEntries = new WeakMap<Settings, readonly SettingEntry[]>();
+const loadedEntries = new WeakMap<object, readonly SettingEntry[]>();
 
-export function rememberEntries(settings: Settings, entries: readonly SettingEntry[]): void {
+export function rememberEntries(settings: object, entries: readonly SettingEntry[]): void {
   loadedEntries.set(settings, entries);
 }
 

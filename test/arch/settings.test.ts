@@ -18,11 +18,15 @@ it('every row has a field of its own', () => {
     );
 });
 
-it('only the entry points for embedding programs see settings that may be incomplete', () => {
+it('only the types that embedding programs reach have settings that may be incomplete', () => {
   const users = [...readSources()].filter(
     ([path, text]) => !path.startsWith('test/') && text.includes('/public-settings.ts'),
   );
-  assert.deepEqual(users.map(([path]) => path).sort(), ['server/engine.ts', 'server/index.ts']);
+  assert.deepEqual(users.map(([path]) => path).sort(), [
+    'config/ceilings.ts',
+    'server/engine.ts',
+    'server/index.ts',
+  ]);
 });
 
 it('omitted fields get their defaults, unless a default would delete what the program has kept', () => {

@@ -17,7 +17,7 @@ type Use = 'receives' | 'gives';
 const opposite = (use: Use): Use => (use === 'gives' ? 'receives' : 'gives');
 
 /** Every release may add settings, so programs cannot count on having seen all of their keys. */
-const GROWING = new Set(['SettingEntry.key']);
+const GROWING = new Set(['SettingEntry.key', 'Reload.needRestart']);
 
 /** Parsing the standard library takes most of the time. */
 const parsed = new Map<string, ts.SourceFile | undefined>();

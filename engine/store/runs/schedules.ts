@@ -1,5 +1,5 @@
-import * as lists from '../../../base/operate/list-filters.ts';
 /** Rows of schedules. Times in milliseconds are the database's, since the epoch. */
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { Backoff } from '../../../definitions/model/task-contract.ts';
 import type { Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
