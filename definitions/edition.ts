@@ -125,6 +125,16 @@ export const behaviours = {
     before:
       'It does so only if every handler of such a `try` runs `compensate` and gives out no work. Any other flow may undo those steps by hand, and would undo them twice.',
   },
+  'compensation-of-interrupted-calls': {
+    since: 3.5,
+    now: 'In a flow, or with `q:compensate`, compensation waits for a call that was interrupted while under way, and undoes it if it has succeeded.',
+    before: 'The report of such a call is refused, and its work is never undone.',
+  },
+  'unknown-outcome-incidents': {
+    since: 4,
+    now: 'Compensation raises an incident for an interrupted call whose outcome is unknown, and waits for an operator.',
+    before: 'It skips the call, and the history and the log say so.',
+  },
   'camunda7-assignments': {
     since: 2,
     now: 'The engine evaluates `${execution.setVariable(…)}` and scripts that only set variables, and takes any other method call of a task for that of a bean.',

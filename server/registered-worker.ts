@@ -156,7 +156,7 @@ export class RegisteredWorker implements Service {
     try {
       const outcome = await call.outcome;
       if ('result' in outcome) onResult();
-      await this.#report(task, lock, outcome);
+      await this.#report(task, lock, outcome, call.work.signal);
       this.#calls.delete(key);
     } finally {
       stopKeeping();
@@ -210,7 +210,7 @@ export class RegisteredWorker implements Service {
   }
 
   /** An outcome that the engine refuses for good becomes a failure. @throws what refused that too */
-  async #report(task: LockedTask, lock: LockProof, outcome: Outcome): Promise<void> {
+  async #report(task: LockedTask, lock: LockProof, outcome: Outcome, signal: AbortSignal): Promise<void> {
     const { tasks, deployments } = this.#options;
     const completion = { completionId: `${task.id}-${task.generation}`, ...lock };
     const thrown = 'thrown' in outcome ? outcome.thrown : null;
@@ -224,8 +224,10 @@ export class RegisteredWorker implements Service {
     }
     if (fault === null) return;
     const failure = { code: codeOf(fault), message: messageOf(fault) };
+    // A function that fails after its abort may have sent its request already, which compensation must know.
+    const isCutShort = task.policy.isUndoable === true && signal.aborted;
     const refusal = await this.#settle(lock, () =>
-      hasRetry(deployments.loadedModel(task.deploymentId), task)
+      !isCutShort && hasRetry(deployments.loadedModel(task.deploymentId), task)
         ? tasks.failCall(lock, failure)
         : tasks.fail({
             ...lock,
@@ -233,6 +235,7 @@ export class RegisteredWorker implements Service {
             details: null,
             retries: isUnusableResult(fault) ? 0 : null,
             retryTimeoutMs: null,
+            ...(isCutShort && { outcome: 'unknown' }),
           }),
     );
     if (refusal !== null) throw asError(refusal);

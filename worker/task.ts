@@ -32,6 +32,8 @@ export interface Task<Body = unknown> {
   readonly effect?: 'unknown' | 'idempotent' | 'once';
   /** RFC 3339, by the engine's clock: when this attempt ends. Present if the channel has a `timeout`. */
   readonly attemptDeadline?: string;
+  /** Present if compensation can undo this call. The engine then takes its outcome even after it has asked the handler to stop. */
+  readonly undoable?: true;
 }
 
 export interface TaskContext {
@@ -119,10 +121,12 @@ export function readTask(value: unknown): LockedTask | null {
 function contractOf({
   effect,
   attemptDeadline,
-}: Readonly<Record<string, unknown>>): Pick<Task, 'effect' | 'attemptDeadline'> {
+  undoable,
+}: Readonly<Record<string, unknown>>): Pick<Task, 'effect' | 'attemptDeadline' | 'undoable'> {
   return {
     ...(effect === 'unknown' || effect === 'idempotent' || effect === 'once' ? { effect } : {}),
     ...(typeof attemptDeadline === 'string' ? { attemptDeadline } : {}),
+    ...(undoable === true ? { undoable } : {}),
   };
 }
 

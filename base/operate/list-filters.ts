@@ -184,7 +184,7 @@ export const userTasks = {
 
 export const incidents = {
   kind: filter(
-    ['instance-failed', 'task-terminal', 'delivery-poisoned', 'dead-letter'],
+    ['instance-failed', 'task-terminal', 'delivery-poisoned', 'dead-letter', 'outcome-unknown'],
     'Kind',
     '--kind <kind>',
     'Only of this kind.',

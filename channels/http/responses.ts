@@ -44,6 +44,8 @@ export async function failureOf(
     kind: 'retry',
     error,
     retryAfterMs: parseRetryAfter(response.headers.get('retry-after'), Date.now()),
+    // A gateway that has given up waiting does not know what the service behind it did.
+    ...(response.status === 504 && { mayHaveArrived: true }),
   };
 }
 
@@ -105,4 +107,18 @@ export function networkReason(error: unknown, signal: AbortSignal): string {
   if (signal.aborted) return 'did not answer in time';
   const code = error instanceof Error && 'code' in error ? error.code : null;
   return typeof code === 'string' ? `could not be reached: ${code}` : 'could not be reached';
+}
+
+/** These errors come before a connection is open, so no byte of the request has left. */
+const NOT_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ENETUNREACH)$|CERT|SIGNATURE/;
+
+/** Describes a request that got no complete response. */
+export function unanswered(error: unknown, signal: AbortSignal): Failure {
+  const failure = {
+    kind: 'retry',
+    error: `the peer ${networkReason(error, signal)}`,
+    retryAfterMs: null,
+  } as const;
+  const isUnsent = error instanceof Error && 'code' in error && NOT_CONNECTED.test(String(error.code));
+  return isUnsent ? failure : { mayHaveArrived: true, ...failure };
 }

@@ -16,7 +16,7 @@ import { credentialHeaders, resolveCredentials, secretsIn, type Credentials } fr
 import { answerHeaders, HeaderUnsendableError, outboundHeaders } from './headers.ts';
 import {
   failureOf,
-  networkReason,
+  unanswered,
   plainRuleOf,
   readBounded,
   refused,
@@ -100,7 +100,7 @@ export class HttpSink implements NetworkSink {
       return 'error' in outcome ? outcome : await this.#read(outcome, delivery, peer);
     } catch (error) {
       if (error instanceof HeaderUnsendableError) return refused(error.message);
-      return retry(`the peer ${networkReason(error, signal)}`);
+      return unanswered(error, signal);
     }
   }
 
@@ -141,7 +141,11 @@ export class HttpSink implements NetworkSink {
     if (delivery.expectsAnswer && (rule === 'accept' || rule === 'error')) {
       const { maxPayloadBytes } = this.#options;
       const body = await readBounded(response, maxPayloadBytes);
-      if (body === null) return refused(`the answer of the peer exceeds ${String(maxPayloadBytes)} bytes`);
+      if (body === null)
+        return {
+          mayHaveArrived: true,
+          ...refused(`the answer of the peer exceeds ${String(maxPayloadBytes)} bytes`),
+        };
       if (body.byteLength === 0 && connector === undefined) return { kind: 'delivered' };
       return {
         kind: 'answered',

@@ -345,7 +345,7 @@ export class TaskService {
    */
   async #explain(taskId: string): Promise<Explanation> {
     const explained = await explainTask(this.#options.database, { taskId });
-    if (explained.refusal !== null && (explained.task?.state ?? 'blocked') === 'blocked')
+    if (explained.refusal !== null && ['NOT_FOUND', 'WITHDRAWN', 'BLOCKED'].includes(explained.verdict))
       throw explained.refusal;
     return explained;
   }

@@ -134,7 +134,8 @@ export const incidentColumns: Columns = (nowMs) => [
   { title: 'KIND', value: (row) => shown(row, 'kind'), isWhole: true },
   {
     title: 'ID',
-    value: (row) => textOf(row, 'subjectId') ?? shown(row, 'instanceId'),
+    value: (row) =>
+      (row['kind'] === 'outcome-unknown' ? null : textOf(row, 'subjectId')) ?? shown(row, 'instanceId'),
     isWhole: true,
   },
   age('AGE', 'createdAt', nowMs),

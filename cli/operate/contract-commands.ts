@@ -1,4 +1,4 @@
-/** `sutra task resolve` and `sutra instance block|attempts`: what people do about work that must not run twice. */
+/** `sutra task resolve` and `sutra instance resolve|block|attempts`: what people do about work that must not run twice. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { rowsOf, shown, textOf, type Row } from '../client/row.ts';
@@ -23,7 +23,7 @@ interface ResolveOptions extends OperateOptions {
 }
 
 export function contractCommands(): readonly Command[] {
-  return [resolveCommand(), blockCommand(), attemptsCommand()];
+  return [resolveCommand(), resolveCallCommand(), blockCommand(), attemptsCommand()];
 }
 
 function resolveCommand(): Command {
@@ -52,6 +52,38 @@ function resolveCommand(): Command {
       });
       if (options.json === true) printJson(answer);
       else print(`${id}  resolved`);
+    });
+  });
+}
+
+interface ResolveCallOptions extends OperateOptions, Pick<ResolveOptions, 'reason'> {
+  readonly undo?: ResolveOptions['result'];
+  readonly letGo?: true;
+}
+
+function resolveCallCommand(): Command {
+  const command = operateCommand('instance resolve')
+    .description('Undo an interrupted call whose outcome is unknown, or let it go.')
+    .argument('<id>', 'the instance', uuid)
+    .argument('<call>', 'the number of the call, from the incident or `sutra instance show`')
+    .addOption(
+      new Option('--undo <json>', 'it had its effect: undo it with this result')
+        .argParser(resultOf)
+        .conflicts('letGo'),
+    )
+    .option('--let-go', 'there is nothing to undo')
+    .option('--reason <text>', 'why, for the history');
+  return command.action((id: string, call: string, options: ResolveCallOptions) => {
+    const { undo, letGo, reason } = options;
+    if (undo === undefined && letGo === undefined) command.error('error: give --undo or --let-go');
+    const body = { action: undo ? 'undo' : 'let-go', ...undo, ...(reason !== undefined && { reason }) };
+    return runAgainstEngine(options, async (client) => {
+      const answer = await client.post(
+        `/admin/instances/${id}/interrupted-calls/${encodeURIComponent(call)}/resolve`,
+        body,
+      );
+      if (options.json === true) printJson(answer);
+      else print(`${id}  call ${call} ${undo ? 'is to be undone' : 'was let go'}`);
     });
   });
 }

@@ -115,6 +115,7 @@ const commands: readonly ListCommand[] = [
       '  task-terminal      sutra task show|retry|resolve|discard',
       '  delivery-poisoned  sutra delivery requeue|discard',
       '  dead-letter        sutra dead-letter show|replay|discard',
+      '  outcome-unknown    sutra instance show|resolve',
     ].join('\n'),
   },
   {

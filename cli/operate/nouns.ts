@@ -20,6 +20,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
       explain: null,
       retry: 'retry',
       'fire-timer': null,
+      resolve: null,
       move: 'move',
       migrate: 'migrate',
       cancel: 'cancel',

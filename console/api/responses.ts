@@ -123,6 +123,16 @@ export interface InstanceDetail extends Instance, VariableScope {
   aliases: readonly { name: string; value: string }[];
   openTasks: readonly Task[];
   deliveries: readonly Delivery[];
+  interruptedCalls?: readonly InterruptedCall[];
+}
+
+export interface InterruptedCall {
+  number: number;
+  state: 'awaited' | 'succeeded' | 'failed' | 'unknown' | 'incident';
+  elementId: string;
+  channel: string;
+  idempotencyKey: string;
+  awaitedUntil: string | null;
 }
 
 export interface HistoryEntry {
@@ -183,7 +193,7 @@ export interface Delivery {
 }
 
 export interface IncidentCause {
-  kind: 'instance-failed' | 'task-terminal' | 'delivery-poisoned' | 'dead-letter';
+  kind: 'instance-failed' | 'task-terminal' | 'delivery-poisoned' | 'dead-letter' | 'outcome-unknown';
   code: string;
   processId: string | null;
   elementId: string | null;

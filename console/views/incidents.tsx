@@ -22,6 +22,7 @@ const KINDS: Readonly<Record<IncidentCause['kind'], string>> = {
   'instance-failed': 'Instance failed',
   'task-terminal': 'Task failed',
   'delivery-poisoned': 'Delivery given up',
+  'outcome-unknown': 'Outcome unknown',
   'dead-letter': 'Dead letter',
 };
 

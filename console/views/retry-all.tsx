@@ -23,7 +23,7 @@ import { OperationForm } from './start-operation.tsx';
 const MAX_INCIDENTS = 10_000;
 const CONCURRENCY = 4;
 
-type OtherKind = Exclude<Incident['kind'], 'instance-failed'>;
+type OtherKind = Exclude<Incident['kind'], 'instance-failed' | 'outcome-unknown'>;
 type OtherGroup = IncidentGroup & { kind: OtherKind };
 
 const RETRIES: Readonly<Record<OtherKind, readonly [effect: string, urlOf: (incident: Incident) => string]>> =
@@ -55,7 +55,8 @@ interface Progress {
 
 export function RetryAll({ group }: { group: IncidentGroup }) {
   if (!useCan('operate')) return null;
-  if (ONE_BY_ONE.has(group.code)) return <small class="muted">Decide one by one</small>;
+  if (group.kind === 'outcome-unknown' || ONE_BY_ONE.has(group.code))
+    return <small class="muted">Decide one by one</small>;
   return (
     <button type="button" onClick={() => dispatchEvent(new CustomEvent('retry-all', { detail: group }))}>
       Retry all
@@ -72,6 +73,7 @@ export function RetryAllDialog() {
   if (group === undefined) return null;
   const close = (): void => setGroup(undefined);
   const { kind, processId, code, elementId } = group;
+  if (kind === 'outcome-unknown') return null;
   if (kind !== 'instance-failed') return <Retrying group={{ ...group, kind }} onClose={close} />;
   return (
     <Dialog title="Retry all instances with this cause" onClose={close}>

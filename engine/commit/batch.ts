@@ -31,6 +31,7 @@ import type { PlanCompletion } from '../tasks/end-attempt.ts';
 import type { RetryDefaults } from '../tasks/next-attempt.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
+import type { InstanceWork } from '../turns/instance-work.ts';
 import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 import { applyTurns, type Applied } from './apply/apply.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
@@ -110,6 +111,7 @@ interface Outcome {
   readonly written: Written;
   readonly instances: readonly InstanceAfterTurn[];
   readonly spans: readonly OpenSpan[];
+  readonly inDoubt: readonly InstanceWork[];
 }
 
 /** Runs the batch to its end. Answers in the order of `turns`; never rejects. */
@@ -166,7 +168,7 @@ export async function runBatch(
 
 /** Tells everybody who waits for the commit. It never throws, and one listener's failure does not keep the news from the others. */
 function announce(
-  { written, instances, spans }: Outcome,
+  { written, instances, spans, inDoubt }: Outcome,
   parkings: readonly Parking[],
   options: BatchOptions,
   measure: () => void,
@@ -182,8 +184,15 @@ function announce(
   tell(() => options.remembered.committed(ids, written.waiting));
   for (const parking of parkings) tell(() => parking.settled(true));
   for (const [span, error] of spans) tell(() => span.end(error));
+  for (const work of inDoubt) tell(() => logUnknownOutcomes(work, options.log));
   tell(measure);
   tell(() => options.committed(written, instances));
+}
+
+function logUnknownOutcomes({ origin, unknownOutcomes }: InstanceWork, log: Log): void {
+  const warning = 'the call was interrupted, and no report says whether it had its effect';
+  for (const { elementId, detail } of unknownOutcomes ?? [])
+    log.warn('call.outcome-unknown', { instanceId: origin.id, elementId, warning, ...detail });
 }
 
 function isConflict(error: unknown): boolean {
@@ -311,6 +320,7 @@ async function carry(
   const spans: OpenSpan[] = [];
   for (const work of changed) traceInstance(work, options.tracer, spans);
   const instances = changed.map(afterTurn);
+  const inDoubt = changed.filter((work) => work.unknownOutcomes !== null);
   const writing = writeBatch(transaction, applied, settled, {
     models: state.models,
     outboxRowOf: options.outboxRowOf,
@@ -326,7 +336,7 @@ async function carry(
     buffering: bufferingOf(options.liveDeployments()),
   });
   // Not awaited here, where all that was read and applied would stay alive.
-  return writing.then((written) => ({ answers, written, instances, spans }));
+  return writing.then((written) => ({ answers, written, instances, spans, inDoubt }));
 }
 
 /** A late report is searched for secrets by the schema of the deployment that its task came from. */

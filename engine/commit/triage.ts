@@ -241,10 +241,11 @@ export class Triage {
 
 const BUSY = { kind: 'busy' } as const;
 
-/** An earlier turn of the batch has withdrawn or blocked the task. Its report is judged again after that commit. */
+/** An earlier turn of the batch has withdrawn, interrupted or blocked the task. Its report is judged again after that commit. */
 function isOvertaken(task: TaskRecord | undefined, { works }: Applied): boolean {
   const work = task && works.get(task.instanceId);
   if (task === undefined || work === undefined) return false;
+  if (work.interruptedKeys?.has(task.idempotencyKey) === true) return true;
   return work.block !== null || work.withdrawnKeys.includes(task.idempotencyKey);
 }
 

@@ -25,6 +25,7 @@ import {
 } from './apply-stimulus.ts';
 import { blockInstance, hasKeptOutcomes, meetBarrier, resumeCall, suspendCall } from './barrier.ts';
 import { cancelCall } from './cancel-call.ts';
+import { resolveCall, takeLateReport } from './late-reports.ts';
 import { migrate } from './migration/migrate.ts';
 import { modify } from './modify.ts';
 import { moveTokens } from './move.ts';
@@ -32,7 +33,7 @@ import { mustBeTaken, sizeError } from './size-limit.ts';
 import { startInstance } from './start.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
-import { NeedsParts, NeedsRecord } from './state/incomplete.ts';
+import { NeedsParts, NeedsRecord, NeedsRequests } from './state/incomplete.ts';
 import type { Snapshot } from './state/snapshot.ts';
 import { Step } from './state/step.ts';
 import type { AdvanceContext, Stimulus } from './state/stimulus.ts';
@@ -60,6 +61,8 @@ export function advance(
     return refusal('SUTRA.CORE.INSTANCE_TOO_LARGE', error);
   } catch (error) {
     if (error instanceof NeedsParts) return { kind: 'incomplete', needsParts: true, records: [] };
+    if (error instanceof NeedsRequests)
+      return { kind: 'incomplete', needsParts: false, needsRequests: true, records: [] };
     // What a stimulus brings cannot be taken in, before any token has begun to run.
     if (error instanceof ElementFailure) return refusal(error.code, error.message, true);
     if (error instanceof NeedsRecord) return { kind: 'incomplete', needsParts: false, records: [error.key] };
@@ -87,7 +90,8 @@ function apply(
     const step = new Step(process, context, snapshot);
     step.sizeError = stopsWith;
     step.isRepairing = isRepairing;
-    return (snapshot.status === 'failed' ? meetBarrier(step, stimulus) : null) ?? applyTo(step, stimulus);
+    const held = snapshot.status === 'failed' ? meetBarrier(step, stimulus) : null;
+    return held ?? takeLateReport(step, stimulus) ?? applyTo(step, stimulus);
   };
   const result = applyOnce(false);
   // Only running a retry or a move shows whether it repairs the instance. If it does, the kept outcomes go with it.
@@ -130,6 +134,8 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return completeAdHoc(step, stimulus);
     case 'setVariables':
       return setVariables(step, stimulus);
+    case 'resolveCall':
+      return resolveCall(step, stimulus);
     case 'retry':
       return retry(step);
     case 'move':

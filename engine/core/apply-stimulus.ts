@@ -5,6 +5,7 @@
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { Context } from '../../definitions/data/values/value.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
+import { resumeCompensations } from './compensation/compensation.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
 import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
@@ -33,6 +34,7 @@ export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { read
 
 /** Runs the step to its quiescent point and gives its result. */
 export function run(step: Step, isFresh = false): AdvanceResult {
+  if (step.before.interruptedCalls !== undefined) resumeCompensations(step);
   if (step.isRepairing) takeKeptOutcomes(step, isFresh);
   else runToQuiescence(step, isFresh);
   if (step.covered !== null) markCovered(step);

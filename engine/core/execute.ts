@@ -13,12 +13,13 @@ import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import type { Behaviour, Entered } from './behaviour/behaviour.ts';
 import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
+import { keepActivity } from './compensation/compensation-records.ts';
+import { interruptedCallsOf } from './compensation/compensation.ts';
 import { dropLocals, restoreLocals, saveLocals } from './data/camunda7-variables.ts';
 import { savePayload } from './data/camunda8-mappings.ts';
 import { giveOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
 import { withoutSensitiveValues } from './data/failure-message.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
-import { keepActivity } from './semantics/compensation-records.ts';
 import { ConditionWatch } from './semantics/conditions.ts';
 import { armBoundaryEvents } from './semantics/event-waits.ts';
 import { removeInside } from './semantics/interrupt.ts';
@@ -27,6 +28,7 @@ import { beginRuns, endRun } from './semantics/loops.ts';
 import { endToken } from './semantics/token-flow.ts';
 import type { CoreCode } from './state/codes.ts';
 import { ElementFailure } from './state/element-failure.ts';
+import { isWaitedFor } from './state/interrupted-call.ts';
 import { isRun, isWithin, type LiveToken } from './state/live-state.ts';
 import { hasFrames } from './state/loop-facts.ts';
 import type { Failure } from './state/snapshot.ts';
@@ -230,7 +232,8 @@ function failStuckJoins(step: Step): void {
   if (step.waits.size > 0 || step.tokens.size === 0 || step.hasAbsentParts()) return;
   let stuck: LiveToken | undefined;
   for (const token of step.tokens.values()) {
-    if (token.state === 'failed') return;
+    // A token that compensates may wait for an interrupted call, which is not among the waits.
+    if (token.state === 'failed' || interruptedCallsOf(step, token).some(isWaitedFor)) return;
     if (token.state === 'joining') stuck ??= token;
   }
   if (stuck === undefined) return;

@@ -9,10 +9,10 @@
 import type { FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
+import { keepUnfinished } from './compensation/nested-compensation.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { removeInside } from './semantics/interrupt.ts';
-import { keepUnfinished } from './semantics/nested-compensation.ts';
 import { flawOf, isLinkTarget } from './semantics/place-tokens.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';

@@ -68,9 +68,15 @@ export type DeliveryResult =
   /** Delivered, and the answer came with it: it re-enters under the delivery's own key. */
   | ({ readonly kind: 'answered' } & PeerAnswer)
   /** Not delivered: back off and dial again. `retryAfterMs` is what the remote service asked for. */
-  | { readonly kind: 'retry'; readonly error: string; readonly retryAfterMs: number | null }
+  | ({ readonly kind: 'retry'; readonly retryAfterMs: number | null } & FailedDelivery)
   /** The peer will never take it: poison at once. */
-  | { readonly kind: 'refused'; readonly error: string };
+  | ({ readonly kind: 'refused' } & FailedDelivery);
+
+interface FailedDelivery {
+  readonly error: string;
+  /** The request has left and no usable response came, so the service may have done the work. */
+  readonly mayHaveArrived?: true;
+}
 
 export interface NetworkSink {
   readonly kind: 'network';

@@ -10,6 +10,8 @@ import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Delivery, DeliveryResult, PeerAnswer } from '../ports/transport.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
+import { findInboxRows } from '../store/instances/inbox.ts';
+import { markDeliveryInDoubt, noteDroppedResult } from '../store/instances/interrupted-calls.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 
 /** Between two tries. A guess: a busy instance is free within milliseconds, a database is not. */
@@ -55,6 +57,8 @@ async function trySettle(
   try {
     if (result.kind === 'answered' && delivery.expectsAnswer)
       return await enterAnswer(options, delivery, result);
+    if ('mayHaveArrived' in result && delivery.expectsAnswer)
+      await markDeliveryInDoubt(options.runner, delivery.id);
     if (result.kind === 'retry') await settlement.failed(delivery, result.error, result.retryAfterMs);
     else if (result.kind === 'refused')
       await settlement.poisoned(delivery, 'SUTRA.OUTBOX.REFUSED', result.error);
@@ -76,13 +80,22 @@ async function enterAnswer(
     const outcome = await loopback.deliverFromOutbox(delivery, answer);
     if (outcome === 'busy') return 'the instance is busy';
     if (outcome === 'done') meter.add('sutra_outbox_delivered_total', 1, { transport });
+    if (outcome === 'gone' && answer.status < 300) await noteDroppedAnswer(options, delivery);
     return null;
   } catch (error) {
     const kind = refusalKind(error);
     if (kind === 'outage' || kind === 'pressed') return errorLabel(error);
+    await markDeliveryInDoubt(options.runner, delivery.id);
     if (kind === 'refused' && error instanceof EngineError)
       await settlement.poisoned(delivery, error.code, error.message);
     else await settlement.failed(delivery, `taking the answer in failed: ${errorLabel(error)}`);
     return null;
   }
+}
+
+/** The row has also gone if the instance got the same answer in another way, and then nothing was dropped. */
+async function noteDroppedAnswer({ runner }: DeliveryPassOptions, delivery: Delivery): Promise<void> {
+  const { tenant, module, instanceId, elementId, channel, idempotencyKey } = delivery;
+  const { rows } = await findInboxRows(runner, [{ tenant, module, channel, dedupKey: idempotencyKey }], []);
+  if (rows.length === 0) await noteDroppedResult(runner, { instanceId, elementId, channel, idempotencyKey });
 }

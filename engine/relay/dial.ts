@@ -37,5 +37,5 @@ async function deliver(sink: NetworkSink, delivery: Delivery, signal: AbortSigna
 }
 
 function notDelivered(error: string): DeliveryResult {
-  return { kind: 'retry', error, retryAfterMs: null };
+  return { kind: 'retry', error, retryAfterMs: null, mayHaveArrived: true };
 }

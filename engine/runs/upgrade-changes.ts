@@ -36,6 +36,9 @@ const NAMES: Readonly<Record<string, string | null>> = {
   priority: null,
   fairnessKey: null,
   terminalWaitId: null,
+  isUndoable: null,
+  isInterrupted: null,
+  isInDoubt: null,
   terminalPartId: null,
 };
 

@@ -66,6 +66,7 @@ import * as brokerWaiting from './migrations/0040-broker-waiting.ts';
 import * as format4 from './migrations/0041-format-4.ts';
 import * as jobKeys from './migrations/0042-job-keys.ts';
 import * as orderedSends from './migrations/0043-ordered-sends.ts';
+import * as unknownOutcomes from './migrations/0044-unknown-outcomes.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -119,6 +120,7 @@ export const migrations: readonly Migration[] = [
   format4,
   jobKeys,
   orderedSends,
+  unknownOutcomes,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

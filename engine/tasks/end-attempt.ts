@@ -35,6 +35,7 @@ import {
   terminal,
   TERMINAL,
   type RetryDefaults,
+  ofUndoableCall,
 } from './next-attempt.ts';
 import { factsOf, keepsAttempt, repetitionOf, reportHash } from './receipts.ts';
 import {
@@ -114,7 +115,7 @@ const REJECTIONS = {
 export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): Decision {
   const { task } = known;
   const { action, taskId } = call;
-  const verdict = judgeLock(known, claimantOf(call));
+  const verdict = judgeLock(known, claimantOf(call), true);
   const refused = (refusal: TaskRefusal): Decision => ({
     kind: 'refused',
     error: taskRefusal(refusal, taskId, verdict === 'HOLDS_LOCK' ? undefined : goneReason(known)),
@@ -131,7 +132,7 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
   if (task === undefined) return refused(verdict === 'WITHDRAWN' ? verdict : 'NOT_FOUND');
   const held = { task, call, rules };
   if (action.kind === 'rearm' || action.kind === 'resolve' || action.kind === 'exhaust')
-    return repair(held, action);
+    return verdict === 'WITHDRAWN' ? refused(verdict) : repair(held, action);
   if (action.kind === 'lockLost') {
     const end = ended(held, afterLostLock(task, rules.retryDefaults), LOST);
     return { ...end, facts: { hasContract: task.terms !== null, ...end.facts } };
@@ -293,11 +294,13 @@ function reported(status: Attempt['status'], report: Report): Noted {
 
 function ended(
   { task, call, rules }: Omit<Case, 'rules'> & { readonly rules: Pick<EndRules, 'nowMs'> },
-  next: TaskChange | 'done',
+  change: TaskChange | 'done',
   noted: Noted | null,
   plan = NO_TARGETS,
 ): AttemptEnd {
   const { id: taskId, channel, instanceId, deploymentId, lockedAt } = task;
+  const next =
+    change !== 'done' && task.policy.isUndoable === true ? ofUndoableCall(change, call.action) : change;
   const left = next === 'done' ? null : { error: next.message, retries: next.retries };
   const attempt =
     noted === null || !keepsAttempt(task, call)

@@ -7,7 +7,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
 import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
-import type { Failed } from '../ports/task-completion.ts';
+import type { Failed, TaskCall } from '../ports/task-completion.ts';
 import type { TaskChange } from '../store/tasks/end-attempts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { MAX_DETAILS_LENGTH, storedText } from './failure-text.ts';
@@ -66,6 +66,20 @@ export function afterLostLock(task: TaskRecord, defaults: RetryDefaults): TaskCh
   if (lostLock === 'free')
     return { ...reopened(task), lostLocks, delayMs: 0, message: task.terms && message };
   return { ...spend(task, Math.max(task.retries - 1, 0), delayOf(task, defaults), message), lostLocks };
+}
+
+/** The task of an undoable call remembers an attempt that may have had its effect, and ends if the call was interrupted. */
+export function ofUndoableCall(change: TaskChange, action: TaskCall['action']): TaskChange {
+  const isInDoubt = mayHaveHadEffect(change, action);
+  if (change.task.policy.isInterrupted !== true) return { isInDoubt, ...change };
+  return { isInDoubt, ...change, isTerminal: true, retries: 0, incidentCode: null, isCaught: true };
+}
+
+/** A completion leaves its task in place only if the result was refused, and the work is done all the same. */
+function mayHaveHadEffect({ task, incidentCode }: TaskChange, action: TaskCall['action']): boolean {
+  if (action.kind === 'failed') return action.outcome === 'unknown' || incidentCode === OUTCOME_UNKNOWN;
+  if (action.kind === 'exhaust') return task.lockOwner !== null;
+  return action.kind === 'lockLost' || action.kind === 'completed';
 }
 
 /** Open and without a lock, at its old place in the queue, and otherwise as it was. */

@@ -32,11 +32,23 @@ export function claimantOf({ taskId, workerId, lockToken, isTokenless }: LockPro
   return { taskId, workerId, tokenHash: lockToken === null ? withoutToken : sha256(lockToken) };
 }
 
-export function judgeLock({ task, receipts }: KnownTask, { workerId, tokenHash }: TaskClaimant): TaskVerdict {
+/** @param endsAttempt the claimant reports or unlocks, which is all that the worker of an interrupted call may still do */
+export function judgeLock(
+  { task, receipts }: KnownTask,
+  claimant: TaskClaimant,
+  endsAttempt = false,
+): TaskVerdict {
   if (task === undefined) return receipts[0]?.status === 'withdrawn' ? 'WITHDRAWN' : 'NOT_FOUND';
   if (task.state === 'blocked') return 'BLOCKED';
+  if (task.policy.isInterrupted === true) {
+    const verdict = judgeOwner(task, claimant);
+    return endsAttempt && verdict !== 'LOCK_HELD' ? verdict : 'WITHDRAWN';
+  }
   if (task.state === 'failed') return 'TERMINAL';
-  if (!task.isLockCurrent) return 'LOCK_LOST';
+  return task.isLockCurrent ? judgeOwner(task, claimant) : 'LOCK_LOST';
+}
+
+function judgeOwner(task: TaskRecord, { workerId, tokenHash }: TaskClaimant): TaskVerdict {
   if (task.lockOwner !== workerId) return 'LOCK_HELD';
   if (tokenHash === null) return (task.terms?.effect ?? null) === null ? 'HOLDS_LOCK' : 'TOKEN_MISSING';
   return tokenHash.length === 0 || isSameHash(tokenHash, task.lockTokenHash) ? 'HOLDS_LOCK' : 'LOCK_HELD';
@@ -56,6 +68,7 @@ const REASONS: Readonly<Record<FoundReceipt['status'], GoneReason>> = {
 /** For a worker that does not hold the task. Undefined: nothing is known of it. */
 export function goneReason({ task, receipts: [first] }: KnownTask): GoneReason | undefined {
   if (task === undefined) return first && REASONS[first.status];
+  if (task.policy.isInterrupted === true) return 'cancelled';
   if (task.state === 'open') return 'lost';
   return task.state === 'blocked' || first?.status === 'cancelled' ? 'cancelled' : 'exhausted';
 }

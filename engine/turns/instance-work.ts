@@ -53,6 +53,10 @@ export class InstanceWork {
   readonly withdrawnKeys: string[] = [];
   /** Those of them that a turn of a timer has withdrawn. */
   timedOutKeys: Set<string> | null = null;
+  /** This maps the key of each call whose report is newly awaited to the id that its wait had. */
+  interruptedKeys: Map<string, number> | null = null;
+  /** The log warns of these interrupted calls after the commit. */
+  unknownOutcomes: HistoryEffect[] | null = null;
   block: Extract<Effect, { readonly kind: 'blocked' }> | null = null;
   /** By idempotency key: calls sent by earlier commits, whose rows go with the instance to another deployment. */
   migratedCalls: Map<string, MigratedCallEffect> | null = null;
@@ -164,6 +168,9 @@ export class InstanceWork {
         if (entries[0]?.event === 'timerFired' || entries[1]?.event === 'timerFired')
           (this.timedOutKeys ??= new Set()).add(effect.idempotencyKey);
         return;
+      case 'callInterrupted':
+        (this.interruptedKeys ??= new Map()).set(effect.idempotencyKey, effect.waitId);
+        return;
       case 'blocked':
         this.block = effect;
         return;
@@ -205,6 +212,7 @@ export class InstanceWork {
         return;
       case 'history':
         entries.push(entryOf(effect));
+        if (effect.event === 'outcomeUnknown') (this.unknownOutcomes ??= []).push(effect);
         return;
       case 'statusChanged':
         // The snapshot carries the status; the effect is for readers of effects alone.

@@ -86,6 +86,7 @@ class Fetcher:
         until_deadline = deadline - server_now if deadline <= lock_end else duration + deadline - lock_end
         lock = self._lock_of(wire)
         lock.duration, lock.has_contract = duration, task.effect is not None
+        lock.is_undoable = task.undoable
         lock.expires_at, lock.deadline = answer.headers_at + duration, answer.headers_at + until_deadline
         return task, lock
 

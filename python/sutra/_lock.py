@@ -52,6 +52,7 @@ class Lock:
     expires_at: float = 0
     deadline: float = inf
     has_contract: bool = False
+    is_undoable: bool = False
     had_lost_answer: bool = False
     """A repeated call got no answer at some point, so the engine may have taken it."""
 
@@ -69,7 +70,8 @@ class Lock:
 
     def repeat(self, name: str, body: bytes, cancel: Signal, is_held: bool = True) -> Json:
         """Sends the same bytes until the engine answers or the lock ends. Without the lock it tries once."""
-        latest = min(monotonic() + _MAX_REPEAT_SECONDS, self.deadline) if self.has_contract else inf
+        wanted_until = inf if self.is_undoable else self.deadline
+        latest = min(monotonic() + _MAX_REPEAT_SECONDS, wanted_until) if self.has_contract else inf
         backoff, refusals = Backoff(self.max_backoff), 0
         self.had_lost_answer = False
         while True:

@@ -1,12 +1,14 @@
 """One attempt at one task: the handler runs while the lock is kept, and then the engine is told how it ended.
 
 1. A run has exactly one end: completed, failed or lock-lost. `completed` means that the engine said so.
-2. Nothing is reported under a lock that the engine has ended, except the result of a withdrawn task with a contract.
+2. Nothing is reported under a lock that the engine has ended, except the result of a withdrawn task.
+   An undoable task reports its failure too, because compensation waits for it.
    Under a lock that only our own clock has ended, the report is sent once, and the engine decides.
 3. Unlocking says that the work has not begun. So a task with `effect: once` fails with the outcome `unknown` instead.
 """
 
 import threading
+from asyncio import CancelledError
 from collections.abc import Callable
 from contextlib import suppress
 
@@ -17,6 +19,7 @@ from ._time import Duration, Signal, seconds_of, spawn
 from .errors import (
     AbortedError,
     CallError,
+    DeadlineError,
     DrainError,
     LockLostError,
     NonRetryableError,
@@ -101,7 +104,7 @@ class Run:
         self._stop_keeping.set()
         self._stop_reporting.set()
         loss = self.reason or reason
-        if not self._lose(loss) or loss.code is not None:
+        if not self._lose(loss) or loss.code is not None or self._is_interrupted():
             return
         with suppress(CallError):
             if self.task.effect != "once":
@@ -110,16 +113,24 @@ class Run:
                 failure = RetryableError("the worker stopped during the work", outcome="unknown", details="")
                 self._lock.call("failure", self._lock.encode(failure_report(self.task, failure, failure).fields))
 
+    def _is_interrupted(self) -> bool:
+        return self.task.undoable and isinstance(self.reason, (WithdrawnError, DeadlineError))
+
     def _finish(self, report: Report) -> None:
         loss = self.reason
         if loss is None or (isinstance(loss, DrainError) and report.call != "failure"):
             self._report(report, True)
         elif isinstance(loss, DrainError):
             self.give_back(loss)
+        elif self._is_interrupted():
+            # A handler that the abort has cut short may have had its effect already.
+            is_cut_short = report.call == "failure" and isinstance(report.error, (AbortedError, CancelledError))
+            fields = {"outcome": "unknown", **report.fields} if is_cut_short else report.fields
+            self._report(Report(report.call, fields, report.error), True)
         elif report.call == "failure":
             # It stopped as it was told to, which is no failure of the work.
             self._lose(loss)
-        elif loss.code is None or (self.task.effect is not None and isinstance(loss, WithdrawnError)):
+        elif loss.code is None or (isinstance(loss, WithdrawnError) and (self.task.effect or loss.why == "cancelled")):
             self._report(report, loss.code is not None)
         else:
             self._lose(loss)

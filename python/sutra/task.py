@@ -36,6 +36,8 @@ class Task:
     attempt_deadline: str | None
     effect: Literal["unknown", "idempotent", "once"] | None
     """None: the channel has no contract."""
+    undoable: bool = False
+    """Compensation can undo this call, so the engine takes its outcome even after it has asked the handler to stop."""
 
 
 def read_task(wire: Mapping[str, Any]) -> Task:
@@ -61,6 +63,7 @@ def read_task(wire: Mapping[str, Any]) -> Task:
         deadline=wire.get("deadline"),
         attempt_deadline=wire.get("attemptDeadline"),
         effect=wire.get("effect"),
+        undoable=wire.get("undoable", False),
     )
 
 

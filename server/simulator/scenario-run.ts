@@ -51,6 +51,7 @@ export class ScenarioRun {
   readonly #troubles: Mismatch[] = [];
   readonly #faults: unknown[] = [];
   readonly #sender: HttpSender;
+  readonly #workers: ScriptedWorkers;
   readonly #engine: ScenarioEngine;
   /** Of the first message; null: none has been sent, or it was on no HTTP channel. */
   #firstReply: Promise<FoundReply> | null = null;
@@ -69,6 +70,15 @@ export class ScenarioRun {
       intake: () => this.#engine.parts.services.httpChannel,
       maxHoldMs: settings.http.maxHoldMs,
     });
+    this.#workers = new ScriptedWorkers({
+      tasks: () => this.#engine.parts.pull.tasks,
+      loseLock: (task) => this.#engine.clock.loseLock(task),
+      heldChannels: new Set(scenario.steps.flatMap((step) => (step.kind === 'answer' ? step.channel : []))),
+      database,
+      book,
+      model,
+      report,
+    });
     this.#engine = new ScenarioEngine({
       database,
       settings,
@@ -76,7 +86,7 @@ export class ScenarioRun {
       maxRounds: options.maxRounds,
       // The scenario answers for them.
       functions: Object.fromEntries(registeredNamesOf(model).map((name) => [name, (): void => {}])),
-      workers: new ScriptedWorkers({ tasks: () => this.#engine.parts.pull.tasks, book, model, report }),
+      workers: this.#workers,
       moved: (nowMs) => this.#sender.letGo(nowMs),
       inbound: (engine) => this.#sender.before(engine),
       fetch: scriptedPeers({
@@ -146,6 +156,8 @@ export class ScenarioRun {
         });
       case 'complete':
         return this.#complete(step);
+      case 'answer':
+        return this.#workers.answerHeld(step);
     }
   }
 

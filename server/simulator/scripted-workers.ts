@@ -1,45 +1,127 @@
+import { EngineError } from '../../base/engine-error.ts';
 /**
  * The workers of a scenario: they answer tasks from the book.
  *
  * W1 Only channels with an answer left are fetched from; other tasks stay open.
  * W2 A task that was fetched and finds no answer, or is to be left open, stays locked beyond the scenario's end, or
  *    until the `timeout` of its contract.
+ * W3 The tasks of a channel that `answer` steps name are fetched in any case, and are held for those steps.
+ * W4 On other channels, an open task stands for work that nobody has begun, so compensation does not wait for it.
  */
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
 import { checkField, countViolation, durationViolation } from '../../channels/pull/task-limits.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { REGISTERED } from '../../definitions/package/scenarios/check-names.ts';
-import type { Answer, AnswerOutcome, AnswerResult } from '../../definitions/package/scenarios/scenario.ts';
+import type {
+  Answer,
+  AnswerOutcome,
+  AnswerResult,
+  AnswerStep,
+} from '../../definitions/package/scenarios/scenario.ts';
 import type { LockProof, TaskCompletion } from '../../engine/ports/task-completion.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { readTasks } from '../../engine/store/tasks/settle.ts';
 import { jsonResult } from '../api/json-result.ts';
 import { FUNCTION_FAILED, hasRetry } from '../call-retry.ts';
 import type { AnswerBook, AskedFor } from './answer-book.ts';
-import { answerRefused, type Mismatch } from './mismatch.ts';
+import { answerRefused, type Mismatch, mismatch } from './mismatch.ts';
 import { WORKER_ID, type SimulatedWorkers } from './virtual-clock.ts';
 
 export interface ScriptedWorkersOptions {
   readonly tasks: () => TaskService;
   readonly book: AnswerBook;
+  readonly database: Database;
+  readonly heldChannels: ReadonlySet<string>;
+  readonly loseLock: (task: LockedTask) => Promise<void>;
   readonly model: PackageModel;
   readonly report: (mismatch: Mismatch) => void;
 }
 
 type Failure = Extract<AnswerOutcome, { readonly kind: 'failure' }>;
 
+const LATE_CODES: ReadonlySet<string> = new Set([
+  'SUTRA.EXTERNAL_TASK.WITHDRAWN',
+  'SUTRA.EXTERNAL_TASK.LOCK_LOST',
+  'SUTRA.EXTERNAL_TASK.LOCK_HELD',
+]);
+
+function lockOf({ id, lockToken }: LockedTask): LockProof & { readonly lockToken: string } {
+  return { taskId: id, workerId: WORKER_ID, lockToken };
+}
+
 export class ScriptedWorkers implements SimulatedWorkers {
   readonly #options: ScriptedWorkersOptions;
+  readonly #held = new Set<LockedTask>();
 
   constructor(options: ScriptedWorkersOptions) {
     this.#options = options;
   }
 
   channels(): readonly string[] {
-    return this.#options.book.channels();
+    const { book, heldChannels } = this.#options;
+    return [...new Set([...book.channels(), ...heldChannels])];
   }
 
   async work(task: LockedTask): Promise<boolean> {
-    return (await this.#answer(task))?.outcome.kind !== 'lost-lock';
+    const kind = (await this.#answer(task))?.outcome.kind ?? 'left-open';
+    if (kind === 'left-open') this.#held.add(task);
+    return kind !== 'lost-lock';
+  }
+
+  /** Gives back the open tasks whose calls were interrupted (W4). */
+  async whenIdle(): Promise<boolean> {
+    const { database, heldChannels, tasks } = this.#options;
+    const open = [...this.#held].filter(
+      ({ policy, channel }) => policy.isUndoable === true && !heldChannels.has(channel),
+    );
+    if (open.length === 0) return false;
+    const rows = await readTasks(
+      database,
+      open.map(({ id }) => id),
+    );
+    const interrupted = open.filter(({ id, generation }) =>
+      rows.some(
+        (row) =>
+          row.id === id &&
+          row.generation === generation &&
+          row.policy.isInterrupted === true &&
+          row.isLockCurrent,
+      ),
+    );
+    for (const task of interrupted) await tasks().unlock(lockOf(task));
+    return interrupted.length > 0;
+  }
+
+  /** Returns false after it has reported that the step cannot be taken. */
+  async answerHeld(step: AnswerStep): Promise<boolean> {
+    const { book, report } = this.#options;
+    for (const task of this.#held) {
+      if (task.channel !== step.channel) continue;
+      const asked = { attempt: task.generation, ...task };
+      try {
+        if (step.when !== null && book.evaluate(step.when, asked) !== true) continue;
+        this.#held.delete(task);
+        await this.#give(task, step, asked);
+        return true;
+      } catch (error) {
+        // A report that comes after its task has gone is one of the races that such a step is for.
+        if (error instanceof EngineError && LATE_CODES.has(error.code)) return true;
+        const refused = answerRefused(error, asked, step.place);
+        if (refused === null) throw error;
+        report(refused);
+        return false;
+      }
+    }
+    const fitting = step.when === null ? '' : ' for which `when` is true';
+    report(
+      mismatch(
+        'SUTRA.SCENARIO.NOT_WAITING',
+        `no worker holds a task on ${step.channel}${fitting}`,
+        step.place,
+      ),
+    );
+    return false;
   }
 
   async #answer(task: LockedTask): Promise<Answer | null> {
@@ -58,12 +140,12 @@ export class ScriptedWorkers implements SimulatedWorkers {
 
   async #give(task: LockedTask, { outcome }: Answer, asked: AskedFor): Promise<unknown> {
     const tasks = this.#options.tasks();
-    const lock = { taskId: task.id, workerId: WORKER_ID, lockToken: task.lockToken };
+    const lock = lockOf(task);
     switch (outcome.kind) {
       case 'left-open':
         return null;
       case 'lost-lock':
-        return tasks.extend(lock, 0);
+        return this.#options.loseLock(task);
       case 'failure':
         return this.#fail(task, lock, outcome);
       case 'bpmn-error': {

@@ -11,6 +11,7 @@ import { ANY_RELEASE } from '../../channels/pull/dispatch/queue.ts';
 import type { Settings } from '../../config/settings.ts';
 import { bufferingOf } from '../../engine/deployments/buffering.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
+import { expireLock } from '../../engine/store/streams/locks.ts';
 import { nextVisibleAt } from '../../engine/store/tasks/fetch.ts';
 import { dueLostLocks, nextLockExpiry } from '../../engine/store/tasks/lost-locks.ts';
 import type { Parts } from '../assemble.ts';
@@ -24,6 +25,8 @@ export interface SimulatedWorkers {
   channels(): readonly string[];
   /** False: the task may come back at once and without end, so the round is over. */
   work(task: LockedTask): Promise<boolean>;
+  /** This is called when nothing else can happen. It may end tasks that are held, and returns whether it did. */
+  whenIdle(): Promise<boolean>;
 }
 
 export interface VirtualClockOptions {
@@ -82,7 +85,7 @@ export class VirtualClock {
 
   /** V1. False: there is no end to it, which is reported. */
   async rest(): Promise<boolean> {
-    const { parts, maxRounds = MAX_ROUNDS } = this.#options;
+    const { parts, workers, maxRounds = MAX_ROUNDS } = this.#options;
     const canBuffer = bufferingOf(parts.registry.live()).size > 0;
     for (let round = 0; round < maxRounds; round += 1) {
       // First, as in an engine: a buffered message reaches its wait before a worker or a peer can end that wait.
@@ -90,7 +93,7 @@ export class VirtualClock {
       const hasSent = await this.deliveries.run();
       const hasFired = await this.#due.run();
       const hasWorked = await this.#work();
-      if (!hasSent && !hasFired && !hasWorked) return true;
+      if (!hasSent && !hasFired && !hasWorked && !(await workers.whenIdle())) return true;
     }
     return this.#endless(`the engine was not at rest after ${String(maxRounds)} rounds`);
   }
@@ -106,6 +109,13 @@ export class VirtualClock {
       if (isLast || (await isDone?.()) === true) return true;
     }
     return this.#endless(`more than ${String(MAX_DUE_TIMES)} times came due while time passed`);
+  }
+
+  /** Ends the lock of a task at once, as if its worker had died long enough ago. */
+  async loseLock({ id: taskId, tokenHash }: LockedTask): Promise<void> {
+    const { database, parts } = this.#options;
+    await expireLock(database, { taskId, tokenHash });
+    await parts.pull.tasks.settleLostLock(taskId);
   }
 
   /** Whether there was something. */

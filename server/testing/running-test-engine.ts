@@ -61,6 +61,7 @@ export class RunningTestEngine implements TestEngine<Client> {
       workers: {
         channels: () => (this.#stopping ? [] : [...(this.#handlers?.channels ?? []), ...functionChannels]),
         work: (task) => this.#work(task),
+        whenIdle: () => Promise.resolve(false),
       },
     });
     this.#server = createHttpServer(this.#engine.parts.services);

@@ -13,6 +13,7 @@ const WRITERS = {
     'instances/writes.ts': 'deletes a task that is done',
     'instances/withdrawals.ts':
       'deletes the tasks that nobody waits for, and those that an operator discards',
+    'instances/interrupted-calls.ts': 'keeps the task of an interrupted call for its report',
     'instances/blocks.ts': 'blocks the tasks of an instance',
     'instances/migrated-instances.ts': 'moves tasks to another deployment',
     'tasks/settle.ts': 'lengthens the lock of a refused result, and holds the tasks of a failed instance',

@@ -110,6 +110,15 @@ export function failureReport(
   return { call: 'failure', fields, error };
 }
 
+/** A handler that the abort has cut short may have sent its request already, so its outcome is unknown unless it says otherwise. */
+export function afterInterruption(report: Report, reason: Error): Report {
+  if (report.call !== 'failure' || !(report.error instanceof Error)) return report;
+  const { error } = report;
+  const isCutShort =
+    error === reason || error.cause === reason || ['AbortError', 'CanceledError'].includes(error.name);
+  return isCutShort ? { ...report, fields: { outcome: 'unknown', ...report.fields } } : report;
+}
+
 function failureOf(error: unknown, { classify, sendsStacks, log }: OutcomeOptions): Failure {
   if (isFailure(error)) return error;
   try {

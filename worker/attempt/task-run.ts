@@ -4,8 +4,8 @@
  * U1 A run has exactly one end: completed, failed or lost. It is told once, through `onEnd`.
  * U2 `run` never rejects, and settles with its handler, or when `giveBack` is asked for.
  * U3 Under a lock that a verdict has ended nothing is reported. One that only our own reckoning has ended is reported once:
- *    the engine decides, and refuses what is late by the token. The result of a withdrawn task with a contract is reported
- *    too, so that the engine can record it as ignored.
+ *    the engine decides, and refuses what is late by the token. The result of a withdrawn task is reported too, so that the
+ *    engine can undo or record it. For an undoable task so is a failure, because compensation waits for it.
  * U4 A report is repeated, byte for byte, until it is answered or the lock has ended. Meanwhile the lock is extended only for a
  *    task with a contract, where losing it may cost an incident.
  * U5 `completed` means that the engine said so.
@@ -31,7 +31,14 @@ import type { Running } from '../slots.ts';
 import type { LockedTask, LockReference, Task, TaskContext } from '../task.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
 import { LockKeeper } from './lock-keeper.ts';
-import { failureId, failureReport, outcomeOf, type OutcomeOptions, type Report } from './outcome.ts';
+import {
+  failureId,
+  failureReport,
+  outcomeOf,
+  type OutcomeOptions,
+  type Report,
+  afterInterruption,
+} from './outcome.ts';
 import { endOf, type RunEnd } from './run-end.ts';
 import { callErrorOf, isTooLarge, lossOf, type Loss } from './verdict.ts';
 
@@ -105,6 +112,13 @@ export class TaskRun implements Running {
     return this.#work.signal.aborted;
   }
 
+  get #isInterrupted(): boolean {
+    const reason = this.#loss?.reason;
+    return (
+      this.task.undoable === true && (reason instanceof WithdrawnError || reason instanceof DeadlineError)
+    );
+  }
+
   async run(): Promise<void> {
     const { deadlineAt } = this.#options;
     const cancelDeadline =
@@ -148,7 +162,8 @@ export class TaskRun implements Running {
     if (this.#hasEnded) return;
     const isGone = this.#loss?.code !== null && this.#loss?.code !== undefined;
     this.#end({ kind: 'lost', reason: this.#loss?.reason ?? reason, code: this.#loss?.code ?? null });
-    if (isGone) return;
+    // Unlocking an interrupted call would tell its compensation that nothing has happened.
+    if (isGone || this.#isInterrupted) return;
     const { callTimeoutMs } = this.#options;
     if (this.task.effect !== 'once') await this.#call('unlock', {})(callTimeoutMs);
     // A report that is under way may still be taken. If not, the lock runs out, which has the same effect.
@@ -164,8 +179,12 @@ export class TaskRun implements Running {
 
   async #finish(report: Report): Promise<void> {
     const loss = this.#loss;
-    if (loss !== null && loss.code !== null) {
-      const isWorthTelling = this.task.effect !== undefined && loss.reason instanceof WithdrawnError;
+    if (loss !== null && this.#isInterrupted) {
+      await this.#report(afterInterruption(report, loss.reason), true);
+    } else if (loss !== null && loss.code !== null) {
+      const isWorthTelling =
+        loss.reason instanceof WithdrawnError &&
+        (this.task.effect !== undefined || loss.reason.why === 'cancelled');
       if (isWorthTelling && report.call !== 'failure') await this.#report(report, true);
       else this.#end({ kind: 'lost', ...loss });
     } else if (loss !== null && report.call === 'failure') {
@@ -239,7 +258,8 @@ export class TaskRun implements Running {
     const { callTimeoutMs, backoff, deadlineAt } = this.#options;
     const make = this.#call(call, fields);
     const isKept = this.task.effect !== undefined;
-    const latest = isKept ? Math.min(monotonicNow() + MAX_REPORTING_MS, deadlineAt ?? Infinity) : Infinity;
+    const wantedUntil = this.task.undoable === true ? null : deadlineAt;
+    const latest = isKept ? Math.min(monotonicNow() + MAX_REPORTING_MS, wantedUntil ?? Infinity) : Infinity;
     return repeatCall({
       make: (timeoutMs) => make(timeoutMs, signal),
       isRepeatable,

@@ -53,9 +53,18 @@ function stateFacts(instance: Row, nowMs: number): readonly Fact[] {
     ['tokens', rowsOf(instance, 'tokens').map(tokenLine)],
     ['parts', partsLines(rowOf(instance, 'parts'))],
     ['waits for', rowsOf(instance, 'waits').map((wait) => waitLine(wait, nowMs))],
+    ...interruptedFacts(rowsOf(instance, 'interruptedCalls')),
     ['tasks', rowsOf(instance, 'openTasks').flatMap((task) => taskLines(task, nowMs))],
     ['deliveries', rowsOf(instance, 'deliveries').flatMap(deliveryLines)],
   ];
+}
+
+function interruptedFacts(calls: readonly Row[]): readonly Fact[] {
+  const lines = calls.flatMap((call) => [
+    `call ${shown(call, 'number')} at ${shown(call, 'elementId')}: ${shown(call, 'state')}`,
+    `  key ${shown(call, 'idempotencyKey')}`,
+  ]);
+  return lines.length === 0 ? [] : [['interrupted', lines]];
 }
 
 function variableLines(holder: Row): readonly string[] {

@@ -38,6 +38,17 @@ const words: Readonly<Record<string, Describe>> = {
   signalReceived: (detail) => `signal ${shown(detail, 'signal')} received`,
   conditionMet: () => 'condition met',
   compensationThrown: (detail) => `compensation thrown ${of(detail, 'activityId')}`.trimEnd(),
+  reportAwaited: (detail) => `told to stop; its report is awaited, key ${shown(detail, 'idempotencyKey')}`,
+  lateSuccess: (detail) =>
+    `succeeded after its interruption, and can be undone, key ${shown(detail, 'idempotencyKey')}`,
+  lateFailure: (detail) =>
+    `ended after its interruption, with nothing to undo, key ${shown(detail, 'idempotencyKey')}`,
+  outcomeUnknown: (detail) =>
+    `outcome unknown: it may have had its effect, key ${shown(detail, 'idempotencyKey')}`,
+  undoSkipped: (detail) =>
+    `not undone, because its outcome is unknown, key ${shown(detail, 'idempotencyKey')}`,
+  resultDropped: (detail) =>
+    `a result on channel ${shown(detail, 'channel')} came after its call had ended, and was dropped`,
   decided: (detail) => `evaluated the decision ${shown(detail, 'decision')}; sutra instance explain says how`,
   variablesSet: (detail) => `variables written from outside: ${shown(detail, 'names')}`,
   userTaskAssigned: (detail) => `assigned to ${textOf(detail, 'assignee') ?? 'nobody'}${byUser(detail)}`,

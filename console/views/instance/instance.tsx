@@ -17,6 +17,7 @@ import { Decisions } from './decisions.tsx';
 import { decorationOf } from './decoration.ts';
 import { describeEntry } from './describe-entry.ts';
 import { History, Stepper, useHistory } from './history.tsx';
+import { InterruptedCalls } from './interrupted-calls.tsx';
 import { OpenWork } from './open-work.tsx';
 import { Repairs } from './repairs.tsx';
 import { Variables } from './variables.tsx';
@@ -80,6 +81,7 @@ function Instance({ instance }: { instance: InstanceDetail }) {
       <div class="columns">
         <History history={history} step={step} nameOf={nameOf} startedAt={instance.createdAt} />
         <div class="stack">
+          <InterruptedCalls instance={instance} nameOf={nameOf} />
           <OpenWork instance={instance} nameOf={nameOf} />
           {history.data?.entries.some(({ event }) => event === 'decided') && (
             <Decisions instanceId={instance.id} nameOf={nameOf} />

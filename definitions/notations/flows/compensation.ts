@@ -14,6 +14,8 @@ export interface FlowCompensation {
   readonly keptNames: ReadonlyMap<Step, readonly string[]>;
   /** Whether any of this is inside a block. If not, BPMN's own rules give the same result as those of flows. */
   readonly isNested: boolean;
+  /** A call that can be undone has a timeout, so it can be interrupted even outside a block. */
+  readonly hasTimedCall: boolean;
   /** Whether the author may have written ordinary steps that undo those of an interrupted `try`. */
   readonly mayUndoByHand: boolean;
 }
@@ -48,7 +50,14 @@ export function compensationOf(flow: Flow): FlowCompensation {
     }
   };
   visit(flow.steps, [], false);
-  return { activityIds, throws, keptNames, isNested, mayUndoByHand: allIn(flow.steps).some(leavesUndoOpen) };
+  return {
+    activityIds,
+    throws,
+    keptNames,
+    isNested,
+    hasTimedCall: allIn(flow.steps).some(undoesTimedCall),
+    mayUndoByHand: allIn(flow.steps).some(leavesUndoOpen),
+  };
 }
 
 /** Whether the step is a `try` around steps that can be undone, with a handler that does not leave them to `compensate`. */
@@ -57,6 +66,11 @@ function leavesUndoOpen(step: Step): boolean {
   return step.handlers.filter(interrupts).some(({ steps }) => {
     return !steps.some(({ verb }) => verb === 'compensate') || allIn(steps).some(givesOutWork);
   });
+}
+
+function undoesTimedCall(step: Step): boolean {
+  const last = step.verb === 'try' && hasOwnUndo(step) ? step.steps.at(-1) : undefined;
+  return last?.verb === 'call' && last.timeout !== null;
 }
 
 function givesOutWork(step: Step): boolean {

@@ -18,6 +18,7 @@ import type { FeelDialect } from '../../feel.ts';
 import type { ModelExpression } from '../../model/expression-use.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import type { PackageFile } from '../../model/package-model.ts';
+import { canBeInterrupted, undoableCallsOf } from '../../model/undoable-calls.ts';
 import type { ChannelRequest } from '../../model/vendor-model.ts';
 import { checkGraph } from '../../notations/bpmn/check/graph.ts';
 import { isDocumentation, StructureCheck } from '../../notations/bpmn/check/structure.ts';
@@ -33,6 +34,7 @@ import {
   nameOf,
   placeOf,
   type ReadContext,
+  hasOrKeeps,
 } from '../../notations/bpmn/read/context.ts';
 import { readRoutes } from '../../notations/bpmn/read/coverage.ts';
 import { readScopeVariables } from '../../notations/bpmn/read/data.ts';
@@ -266,7 +268,18 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     ...(semanticsOf(process, 'camunda8Variables') === null ? {} : { hasCamunda8Variables: true }),
     ...(semanticsOf(process, 'strictConditions') === null ? {} : { hasStrictConditions: true }),
   };
+  warnOfInterruptedCalls(context, graph, definition);
   return Object.freeze(withImplied(context, process, graph, definition));
+}
+
+function warnOfInterruptedCalls(context: ReadContext, graph: GraphDraft, process: ProcessDefinition): void {
+  const behaviour = 'compensation-of-interrupted-calls';
+  if (hasBehaviour(context, behaviour)) return;
+  const calls = undoableCallsOf(process);
+  for (const { id, element } of graph.nodes.values()) {
+    if (calls.has(id) && canBeInterrupted(process, id))
+      hasOrKeeps(context, element, behaviour, 'this call is not undone if it succeeds after an interruption');
+  }
 }
 
 function* readFlows(context: ReadContext, graph: GraphDraft): Steps<ReadonlyMap<string, SequenceFlow>> {

@@ -24,6 +24,12 @@ export function checkNames(scenario: Scenario, model: PackageModel, refuse: Refu
     names.answered(channel, place);
     for (const answer of answers) checkAnswer(answer, kindOf(channel, model), refuse);
   }
+  for (const step of scenario.steps.filter((each) => each.kind === 'answer')) {
+    const answerer = kindOf(step.channel, model);
+    const message = `an answer step ends a task, and ${quoteText(step.channel)} has none; answer its requests under workers`;
+    if (answerer === 'an HTTP peer') refuse('SUTRA.SCENARIO.KEY_CONFLICT', message, step.place);
+    else checkAnswer(step, answerer, refuse);
+  }
   checkBpmnErrors(scenario, names);
   const { expect } = scenario;
   checkInstance(expect, expect.process, names);
@@ -65,9 +71,10 @@ function checkAnswer({ outcome, place }: Answer, answerer: Answerer, refuse: Ref
  * A code that no event catches fails the instance: it is taken for a slip of the pen unless the scenario expects an
  * instance to fail so.
  */
-function checkBpmnErrors({ answers, expect }: Scenario, names: Names): void {
+function checkBpmnErrors({ answers, steps, expect }: Scenario, names: Names): void {
   if ([expect, ...expect.others].some(({ failure }) => failure?.value === UNCAUGHT)) return;
-  for (const { outcome } of [...answers.values()].flatMap((listed) => listed.answers)) {
+  const listed = [...answers.values()].flatMap((ofChannel) => ofChannel.answers);
+  for (const { outcome } of [...listed, ...steps.filter((step) => step.kind === 'answer')]) {
     if (outcome.kind === 'bpmn-error') names.caughtError(outcome.code, outcome.codePlace);
   }
 }
@@ -82,6 +89,9 @@ function checkStep(step: ScenarioStep, names: Names): void {
       return;
     case 'complete':
       names.element(step.element, step.place);
+      return;
+    case 'answer':
+      names.answered(step.channel, step.place);
       return;
     case 'signal':
     case 'after':

@@ -59,7 +59,8 @@ export const scenarioCodes = {
   },
   'SUTRA.SCENARIO.NOT_WAITING': {
     ...refused,
-    meaning: 'A step completes a user task at which the instance does not wait.',
+    meaning:
+      'A step completes a user task at which the instance does not wait, or answers a task that no worker holds.',
     remedy: 'See the path that was taken; send what leads to the task first.',
   },
   'SUTRA.SCENARIO.NEVER_AT_REST': {

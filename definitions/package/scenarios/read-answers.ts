@@ -5,9 +5,15 @@ import { quoteText } from '../../../base/quote-text.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import type { YamlEntry } from '../../notations/yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
-import { refuseTogether } from './read-steps.ts';
-import type { Answer, AnswerOutcome, AnswerResult, BpmnErrorOutcome, ChannelAnswers } from './scenario.ts';
-import { contextOf, entriesOf, textsOf, valueOf } from './yaml-values.ts';
+import type {
+  Answer,
+  AnswerOutcome,
+  AnswerResult,
+  BpmnErrorOutcome,
+  ChannelAnswers,
+  AnswerStep,
+} from './scenario.ts';
+import { contextOf, entriesOf, textsOf, valueOf, refuseTogether } from './yaml-values.ts';
 
 /** What an answer's expressions can see. */
 export const answerNames = ['body', 'headers', 'attempt', 'element', 'method', 'url'] as const;
@@ -21,6 +27,18 @@ const outcomeKeys = [
   'left-open',
   'lost-lock',
 ] as const;
+const answerKeys = [
+  'when',
+  'times',
+  ...outcomeKeys,
+  'retries',
+  'retry-after',
+  'code',
+  'outcome',
+  'status',
+  'headers',
+];
+const stepKeys = ['channel', ...answerKeys.filter((key) => key !== 'times' && key !== 'left-open')];
 const MAX_TIMES = 10_000;
 const MAX_RETRIES = 1_000;
 /** As the pull surface takes them, in characters. */
@@ -37,6 +55,10 @@ export function readAnswers(root: YamlEntry): ReadonlyMap<string, ChannelAnswers
   );
 }
 
+export function readAnswerStep(entry: YamlEntry, channel: string): AnswerStep {
+  return { kind: 'answer', channel, ...readAnswer(entry, true, stepKeys) };
+}
+
 function readChannel(workers: YamlEntry, channel: string): readonly Answer[] {
   const isList = isSeq(workers.node(channel));
   const describe = (index: number): string =>
@@ -44,18 +66,8 @@ function readChannel(workers: YamlEntry, channel: string): readonly Answer[] {
   return entriesOf(workers, channel, describe).map((entry) => readAnswer(entry, isList));
 }
 
-function readAnswer(entry: YamlEntry, isOneOfMany: boolean): Answer {
-  entry.refuseUnknownKeys([
-    'when',
-    'times',
-    ...outcomeKeys,
-    'retries',
-    'retry-after',
-    'code',
-    'outcome',
-    'status',
-    'headers',
-  ]);
+function readAnswer(entry: YamlEntry, isOneOfMany: boolean, keys = answerKeys): Answer {
+  entry.refuseUnknownKeys(keys);
   refuseTogether(entry, outcomeKeys);
   return {
     when: entry.has('when') ? (readExpression(entry, 'when') ?? null) : null,

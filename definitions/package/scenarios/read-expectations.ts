@@ -4,7 +4,7 @@ import type { Value } from '../../data/values/value.ts';
 import { METHOD_HEADER, URL_HEADER } from '../../model/connector.ts';
 import type { YamlEntry } from '../../notations/yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
-import { refuseTogether, requireText } from './read-steps.ts';
+import { requireText } from './read-steps.ts';
 import {
   instanceStatuses,
   type Expectations,
@@ -13,7 +13,7 @@ import {
   type ExpectedReply,
   type InstanceExpectations,
 } from './scenario.ts';
-import { entriesOf, listOf, textsOf, valueOf } from './yaml-values.ts';
+import { entriesOf, listOf, textsOf, valueOf, refuseTogether } from './yaml-values.ts';
 
 const instanceKeys = ['status', 'failure', 'waiting-at', 'path', 'not-passed', 'variables'] as const;
 export const expectationKeys = [

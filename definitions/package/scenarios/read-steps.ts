@@ -4,10 +4,11 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { parseTimerText } from '../../model/time/timer-text.ts';
 import type { YamlEntry } from '../../notations/yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
+import { readAnswerStep } from './read-answers.ts';
 import type { AfterStep, CompleteStep, ScenarioStep, SendStep, SignalStep, StartStep } from './scenario.ts';
-import { contextOf, entriesOf, textsOf, valueOf } from './yaml-values.ts';
+import { contextOf, entriesOf, textsOf, valueOf, refuseTogether } from './yaml-values.ts';
 
-export const laterKinds = ['after', 'send', 'start', 'signal', 'complete'] as const;
+export const laterKinds = ['after', 'send', 'start', 'signal', 'complete', 'answer'] as const;
 
 export function readSteps(root: YamlEntry): readonly ScenarioStep[] {
   const steps: ScenarioStep[] = [
@@ -52,6 +53,8 @@ function readOne(entry: YamlEntry, kind: (typeof laterKinds)[number]): readonly 
           return readSignal(step);
         case 'complete':
           return readComplete(step);
+        case 'answer':
+          return readAnswerStep(step, requireText(step, 'channel'));
       }
     },
   );
@@ -153,11 +156,4 @@ function readComplete(entry: YamlEntry): CompleteStep {
 export function requireText(entry: YamlEntry, key: string): string {
   if (!entry.has(key)) entry.missing(key);
   return entry.text(key) ?? '';
-}
-
-export function refuseTogether(entry: YamlEntry, keys: readonly string[]): void {
-  const [, second] = keys.filter((key) => entry.has(key));
-  if (second === undefined) return;
-  const code: ScenarioCode = 'SUTRA.SCENARIO.KEY_CONFLICT';
-  entry.error(code, `${entry.what} takes only one of ${keys.join(', ')}`, second);
 }

@@ -18,7 +18,7 @@ export interface Scenario {
 
 // --- steps -------------------------------------------------------------------------------------
 
-export type ScenarioStep = SendStep | StartStep | SignalStep | CompleteStep | AfterStep;
+export type ScenarioStep = SendStep | StartStep | SignalStep | CompleteStep | AnswerStep | AfterStep;
 
 export interface SendStep {
   readonly kind: 'send';
@@ -52,6 +52,12 @@ export interface CompleteStep {
   readonly element: string;
   readonly variables: Context;
   readonly place: Place;
+}
+
+/** A worker ends the oldest task that it holds on the channel and that fits `when`. */
+export interface AnswerStep extends Answer {
+  readonly kind: 'answer';
+  readonly channel: string;
 }
 
 export interface AfterStep {

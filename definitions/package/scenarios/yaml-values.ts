@@ -10,6 +10,7 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { parseExactJsonText } from '../../data/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import { YamlEntry, type YamlFile } from '../../notations/yaml/reader.ts';
+import type { ScenarioCode } from './codes.ts';
 
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
@@ -112,4 +113,11 @@ function scalarJson(file: YamlFile, { value, source, range }: Scalar.Parsed, wha
   const message = `${quoteText(source)} inside ${what} is no number that JSON can say; put text in quotes`;
   file.error(file.codes.valueInvalid, message, range[0]);
   return 'null';
+}
+
+export function refuseTogether(entry: YamlEntry, keys: readonly string[]): void {
+  const [, second] = keys.filter((key) => entry.has(key));
+  if (second === undefined) return;
+  const code: ScenarioCode = 'SUTRA.SCENARIO.KEY_CONFLICT';
+  entry.error(code, `${entry.what} takes only one of ${keys.join(', ')}`, second);
 }

@@ -9,14 +9,23 @@ export class MissingRows {
   readonly uniqueKeys = new Map<string, AliasKey>();
   /** Instances whose parts must all be read. */
   readonly partsOf = new Set<string>();
+  /** The tasks and outbox rows of these instances must be locked and read. */
+  readonly requestsOf = new Set<string>();
   /** By `recordText`. */
   readonly records = new Map<string, RecordRequest>();
   /** A message is to be buffered, and it is not known whether there is room. */
   lacksBufferRoom = false;
 
   get count(): number {
-    const { instanceIds, uniqueKeys, partsOf, records, lacksBufferRoom } = this;
-    return instanceIds.size + uniqueKeys.size + partsOf.size + records.size + Number(lacksBufferRoom);
+    const { instanceIds, uniqueKeys, partsOf, requestsOf, records, lacksBufferRoom } = this;
+    return (
+      instanceIds.size +
+      uniqueKeys.size +
+      partsOf.size +
+      requestsOf.size +
+      records.size +
+      Number(lacksBufferRoom)
+    );
   }
 
   addRecord(request: RecordRequest): void {

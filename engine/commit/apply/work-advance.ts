@@ -10,11 +10,12 @@ import { heapLimits } from '../../../base/heap-limits.ts';
 import type { CostLimits } from '../../../definitions/feel.ts';
 import { advance } from '../../core/advance.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
+import { NOT_BEGUN, type RequestState } from '../../core/state/interrupted-call.ts';
 import type { AdvanceContext, RecordReader, Stimulus } from '../../core/state/stimulus.ts';
 import { isOfNewerRelease } from '../../deployments/stored-edition.ts';
 import type { RecordRequest } from '../../store/instances/data-records.ts';
 import type { PartChoice } from '../../turns/instance-parts.ts';
-import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts';
+import type { InstanceWork } from '../../turns/instance-work.ts';
 import { calledIn, type CallTargets } from './call-targets.ts';
 import { refusedChannels, refusedTarget, type MigrationState } from './migration-target.ts';
 import type { MissingRows } from './missing-rows.ts';
@@ -26,6 +27,8 @@ export interface AdvanceState extends MigrationState {
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues?: boolean | undefined;
   readonly calls: CallTargets;
+  /** This is null until a turn asks. It holds the requests by instance, and then by idempotency key. */
+  readonly requests: ReadonlyMap<string, ReadonlyMap<string, RequestState>> | null;
 }
 
 export type Advanced =
@@ -49,9 +52,11 @@ class TurnContext implements AdvanceContext {
   readonly calls: CallTargets;
   readonly records: RecordReader;
   readonly takenAliases: ReadonlySet<string>;
-  readonly #time: TurnTime;
+  readonly #state: AdvanceState;
+  readonly #work: InstanceWork;
 
-  constructor(origin: InstanceOrigin, state: AdvanceState, records: RecordView, taken: ReadonlySet<string>) {
+  constructor(work: InstanceWork, state: AdvanceState, records: RecordView, taken: ReadonlySet<string>) {
+    const { origin } = work;
     this.instanceId = origin.id;
     this.deploymentId = origin.deploymentId;
     this.costLimits = state.costLimits;
@@ -60,11 +65,21 @@ class TurnContext implements AdvanceContext {
     this.calls = state.calls;
     this.records = records.reader(origin.tenant);
     this.takenAliases = taken;
-    this.#time = state.time;
+    this.#state = state;
+    this.#work = work;
   }
 
   get nowMs(): number {
-    return this.#time.nowMs;
+    return this.#state.time.nowMs;
+  }
+
+  requestOf(key: string): RequestState | null | undefined {
+    const requests = this.#state.requests?.get(this.instanceId);
+    if (requests === undefined) return undefined;
+    // A request that an earlier turn of this batch has made has no row yet.
+    return (
+      requests.get(key) ?? (this.#work.sends.some((send) => send.idempotencyKey === key) ? NOT_BEGUN : null)
+    );
   }
 }
 
@@ -111,10 +126,14 @@ export class WorkAdvance {
 
   #missing(
     work: InstanceWork,
-    { needsParts, records }: Extract<AdvanceResult, { kind: 'incomplete' }>,
+    { needsParts, needsRequests, records }: Extract<AdvanceResult, { kind: 'incomplete' }>,
     choice: PartChoice,
   ): Advanced {
     const { id, tenant } = work.origin;
+    if (needsRequests === true) {
+      this.#needs.requestsOf.add(id);
+      return { kind: 'busy' };
+    }
     if (needsParts && !work.parts.areAllKnown) this.#needs.partsOf.add(id);
     const requests = records
       .map((key) => ({ tenant, ...key }))
@@ -142,7 +161,7 @@ export class WorkAdvance {
     for (const called of snapshot === null ? [] : calledIn(snapshot)) {
       if (!models.has(called)) return deploymentMissing(called, null);
     }
-    const context = new TurnContext(work.origin, this.#state, this.#records, takenAliases);
+    const context = new TurnContext(work, this.#state, this.#records, takenAliases);
     try {
       const result = advance(process, snapshot, stimulus, context);
       if (stimulus.kind !== 'migrate' || snapshot === null || result.kind !== 'advanced') return result;

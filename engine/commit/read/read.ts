@@ -30,6 +30,7 @@ import {
   lockInstancesOfTasks,
   type LockedInstance,
 } from '../../store/instances/instances.ts';
+import { lockRequests, type LockedRequest } from '../../store/instances/interrupted-calls.ts';
 import { findMigrationTargets } from '../../store/instances/migrated-instances.ts';
 import { readAllParts, readParts, type PartKey, type PartRow } from '../../store/instances/parts.ts';
 import { itemText, lockOperationItems } from '../../store/operations/items.ts';
@@ -218,6 +219,7 @@ export class BatchState implements LockedState {
   readonly tableRefusals: readonly TableRefusal[];
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
+  requests: Map<string, ReadonlyMap<string, LockedRequest>> | null = null;
   readonly #bufferLimits: BufferLimits;
   readonly #runner: StatementRunner;
   readonly #loadModel: LoadModel;
@@ -359,6 +361,15 @@ export class BatchState implements LockedState {
     await this.loadModels([...called]);
   }
 
+  async #lockRequests(instanceIds: ReadonlySet<string>): Promise<boolean> {
+    if (instanceIds.size === 0) return false;
+    const rows = await lockRequests(this.#runner, [...instanceIds]);
+    // A key begins with the id of its instance, so the instances can share one map.
+    const byKey = new Map(rows.map((row) => [row.idempotencyKey, row]));
+    for (const id of instanceIds) (this.requests ??= new Map()).set(id, byKey);
+    return true;
+  }
+
   async #readRecords(requests: Iterable<RecordRequest>): Promise<boolean> {
     let wanted = [...requests];
     if (wanted.length === 0) return false;
@@ -388,8 +399,9 @@ export class BatchState implements LockedState {
     const hasLooked = await this.readUnique(needs.uniqueKeys);
     const hasParts = await this.#readAllParts(needs.partsOf);
     const hasRecords = await this.#readRecords(needs.records.values());
+    const hasRequests = await this.#lockRequests(needs.requestsOf);
     if (needs.lacksBufferRoom) await this.buffer?.readRoom();
-    return hasLocked || hasLooked || hasParts || hasRecords || needs.lacksBufferRoom;
+    return hasLocked || hasLooked || hasParts || hasRecords || hasRequests || needs.lacksBufferRoom;
   }
 
   async loadModels(deploymentIds: readonly string[]): Promise<void> {

@@ -54,8 +54,9 @@ export function outboxRows(
       retryTimeoutMs: atMost(task?.retryTimeoutMs, externalTask.maxRetryTimeoutMs),
     };
     const agreed = terms === undefined ? delays : { contract: terms, ...delays };
-    const policy =
+    const keyed =
       send.fairnessKey === undefined ? agreed : { fairnessKey: keyHash(send.fairnessKey), ...agreed };
+    const policy = send.isUndoable === true ? { isUndoable: true, ...keyed } : keyed;
     return {
       id: newId(),
       transport,

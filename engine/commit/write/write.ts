@@ -44,6 +44,7 @@ import type { CachedInstance } from '../read/row-cache.ts';
 import type { SettledTriggers } from '../read/trigger-settlements.ts';
 import { writeBuffer } from './buffer-writes.ts';
 import { writeBlocks, writeFailures, writeTerminations } from './failure-writes.ts';
+import { writeInterruptions } from './interruption-writes.ts';
 import { journalText } from './journal-text.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
@@ -140,6 +141,7 @@ export function writeBatch(
     ...park(transaction, changed, sent.direct, options.parkings),
     ...writeDeliveries(transaction, sent.outbox, settled),
     ...writeEnds(transaction, settled.ends),
+    ...writeInterruptions(transaction, changed),
     ...writeBlocks(transaction, changed),
     ...writeTerminations(transaction, changed),
     ...(userTasks === null ? [] : writeUserTasks(transaction, userTasks)),

@@ -1,6 +1,6 @@
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { calledDecision, decide } from '../data/decide.ts';
-import { takeAnswer } from '../semantics/call.ts';
+import { takeAnswer } from '../data/take-answer.ts';
 import type { Behaviour } from './behaviour.ts';
 import { serviceTask } from './service-task.ts';
 

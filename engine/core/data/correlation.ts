@@ -86,7 +86,7 @@ function isChosen({ only, except }: ProcessChoice, processId: string): boolean {
   return (only === null || only.includes(processId)) && !except.includes(processId);
 }
 
-function shareAlias(left: readonly AliasValue[], right: readonly AliasValue[]): boolean {
+export function shareAlias(left: readonly AliasValue[], right: readonly AliasValue[]): boolean {
   return left.some(({ name, value }) => right.some((other) => other.name === name && other.value === value));
 }
 

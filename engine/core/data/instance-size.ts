@@ -9,8 +9,14 @@ import type { Effect } from '../state/effect.ts';
 import type { Part, Snapshot, Token } from '../state/snapshot.ts';
 
 export function instanceSize(snapshot: Snapshot): number {
-  const { compensations, partsBytes = 0 } = snapshot;
-  return contentsSize(snapshot) + partsBytes + (compensations === undefined ? 0 : memorySize(compensations));
+  const { compensations, interruptedCalls, partsBytes = 0 } = snapshot;
+  const callsBytes = interruptedCalls === undefined ? 0 : memorySize(interruptedCalls);
+  return (
+    contentsSize(snapshot) +
+    partsBytes +
+    callsBytes +
+    (compensations === undefined ? 0 : memorySize(compensations))
+  );
 }
 
 /** `partsBytes` after a turn that was given the parts of `before` and left `parts`. Null: there is none to keep. */

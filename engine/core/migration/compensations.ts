@@ -2,8 +2,9 @@
  * What has completed and can be compensated, and what is being compensated: each record must have its handler in the
  * new model too.
  */
-import { compensationHandlerIn } from '../semantics/compensation-records.ts';
+import { compensationHandlerIn } from '../compensation/compensation-records.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
+import { isWaitedFor, lacksOutcome, type InterruptedCall } from '../state/interrupted-call.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -12,6 +13,17 @@ import type { MigrationReasons } from './reasons.ts';
 import { checkNode } from './tokens.ts';
 
 export function checkCompensations(step: Step, pairs: ProcessPairs, reasons: MigrationReasons): void {
+  for (const call of step.before.interruptedCalls ?? []) {
+    const { elementId, scopeId } = call;
+    const pair = pairOf(step, pairs, scopeId);
+    if (isWaitedFor(call))
+      reasons.add(
+        elementId,
+        null,
+        `${elementId} was interrupted, and its report or an operator's decision must come first`,
+      );
+    else if (pair !== null && lacksOutcome(call)) checkNode(pair, elementId, null, [], reasons);
+  }
   for (const record of step.before.compensations ?? []) {
     const pair = pairOf(step, pairs, record.scopeId);
     if (pair !== null) checkRecord(pair, record, reasons);
@@ -96,4 +108,8 @@ export function migratedGroups(
       return pair === null ? run : { ...run, record: migratedRecord(pair, run.record) };
     }),
   );
+}
+
+export function migratedCall(step: Step, pairs: ProcessPairs, call: InterruptedCall): InterruptedCall {
+  return { ...call, elementId: pairOf(step, pairs, call.scopeId)?.nodeId(call.elementId) ?? call.elementId };
 }

@@ -99,6 +99,7 @@ function contextIn(context: AdvanceContext, deploymentId: string): AdvanceContex
   return {
     ...context,
     nowMs: context.nowMs,
+    ...(context.requestOf && { requestOf: context.requestOf.bind(context) }),
     deploymentId,
     channels: context.calls?.channelsOf(deploymentId),
   };

@@ -3,7 +3,7 @@ import { withUserTaskFacts } from '../data/user-task-facts.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure, Part, Scope, Snapshot, Token, Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { migratedGroups, migratedRecords } from './compensations.ts';
+import { migratedGroups, migratedRecords, migratedCall } from './compensations.ts';
 import type { EventPlan } from './events.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 
@@ -31,6 +31,9 @@ export function migratedSnapshot(
     ...(before.compensations === undefined
       ? {}
       : { compensations: migratedRecords(step, pairs, before.compensations) }),
+    ...(before.interruptedCalls && {
+      interruptedCalls: before.interruptedCalls.map((call) => migratedCall(step, pairs, call)),
+    }),
     failure: before.failure === null ? null : migratedFailure(step, pairs, before.failure),
   };
 }

@@ -11,6 +11,7 @@
  */
 import { growingDelayMs } from '../../../base/backoff.ts';
 import type { RetryDefinition, ServiceTask } from '../../../definitions/model/model.ts';
+import { keepInterruptedCall } from '../compensation/interrupted-calls.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { CallAttempt, Wait, WaitOf } from '../state/snapshot.ts';
@@ -58,6 +59,7 @@ function attemptOf(wait: Wait): CallAttempt | null {
  */
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
   const call = token.waits.find((wait): wait is WaitOf<'call'> => wait.kind === 'call');
+  if (!failure.isSettled) keepInterruptedCall(step, token, null);
   for (const wait of token.waits) {
     if (wait === call && failure.isSettled) step.satisfyWait(wait);
     else if (isOfAttempt(wait)) step.withdrawWait(wait);

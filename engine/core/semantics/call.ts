@@ -4,8 +4,9 @@
  * A `registered:` function is the same call on an internal channel, so that there is one way to wait for work.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { isContext, setProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { setProperty, type Context } from '../../../definitions/data/values/value.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
+import { keepInterruptedCall } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
 import { isCamunda7, loopCounts } from '../data/camunda7-variables.ts';
@@ -15,7 +16,7 @@ import { evaluateHeaders } from '../data/evaluate.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
 import { jobRetries, jobType } from '../data/job.ts';
 import { outgoingMessage } from '../data/outgoing-message.ts';
-import { assign, assignAll, visibleContext } from '../data/scope-variables.ts';
+import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
 import type { SendEffect } from '../state/effect.ts';
@@ -105,6 +106,7 @@ export function startCall(
     registeredName: target.registeredName,
     deadlineMs,
     terminalWait: terminalWaitOf(token, waitId),
+    ...(token.scope.graph.undoableCalls?.has(node.id) === true && { isUndoable: true }),
   };
   const audited = auditRequest(step, token.scope, node, request.input, node.params);
   const keyed = fairnessKey === null ? effect : { fairnessKey, ...effect };
@@ -167,18 +169,6 @@ function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
   return body;
 }
 
-/** Takes the answer over: into the `q:output` variable, else a context property by property. */
-export function takeAnswer({ scope, message }: LiveToken, node: ServiceTask, answer: Value): void {
-  const result = node.job?.code?.facts.resultVariable;
-  if (result !== undefined) {
-    // A worker either names its variables, the result among them, or answers with the result alone.
-    const isNamed = isContext(answer) && (message?.isNamed === true || Object.hasOwn(answer, result));
-    assignAll(scope, isNamed ? { [result]: null, ...answer } : { [result]: answer });
-  } else if (node.outputVariable !== null) assign(scope, node.outputVariable, answer);
-  else if (isContext(answer)) assignAll(scope, answer);
-  else assign(scope, node.responseSource?.variable ?? 'payload', answer);
-}
-
 /**
  * A terminal task waits for a person, unless a handler names its code. The handler must be on the call itself. For a call with
  * a retry policy of its own it may also enclose the call, as a flow's `try` does; for older models that would be a change.
@@ -194,6 +184,7 @@ export function terminalWaitOf(token: LiveToken, waitId: number): SendEffect['te
 
 /** The task of the call is terminal: its worker budget is spent, and nobody works on it any more. */
 export function failTerminalCall(step: Step, token: LiveToken): void {
+  keepInterruptedCall(step, token, null);
   step.withdrawWaits(token);
   throwBpmnError(step, token, {
     code: TASK_TERMINAL,

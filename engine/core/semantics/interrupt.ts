@@ -1,10 +1,10 @@
 /** Ending what still runs, and letting an event that has occurred take over. */
 import type { BoundaryEvent } from '../../../definitions/model/model.ts';
+import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import type { EventHandler } from '../state/graph.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { collectsOutput } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
-import { keepUnfinished } from './nested-compensation.ts';
 import { sendCancelingJobs } from './task-listener-jobs.ts';
 
 /**

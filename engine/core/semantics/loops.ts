@@ -13,6 +13,8 @@ import { numberLiteral } from '../../../definitions/data/values/number-literal.t
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { Activity, MultiInstanceLoop, StandardLoop } from '../../../definitions/model/model.ts';
+import { keepRun, keepRuns } from '../compensation/compensation-records.ts';
+import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { copiedItems } from '../data/copied-values.ts';
 import { decides, evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assign, lookUp } from '../data/scope-variables.ts';
@@ -20,9 +22,7 @@ import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
 import { activityAt } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
-import { keepRun, keepRuns } from './compensation-records.ts';
 import { removeInside } from './interrupt.ts';
-import { keepUnfinished } from './nested-compensation.ts';
 import { fitsInParts } from './parts.ts';
 
 /** Runs of one activity. A guess: ten times the widest that is measured; above it a turn would take many seconds. */

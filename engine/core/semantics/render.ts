@@ -4,9 +4,9 @@ import type { Rendering, ServiceTask } from '../../../definitions/model/model.ts
 import { ALL_VARIABLES, RENDERED_TEXT } from '../../../definitions/model/variables/template-names.ts';
 import { evaluate, evaluateOver, resolve } from '../data/evaluate.ts';
 import { assign, visibleContext } from '../data/scope-variables.ts';
+import { takeAnswer } from '../data/take-answer.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { takeAnswer } from './call.ts';
 import { sendMessage, sendReply } from './send.ts';
 
 /** The text leaves at once, before another branch can render into the same variable. */

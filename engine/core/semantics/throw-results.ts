@@ -1,11 +1,11 @@
 /** What throwing events do, in the three phases of their token. */
 import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 import type { CodeOptions } from '../../../definitions/model/vendor-model.ts';
+import { throwCompensation } from '../compensation/compensation.ts';
 import { evaluateName } from '../data/evaluate.ts';
 import { isGone, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { throwEscalation } from './bpmn-error.ts';
-import { throwCompensation } from './compensation.ts';
 import { removeTokensOf } from './interrupt.ts';
 import { sendMessage } from './send.ts';
 import { throwSignal } from './signals.ts';

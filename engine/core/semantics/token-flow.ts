@@ -1,12 +1,12 @@
 /** Moving tokens over sequence flows, and the ends of tokens and scopes. */
 import type { SequenceFlow } from '../../../definitions/model/model.ts';
+import { keepInside } from '../compensation/compensation-records.ts';
+import { continueCompensation } from '../compensation/compensation.ts';
+import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { keepInside } from './compensation-records.ts';
-import { continueCompensation } from './compensation.ts';
 import { noteFlow } from './coverage.ts';
 import { removeTokensOf } from './interrupt.ts';
-import { keepUnfinished } from './nested-compensation.ts';
 
 /**
  * Sends the token over the first flow and a token of its own over each other one; with no flow to take

@@ -55,6 +55,22 @@ export const coreCodes = {
     meaning: 'The timer or the user task is no longer open.',
     remedy: 'Nothing was changed, and nothing is to be done: another event ended the wait first.',
   },
+  'SUTRA.CORE.OUTCOME_UNKNOWN': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'Compensation has reached an interrupted call, and no report says whether that call had its effect.',
+    remedy:
+      'The compensation waits. Look for the idempotency key at the target of the call, then run `sutra instance resolve` with `--undo` or `--let-go`.',
+  },
+  'SUTRA.CORE.CALL_NOT_RESOLVABLE': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The instance has no such call with an unknown outcome, or the given result is one for which the call throws an error.',
+    remedy:
+      'Nothing was changed. `sutra instance show` lists the interrupted calls with their numbers and states.',
+  },
   'SUTRA.USER_TASK.ALREADY_ASSIGNED': {
     httpStatus: 409,
     retry: 'after-change',

@@ -8,6 +8,8 @@ export type Effect =
   | SendEffect
   /** A delivery that is no longer wanted: its outbox row or parked task goes in the same commit. */
   | { readonly kind: 'callWithdrawn'; readonly idempotencyKey: string; readonly elementId: string }
+  /** The request gets no further attempt and its worker is told to stop, but its report is still taken. */
+  | { readonly kind: 'callInterrupted'; readonly idempotencyKey: string; readonly waitId: number }
   | {
       readonly kind: 'timerSet';
       readonly waitId: number;
@@ -78,6 +80,8 @@ export interface SendEffect {
   readonly registeredName: string | null;
   /** The instant after which no attempt may start (`q:timeout`), or null. */
   readonly deadlineMs: number | null;
+  /** Compensation can undo the call, so its outcome matters even after an interruption. */
+  readonly isUndoable?: true;
   /** The call's wait, where the author catches that its task turns terminal: it is to be fired like a timer then. */
   readonly terminalWait: { readonly waitId: number; readonly partId: number | null } | null;
 }
@@ -135,6 +139,11 @@ export interface HistoryEffect {
     | 'signalReceived'
     | 'conditionMet'
     | 'compensationThrown'
+    | 'reportAwaited'
+    | 'lateSuccess'
+    | 'lateFailure'
+    | 'outcomeUnknown'
+    | 'undoSkipped'
     | 'decided'
     | 'variablesSet'
     | 'userTaskAssigned'
@@ -168,6 +177,7 @@ export type AdvanceResult =
   | {
       readonly kind: 'incomplete';
       readonly needsParts: boolean;
+      readonly needsRequests?: true;
       readonly records: readonly RecordKey[];
     }
   /** Nothing changed: the stimulus does not fit the snapshot. `isRetryable`: it may fit later. */

@@ -2,6 +2,7 @@
  * What the core derives from a process definition once and keeps for as long as the definition lives.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
 import {
   isActivity,
@@ -17,6 +18,7 @@ import {
   type StartEvent,
   type SubProcess,
 } from '../../../definitions/model/model.ts';
+import { undoableCallsOf } from '../../../definitions/model/undoable-calls.ts';
 
 export interface NodeFacts {
   readonly node: FlowNode;
@@ -58,6 +60,8 @@ export class Graph {
   readonly transientVariables: readonly string[];
   /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
   readonly hasNestedCompensation: boolean;
+  /** This is null if the process does not undo interrupted calls. */
+  readonly undoableCalls: ReadonlyMap<string, readonly Activity[]> | null;
   /** As that of `NodeFacts`, for the process when it is called in a part. */
   readonly callsInParts: readonly CallActivity[] | null;
   readonly #facts: ReadonlyMap<string, NodeFacts>;
@@ -72,6 +76,9 @@ export class Graph {
     const nodes = [...process.nodes.values()];
     this.#facts = new Map(nodes.map((node) => [node.id, factsOf(process, node)]));
     this.hasNestedCompensation = nodes.some((node) => nestedThrowsOf(node).length > 0);
+    const undoesCalls =
+      this.hasNestedCompensation && hasBehaviour(process, 'compensation-of-interrupted-calls');
+    this.undoableCalls = undoesCalls ? undoableCallsOf(process) : null;
     // A call begins at the none start event, so the triggers of the others do not matter.
     const running = nodes.filter(({ kind, parentId }) => kind !== 'startEvent' || parentId !== process.id);
     const fitsInPart =

@@ -19,3 +19,8 @@ export class NeedsRecord extends Error {
     this.key = key;
   }
 }
+
+/** The turn must know whether the requests of the instance's calls are under way. */
+export class NeedsRequests extends Error {
+  override readonly name = 'NeedsRequests';
+}

@@ -68,6 +68,7 @@ function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     waits: snapshot.waits,
     partsBytes: snapshot.partsBytes,
     compensations: snapshot.compensations,
+    interruptedCalls: snapshot.interruptedCalls,
     revisions: snapshot.revisions,
     aliases: snapshot.aliases,
     replyTo: snapshot.replyTo,

@@ -17,6 +17,7 @@ import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { Schedule } from '../../../definitions/model/time/timer-times.ts';
 import type { TaskListenerEvent, UserTaskFacts } from '../../../definitions/model/user-task.ts';
 import type { InboundMessage } from './inbound-message.ts';
+import type { InterruptedCall } from './interrupted-call.ts';
 
 export type InstanceStatus = 'running' | 'completed' | 'terminated' | 'failed';
 
@@ -37,6 +38,7 @@ export interface Snapshot {
   readonly partsBytes?: number;
   /** What has completed and can be compensated, in order of completion. */
   readonly compensations?: readonly CompensationRecord[];
+  readonly interruptedCalls?: readonly InterruptedCall[];
   /** Of records, as they were last read (semantics/store-records.ts). Absent: none. */
   readonly revisions?: Readonly<Record<string, string>>;
   /** Aliases registered by this instance: they stay until it ends. */
@@ -145,6 +147,8 @@ export interface CompensationRecord {
   readonly isParallel?: true;
   /** The token of the looping activity whose run this was; until that completes, it cannot be compensated. */
   readonly pendingTokenId?: number;
+  /** The activity did not complete, and the handler runs only if this interrupted call has succeeded. */
+  readonly interruptedCallId?: number;
 }
 
 export interface CompensationState {

@@ -19,6 +19,7 @@ import type { AdvanceResult, Effect, HistoryEffect, RecordKey } from './effect.t
 import { ElementFailure } from './element-failure.ts';
 import { graphOf, type Graph } from './graph.ts';
 import { NeedsParts } from './incomplete.ts';
+import { InterruptedCallBook } from './interrupted-call-book.ts';
 import {
   addChild,
   holderOf,
@@ -82,6 +83,8 @@ export class Step {
   decisionCount = 0;
   readonly aliases: AliasValue[];
   readonly compensations: CompensationBook;
+  /** This is null until the instance has such a call. */
+  interruptedCalls: InterruptedCallBook | null;
   /** Scopes in which an inclusive join may have become ready. */
   readonly changedScopes = new Set<LiveScope>();
   /** Oldest first: what the step began with, then its own. */
@@ -116,6 +119,8 @@ export class Step {
     this.#nextSequence = snapshot.nextSequence;
     this.aliases = [...snapshot.aliases];
     this.compensations = new CompensationBook(snapshot.compensations ?? []);
+    this.interruptedCalls =
+      snapshot.interruptedCalls === undefined ? null : new InterruptedCallBook(snapshot);
     this.failures = snapshot.failure === null ? [] : [snapshot.failure];
     const ground: Ground = { graph: graphOf(process), deploymentId: context.deploymentId };
     const { tokens, scopes, waits, parts } = loadState(snapshot, ground, (called) =>
@@ -446,6 +451,7 @@ export class Step {
       snapshot = { compensations: this.compensations.stored(), ...snapshot };
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
     if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
+    snapshot = this.interruptedCalls?.finish(snapshot, this.effects) ?? snapshot;
     return { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) };
   }
 

@@ -9,6 +9,7 @@ import type { ChannelDefinition } from '../../../definitions/model/package-model
 import type { UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
 import type { RecordKey } from './effect.ts';
 import type { InboundMessage } from './inbound-message.ts';
+import type { RequestState } from './interrupted-call.ts';
 import type { Position } from './position.ts';
 import type { AliasValue, CallError, ReplyAddress } from './snapshot.ts';
 
@@ -91,6 +92,12 @@ export type Stimulus =
       readonly tokenId: number | null;
       readonly callId?: number;
       readonly variables: Context;
+    }
+  /** An operator has an interrupted call undone with this result, or with null lets it go. */
+  | {
+      readonly kind: 'resolveCall';
+      readonly interruptedCallId: number;
+      readonly undo: { readonly result: Value } | null;
     }
   /** Run the failed elements again, after the cause is gone. */
   | { readonly kind: 'retry' }
@@ -190,6 +197,11 @@ export interface AdvanceContext {
   readonly records?: RecordReader;
   /** Unique alias values that other instances hold, as `aliasKeyText` writes them; registering one fails. */
   readonly takenAliases?: ReadonlySet<string>;
+  /**
+   * Returns the state of a call's request, null if it has no row, or undefined if the rows have not been read yet.
+   * Without this method, no request has begun.
+   */
+  requestOf?(idempotencyKey: string): RequestState | null | undefined;
 }
 
 export interface CallDirectory {

@@ -99,7 +99,7 @@ UPDATE incident
 SET resolved_at = now()
 WHERE instance_id = ANY ($1::uuid[])
   AND subject_id = ANY ($2::uuid[])
-  AND kind IN ('task-terminal', 'delivery-poisoned')
+  AND kind IN ('task-terminal', 'delivery-poisoned', 'outcome-unknown')
   AND resolved_at IS NULL`,
 };
 

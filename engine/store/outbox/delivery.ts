@@ -214,18 +214,42 @@ function storableError(runner: StatementRunner, error: string): string {
   return `${text.slice(0, MAX_ERROR_CHARACTERS)} [${String(text.length - MAX_ERROR_CHARACTERS)} more characters cut]`;
 }
 
-/** Uses `outbox_pkey`. A claimed row has `attempts` equal to the attempt, a peeked one is one behind (O2). */
+/** An earlier attempt at the undoable call `o` has stored no result, for example because its replica was killed. */
+export const HAS_LOST_ATTEMPT = `o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) + 1`;
+
+/** The row `o` of an undoable call remembers its last failed attempt, and whether any attempt may have had an effect. */
+const policyAfter = (attempt: string): string => `
+    CASE WHEN o.policy -> 'isUndoable' IS NULL THEN o.policy ELSE o.policy || jsonb_build_object(
+      'failedAttempt', ${attempt},
+      'isInDoubt', o.policy @> '{"isInDoubt": true}' OR ${HAS_LOST_ATTEMPT}) END`;
+
+/**
+ * Uses `outbox_pkey`. A claimed row has `attempts` equal to the attempt, a peeked one is one behind (O2). An interrupted call
+ * has no next attempt, so a timer that is due at once tells its instance.
+ */
 export const RESCHEDULE_DELIVERIES = {
   name: 'reschedule_deliveries',
   text: `
-UPDATE outbox AS o
-SET visible_at = now() + r.delay_ms * interval '1 millisecond', attempts = r.attempt, last_error = r.error
-FROM unnest($1::uuid[], $2::integer[], $3::double precision[], $4::text[]) AS r (id, attempt, delay_ms, error)
-WHERE o.id = ANY($1::uuid[])
-  AND o.id = r.id
-  AND o.state <> 'poisoned'
-  AND o.attempts <= r.attempt
-RETURNING o.id`,
+WITH rescheduled AS (
+  UPDATE outbox AS o
+  SET visible_at = now() + r.delay_ms * interval '1 millisecond', attempts = r.attempt, last_error = r.error,
+    policy = ${policyAfter('r.attempt')}
+  FROM unnest($1::uuid[], $2::integer[], $3::double precision[], $4::text[]) AS r (id, attempt, delay_ms, error)
+  WHERE o.id = ANY($1::uuid[])
+    AND o.id = r.id
+    AND o.state <> 'poisoned'
+    AND o.attempts <= r.attempt
+  RETURNING o.id, o.instance_id, o.element_id, o.policy
+),
+told AS (
+  INSERT INTO timer (instance_id, wait_id, element_id, due_at)
+  SELECT instance_id, (policy ->> 'terminalWaitId')::integer, element_id, now()
+  FROM rescheduled
+  WHERE policy -> 'isInterrupted' IS NOT NULL
+  ON CONFLICT (instance_id, wait_id) DO NOTHING
+)
+SELECT id
+FROM rescheduled`,
 };
 
 /** How many rows were put off; fewer than asked means that others had settled or claimed the rest. */
@@ -251,13 +275,14 @@ export interface Poisoning extends FailedAttempt {
   readonly code: string;
 }
 
-/** Uses `outbox_pkey`. The row stays: a person sees it, and nothing takes it (O4). */
+/** Uses `outbox_pkey`. The row stays: a person sees it, and nothing takes it (O4). A requeue counts attempts from 0. */
 export const POISON_DELIVERIES = {
   name: 'poison_deliveries',
   text: `
 WITH poisoned AS (
   UPDATE outbox AS o
-  SET state = 'poisoned', attempts = p.attempt, last_error = p.error
+  SET state = 'poisoned', attempts = p.attempt, last_error = p.error,
+    policy = ${policyAfter('0')}
   FROM unnest($1::uuid[], $2::integer[], $3::text[], $4::text[], $5::uuid[])
     AS p (id, attempt, error, code, incident_id)
   WHERE o.id = ANY($1::uuid[])

@@ -1,5 +1,6 @@
 /** The locks that streams hold. */
 import type { Connection, Statement } from '../driver/database.ts';
+import { IS_INTERRUPTED } from '../tasks/contract-rules.ts';
 import type { TaskLock } from '../tasks/tasks.ts';
 
 /** Uses `external_task_pkey`. */
@@ -9,7 +10,8 @@ export const FIND_ENDED_LOCKS: Statement = {
 SELECT held.position::integer - 1 AS index
 FROM unnest($1::uuid[], $2::bytea[]) WITH ORDINALITY AS held (id, token_hash, position)
 LEFT JOIN external_task AS t ON t.id = held.id AND t.id = ANY ($1::uuid[])
-WHERE (t.lock_token_hash = held.token_hash AND t.lock_owner IS NOT NULL AND t.visible_at > now()) IS NOT TRUE`,
+WHERE (t.lock_token_hash = held.token_hash AND t.lock_owner IS NOT NULL AND t.visible_at > now()) IS NOT TRUE
+  OR ${IS_INTERRUPTED}`,
 };
 
 export async function findEndedLocks<Lock extends TaskLock>(

@@ -7,7 +7,7 @@
  * J4 The retries of a contract's task, and anything of a blocked one, are not changed here.
  */
 import type { Connection, Statement } from '../driver/database.ts';
-import { HAS_CONTRACT, lockEnd } from './contract-rules.ts';
+import { HAS_CONTRACT, lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
 import type { TaskPlace } from './tasks.ts';
 
 export interface TaskAdjustment {
@@ -36,6 +36,7 @@ WHERE t.id = $1::uuid
   AND ($4::double precision IS NULL OR (t.lock_owner IS NOT NULL AND t.visible_at > now()))
   AND ($2::integer IS NULL OR NOT ${HAS_CONTRACT})
   AND t.state <> 'blocked'
+  AND NOT ${IS_INTERRUPTED}
 RETURNING t.channel, t.instance_id AS "instanceId", t.state = 'failed' AS "isTerminal"`,
 };
 

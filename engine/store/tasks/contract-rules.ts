@@ -21,6 +21,14 @@ export const IS_SUSPENDING = `(t.state = 'failed' AND t.policy -> 'contract' ->>
 /** Of a task `t`: it is a step's, so its run must hear of what becomes of it. */
 export const IS_STEP = `(t.policy -> 'contract' -> 'isStep' IS NOT NULL)`;
 
+/** The call of the task `t` was interrupted. Its lock then serves for nothing but the worker's report. */
+export const IS_INTERRUPTED = `(t.policy -> 'isInterrupted' IS NOT NULL)`;
+
+/** A deadline does not cut the lock of a call that can be undone, because compensation needs the worker's report. */
+export function lockDeadline(deadline: string, policy: string): string {
+  return `CASE WHEN ${policy} -> 'isUndoable' IS NULL THEN ${deadline} END`;
+}
+
 /** When the attempt that began at `lockedAt` times out. Null without `task: timeout`. */
 export function attemptEnd(lockedAt: string, policy = 't.policy'): string {
   return `${lockedAt} + (${policy} -> 'contract' ->> 'timeoutMs')::double precision * interval '1 millisecond'`;
@@ -28,7 +36,7 @@ export function attemptEnd(lockedAt: string, policy = 't.policy'): string {
 
 /** When a lock on the task `t` ends that is wanted until `wantedAt`. */
 export function lockEnd(wantedAt: string, lockedAt = 't.locked_at'): string {
-  return `LEAST(t.deadline, ${attemptEnd(lockedAt)}, ${wantedAt})`;
+  return `LEAST(${lockDeadline('t.deadline', 't.policy')}, ${attemptEnd(lockedAt)}, ${wantedAt})`;
 }
 
 /** In the place of a token's hash, from an API that has no tokens: the worker's id alone decides, on any channel. */

@@ -35,6 +35,8 @@ export interface TaskChange {
   readonly incidentCode: string | null;
   /** The call's boundary event takes the place of the incident: a timer that is due at once lets it throw. */
   readonly isCaught: boolean;
+  /** The task's policy is to remember that this attempt may have had its effect. */
+  readonly isInDoubt?: boolean;
 }
 
 const CHANGES = new RowParameters<TaskChange & { readonly endedAt: Date | undefined }>({
@@ -58,6 +60,7 @@ const CHANGES = new RowParameters<TaskChange & { readonly endedAt: Date | undefi
   incident_id: ['uuid', (row) => (row.incidentCode === null ? null : newId())],
   incident_code: ['text', (row) => row.incidentCode],
   is_caught: ['boolean', (row) => row.isCaught],
+  is_in_doubt: ['boolean', (row) => row.isInDoubt === true],
 });
 
 const ATTEMPTS = new RowParameters<Attempt>({
@@ -102,6 +105,7 @@ WITH ended AS (
   SET retries = c.retries, failures = t.failures + c.is_failure::integer, lost_locks = c.lost_locks,
     state = CASE WHEN c.is_terminal THEN 'failed' ELSE 'open' END,
     failed_at = CASE WHEN c.is_terminal THEN COALESCE(t.failed_at, now()) END,
+    policy = CASE WHEN c.is_in_doubt THEN t.policy || '{"isInDoubt": true}' ELSE t.policy END,
     lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL,
     visible_at = COALESCE(
       LEAST(CASE WHEN t.lock_owner IS NOT NULL THEN t.visible_at END, c.ended_at, now())

@@ -13,7 +13,7 @@
  * F5 What was not picked is counted in the answer, per queue: no fetchable task is forgotten.
  * F6 A claim ends no attempt. If it picks a task whose lock has expired, it hands out nothing and names that task, so that
  *    its caller can end the attempt and claim again, in the same order.
- * F7 A lock never outlives the task's deadline, and a new one begins without a progress note.
+ * F7 A lock ends when `lockEnd` says, and a new one begins without a progress note.
  * F8 The usual claim has a cheaper statement, which gives what the full one would.
  * F9 The queues of one limit get no more tasks together than it allows. Fairness keys take turns (`fair-claim.ts`).
  *

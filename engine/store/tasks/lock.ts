@@ -5,11 +5,11 @@
  * K1 Every guard is in the WHERE clause and by the database's clock: the row has this owner, the lock has not expired, and
  *    where a token is given it is this lock's. A terminal task has no owner (a CHECK), so its state needs no asking.
  * K2 One statement each, of one row; no row: nothing was changed, ask `explainTask` why.
- * K3 A lock never outlives the task's deadline, nor the timeout of its attempt.
+ * K3 A lock never outlives the timeout of its attempt, nor the task's deadline unless the call can be undone.
  * K4 A statement that waits for a turn that has the row holds no other row meanwhile.
  */
 import type { Connection, Statement } from '../driver/database.ts';
-import { lockEnd, provesLock } from './contract-rules.ts';
+import { lockEnd, provesLock, IS_INTERRUPTED } from './contract-rules.ts';
 import type { TaskPlace } from './tasks.ts';
 
 /** Who asks for a task, with what proof. */
@@ -24,6 +24,7 @@ export interface TaskClaimant {
 export const HELD = `t.id = $1::uuid
   AND t.lock_owner = $2::text
   AND t.visible_at > now()
+  AND NOT ${IS_INTERRUPTED}
   AND ${provesLock('$3::bytea')}`;
 
 const WANTED_LOCK_END = `now() + $4::double precision * interval '1 millisecond'`;

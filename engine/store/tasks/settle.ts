@@ -14,7 +14,7 @@ import type { Connection, Statement } from '../driver/database.ts';
 import { returningChannelCounts, returningCount, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
-import { lockEnd } from './contract-rules.ts';
+import { lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
 
 /** What decisions read of the column `policy`. */
 export interface StoredPolicy {
@@ -25,6 +25,12 @@ export interface StoredPolicy {
   readonly fairnessKey?: string;
   /** The call has a boundary event that catches the task turning terminal. */
   readonly terminalWaitId?: number;
+  /** Compensation can undo the call. */
+  readonly isUndoable?: true;
+  /** The call was interrupted, and the task stays only for its worker's report. */
+  readonly isInterrupted?: true;
+  /** An attempt of an undoable call has ended without telling whether it had an effect. */
+  readonly isInDoubt?: true;
 }
 
 /** A task as the end of an attempt must judge it. Times are the database's. */
@@ -108,6 +114,7 @@ UPDATE external_task AS t
 SET visible_at = ${lockEnd(`GREATEST(t.visible_at, now() + $2::double precision * interval '1 millisecond')`)}
 WHERE id = ANY ($1::uuid[])
   AND lock_owner IS NOT NULL
+  AND NOT ${IS_INTERRUPTED}
 RETURNING id`,
 };
 

@@ -22,7 +22,7 @@ import type { Statement } from '../driver/database.ts';
 import { returningChannelCounts } from '../driver/returning.ts';
 import { formOf, RowParameters, type Columns, type Form } from '../driver/row-parameters.ts';
 import { storedBody, storedIdOf } from './bodies.ts';
-import { attemptEnd } from './contract-rules.ts';
+import { attemptEnd, lockDeadline } from './contract-rules.ts';
 
 /**
  * Uses `outbox_due` to find, `outbox_pkey` to delete. A row past its deadline is parked as well: it is not
@@ -140,7 +140,8 @@ WITH parked AS (
     CASE WHEN born.is_locked THEN now() END,
     CASE WHEN born.is_locked THEN 1 ELSE 0 END,
     CASE
-      WHEN born.is_locked THEN LEAST(to_timestamp(r.deadline_ms / 1000), ${attemptEnd('now()', 'r.policy')},
+      WHEN born.is_locked THEN LEAST(${lockDeadline('to_timestamp(r.deadline_ms / 1000)', 'r.policy')},
+        ${attemptEnd('now()', 'r.policy')},
         now() + interval '1 millisecond'
         * COALESCE(r.lock_ms, (r.policy ->> 'lockDurationMs')::double precision, $${tasks.parameterCount + 1}::double precision))
       ELSE now()

@@ -11,6 +11,7 @@ import { isContext, type Context, type Value } from '../../../definitions/data/v
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
+import type { InterruptedCall } from '../../../engine/core/state/interrupted-call.ts';
 import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
 
@@ -33,6 +34,7 @@ export interface SnapshotView {
   readonly tokens: readonly Record<string, unknown>[];
   readonly scopes: readonly ScopeView[];
   readonly waits: readonly Record<string, unknown>[];
+  readonly interruptedCalls?: readonly Record<string, unknown>[];
 }
 
 /** `snapshot` with the parts that are to be shown. `copies` is `kept` where S3 does not apply. */
@@ -61,6 +63,9 @@ export function snapshotView(
       ...snapshot.waits.map((wait) => waitView(wait, null)),
       ...parts.flatMap(({ id, waits }) => waits.map((wait) => waitView(wait, id))),
     ],
+    ...(snapshot.interruptedCalls && {
+      interruptedCalls: snapshot.interruptedCalls.map(interruptedCallView),
+    }),
   };
 }
 
@@ -199,6 +204,18 @@ function scopeView(
     else shown.push([name, masked]);
   }
   return { ...view, variables: Object.fromEntries(shown), hiddenVariables };
+}
+
+function interruptedCallView(call: InterruptedCall): Record<string, unknown> {
+  const { id: number, state, elementId, requestChannel: channel, idempotencyKey, timer } = call;
+  return {
+    number,
+    state,
+    elementId,
+    channel,
+    idempotencyKey,
+    awaitedUntil: timer && new Date(timer.dueAtMs),
+  };
 }
 
 function waitView(wait: Wait, partId: number | null): Record<string, unknown> {

@@ -76,6 +76,7 @@ const BODIES = [
   [/\/credentials$/, { workerId, lockToken: 'token', slot: 'api' }],
   [/\/progress$/, { workerId, progress: 1 }],
   [/\/retries$/, { retries: 9 }],
+  [/interrupted-calls/, { action: 'let-go' }],
   [/\/resolve$/, { result: {} }],
   [/\/block$/, { reason: 'leak' }],
   [/\/priority$/, { priority: 9 }],

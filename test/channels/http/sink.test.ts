@@ -194,7 +194,11 @@ describe('the HTTP sink', () => {
     });
     await withPeer(status(200, {}, 'x'.repeat(1_001)), async ({ url }) => {
       const result = await sinkTo(url).deliver(delivery({ expectsAnswer: true }), patient());
-      assert.deepEqual(result, { kind: 'refused', error: 'the answer of the peer exceeds 1000 bytes' });
+      assert.deepEqual(result, {
+        kind: 'refused',
+        mayHaveArrived: true,
+        error: 'the answer of the peer exceeds 1000 bytes',
+      });
     });
   });
 
@@ -216,6 +220,7 @@ describe('the HTTP sink', () => {
         const result = await sinkTo(url).deliver(delivery({ expectsAnswer: true }), AbortSignal.timeout(100));
         assert.deepEqual(result, {
           kind: 'retry',
+          mayHaveArrived: true,
           error: 'the peer did not answer in time',
           retryAfterMs: null,
         });

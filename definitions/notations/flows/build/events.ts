@@ -51,7 +51,7 @@ export const buildCompensate: StepBuilder<'compensate'> = (site, step, from) => 
   if (keepsToBpmn)
     warnOfEdition(site.context, step, 'this step undoes nothing inside a try that was interrupted');
   const extensions =
-    compensation.isNested && !keepsToBpmn
+    (compensation.isNested || compensation.hasTimedCall) && !keepsToBpmn
       ? [make.bpmn('extensionElements', at, {}, [make.q('compensate', at, { inside })])]
       : [];
   const definition = make.bpmn('compensateEventDefinition', at, { activityRef }, extensions);

@@ -1,3 +1,4 @@
+import { INTERRUPTED_CALL_STATES } from '../../../../engine/core/state/interrupted-call.ts';
 /** JSON Schemas of the routes' responses. Tests validate every response against them, so an undocumented field fails. */
 import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
 import { DELIVERY_STATES } from '../../../../engine/store/queries/deliveries.ts';
@@ -250,6 +251,19 @@ const instances: Readonly<Record<string, Schema>> = {
         'the others come with `partsAfter` set to `next`.',
     ),
     waits: listOf(schemaRef('Wait')),
+    'interruptedCalls?': listOf(
+      object(
+        {
+          number: count,
+          state: oneOf(INTERRUPTED_CALL_STATES),
+          elementId: text,
+          channel: text,
+          idempotencyKey: text,
+          awaitedUntil: orNull(instant),
+        },
+        'A call that was interrupted while it was under way, and that compensation has not dealt with yet.',
+      ),
+    ),
     aliases: listOf(object({ name: text, value: text, isUnique: flag })),
     openTasks: listOf(schemaRef('Task')),
     deliveries: listOf(schemaRef('OpenDelivery')),

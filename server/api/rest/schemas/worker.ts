@@ -62,7 +62,15 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
     lockToken: { ...text, description: 'The secret proof of this lock.' },
     lockExpiresAt: instant,
     createdAt: instant,
-    'deadline?': { ...instant, description: 'Absent: the call has none. No lock outlives it.' },
+    'deadline?': {
+      ...instant,
+      description: 'Absent: the call has none. No lock outlives it, unless the task is `undoable`.',
+    },
+    'undoable?': {
+      const: true,
+      description:
+        'Compensation can undo this call. Report how the work ended, even after a request to stop.',
+    },
     'effect?': {
       ...oneOf(['unknown', 'idempotent', 'once']),
       description: 'Absent: the channel has no contract.',

@@ -50,6 +50,7 @@ function partsOf(task: LockedTask): readonly Buffer[] {
     createdAt: instantText(task.createdAt),
     // Left out of the JSON where it is undefined.
     deadline: task.deadline?.toISOString(),
+    undoable: task.policy.isUndoable,
     effect: task.terms === null ? undefined : (task.terms.effect ?? 'unknown'),
     attemptDeadline: task.terms === null ? undefined : attemptDeadlineOf(task)?.toISOString(),
   });

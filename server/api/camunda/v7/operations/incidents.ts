@@ -34,7 +34,7 @@ import {
   type Query,
 } from './search.ts';
 
-const JOB_KINDS = ['instance-failed', 'delivery-poisoned'];
+const JOB_KINDS = ['instance-failed', 'delivery-poisoned', 'outcome-unknown'];
 const KINDS = new Map([
   ['failedExternalTask', ['task-terminal']],
   ['failedJob', JOB_KINDS],

@@ -15,7 +15,8 @@ import { countCopy, ownContext } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { activated, keepForHandler, takeRecords } from './compensation-records.ts';
+import { activated, handlerRecord, takeRecords } from './compensation-records.ts';
+import { keepInterruptedCall } from './interrupted-calls.ts';
 
 type Records = readonly CompensationRecord[];
 
@@ -107,19 +108,20 @@ function partition(records: Records, activityId: string | null): { taken: Record
 }
 
 /** Records the work of tokens that are about to be removed, where they have not yet done that themselves. */
-function prepareInterruption(step: Step, token: LiveToken): void {
+function prepareInterruption(step: Step, token: LiveToken, outermost = token): void {
+  keepInterruptedCall(step, token, outermost);
   if (token.compensating !== null) returnUnstarted(step, token);
   const { elementId, scope } = token;
   const { compensationHandlerId: handlerId } = scope.graph.facts(elementId);
   if (handlerId !== null && hasDoneItsWork(token)) {
     // Its own handler takes the place of the handlers inside.
     takeFromToken(step, token, null);
-    keepForHandler(step, token, handlerId);
+    step.compensations.add(handlerRecord(step, token, handlerId));
     return;
   }
   for (const child of token.childScopes ?? []) {
     if (child.kind !== undefined && child.kind !== 'frame') continue;
-    for (const inner of child.tokens) prepareInterruption(step, inner);
+    for (const inner of child.tokens) prepareInterruption(step, inner, outermost);
   }
 }
 

@@ -6,15 +6,20 @@
  * H2 The token that threw waits for them all, or, when it does not want to, another one in its place.
  * H3 The inside of a completed sub-process is opened again, with its variables as they were, for as long as
  *    its handlers run; it is a `restored` scope.
+ * H4 No handler starts while the report of an interrupted call is awaited. An incident about such a call holds up only
+ *    the handlers of what had completed before the call began, because the call may depend on that work.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { mergeContext } from '../../../definitions/data/values/value.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
+import { scopeFactsAt } from '../semantics/event-waits.ts';
+import { triggerEventSubProcess } from '../semantics/interrupt.ts';
+import type { InterruptedCall } from '../state/interrupted-call.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { compensationHandlerIn, takeRecords } from './compensation-records.ts';
-import { scopeFactsAt } from './event-waits.ts';
-import { triggerEventSubProcess } from './interrupt.ts';
 import { takeNested } from './nested-compensation.ts';
 
 /** @returns `done` when the token need not wait */
@@ -48,7 +53,9 @@ function groupsOf(
   if (record.variables === undefined) {
     // The runs of a loop.
     const runs = [...(records ?? [])].reverse();
-    const isSimple = isParallel === true && runs.every((run) => run.handlerId !== null);
+    const isSimple =
+      isParallel === true &&
+      runs.every((run) => run.handlerId !== null && run.interruptedCallId === undefined);
     return isSimple
       ? [runs.map((run) => ({ record: run, scopeId }))]
       : runs.flatMap((run) => groupsOf(step, runner, run, scopeId));
@@ -70,7 +77,9 @@ function startHandler(step: Step, runner: LiveToken, { record, scopeId }: Compen
     triggerEventSubProcess(step, scope, handler);
     return;
   }
-  const handlerScope = step.newScope(runner, record.variables ?? {}, {
+  const { variables = {} } = record;
+  const result = step.interruptedCalls?.of(record)?.variables;
+  const handlerScope = step.newScope(runner, result ? mergeContext(variables, result) : variables, {
     kind: 'handler',
     elementId: record.handlerId,
     parent: scope,
@@ -86,9 +95,11 @@ export function continueCompensation(step: Step, runner: LiveToken): void {
   const { compensating } = runner;
   if (compensating === null) throw new InvariantError(`token ${runner.id} compensates nothing`);
   for (const { tokens } of runner.childScopes ?? []) if (tokens.size > 0) return;
-  closeRestored(step, runner, compensating.groups);
-  const group = compensating.groups.pop();
-  if (group !== undefined) {
+  const { groups } = compensating;
+  const index = step.interruptedCalls === null ? groups.length - 1 : chooseGroup(step, runner, groups);
+  closeRestored(step, runner, groups);
+  if (groups.length > 0) {
+    const [group = []] = index < 0 ? [] : groups.splice(index, 1);
     for (const run of group) startHandler(step, runner, run);
     return;
   }
@@ -98,6 +109,46 @@ export function continueCompensation(step: Step, runner: LiveToken): void {
   }
   runner.compensating = null;
   step.complete(runner);
+}
+
+/** Continues each compensation that may have waited for the outcome of an interrupted call. */
+export function resumeCompensations(step: Step): void {
+  const waiting = [...step.tokens.values()].filter(
+    (token) => token.state === 'waiting' && token.compensating !== null,
+  );
+  for (const runner of waiting) continueCompensation(step, runner);
+}
+
+/** Lists the interrupted calls that the token has yet to undo. */
+export function interruptedCallsOf(step: Step, { compensating }: LiveToken): readonly InterruptedCall[] {
+  return compensating?.groups.flatMap((group) => callOf(step, group) ?? []) ?? [];
+}
+
+/** An interrupted call is alone in its group. */
+function callOf(step: Step, [run]: CompensationGroup): InterruptedCall | undefined {
+  return run && step.interruptedCalls?.of(run.record);
+}
+
+/** Drops the calls that need no undoing. Returns the index of the next group, or -1 if none may run now (H4). */
+function chooseGroup(step: Step, runner: LiveToken, groups: CompensationGroup[]): number {
+  if (interruptedCallsOf(step, runner).some(({ state }) => state === 'awaited')) return -1;
+  const asksOperator = hasBehaviour(runner.scope.graph.process, 'unknown-outcome-incidents');
+  let newestUnknownId = 0;
+  for (const group of groups.splice(0)) {
+    const call = callOf(step, group);
+    if (call === undefined || call.state === 'succeeded') groups.push(group);
+    else if (call.state === 'failed') continue;
+    else if (asksOperator) {
+      step.interruptedCalls?.set({ ...call, state: 'incident' });
+      newestUnknownId = Math.max(newestUnknownId, call.id);
+      groups.push(group);
+    } else
+      step.historyIn(runner.scope, 'undoSkipped', call.elementId, { idempotencyKey: call.idempotencyKey });
+  }
+  return groups.findLastIndex(
+    (group) =>
+      callOf(step, group)?.state !== 'incident' && group.every(({ record }) => record.id > newestUnknownId),
+  );
 }
 
 /** Closes the restored scopes that no handler is still to run in (H3). One may be inside another: inner ones first. */

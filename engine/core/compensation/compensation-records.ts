@@ -10,12 +10,12 @@
 import { mergeContext } from '../../../definitions/data/values/value.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
 import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
+import { scopeFactsAt } from '../semantics/event-waits.ts';
 import type { EventHandler } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { scopeFactsAt } from './event-waits.ts';
 
 /** The event sub-process that compensates the scope's inside, or undefined. */
 export function compensationHandlerIn(handlers: readonly EventHandler[]): EventHandler | undefined {
@@ -59,24 +59,25 @@ export function keepActivity(step: Step, token: LiveToken, node: Activity): void
     for (const record of inside) step.compensations.add(activated(record));
     return;
   }
-  keepForHandler(step, token, compensationHandlerId);
+  step.compensations.add(handlerRecord(step, token, compensationHandlerId));
 }
 
-/** Records that the token's activity is to be undone by its own handler. */
-export function keepForHandler(step: Step, { scope, elementId }: LiveToken, handlerId: string): void {
+/** Makes the record by which the token's activity is undone by its own handler. */
+export function handlerRecord(
+  step: Step,
+  { scope, elementId }: LiveToken,
+  handlerId: string,
+): CompensationRecord {
   const record = { id: step.allocate(), scopeId: scope.id, elementId, handlerId };
   const names = scope.graph
     .facts(elementId)
     .boundaries.flatMap(({ triggers }) =>
       triggers.flatMap((trigger) => (trigger.kind === 'compensation' ? (trigger.keptNames ?? []) : [])),
     );
-  if (names.length === 0) {
-    step.compensations.add(record);
-    return;
-  }
+  if (names.length === 0) return record;
   const variables = Object.fromEntries(names.map((name) => [name, lookUp(scope, name) ?? null]));
   countCopy(scope, variables);
-  step.compensations.add({ variables, ...record });
+  return { variables, ...record };
 }
 
 /** A run has completed; it waits for the activity as a whole. To be called before its frame goes. */

@@ -1,0 +1,77 @@
+/** Shows the calls that were interrupted while under way, and lets an operator decide about those without an outcome. */
+import { path, post } from '../../api/client.ts';
+import type { NameOf } from '../../api/models.ts';
+import type { InstanceDetail, InterruptedCall } from '../../api/responses.ts';
+import { useCan } from '../../api/session.ts';
+import { Action } from '../../components/action.tsx';
+import { Field, jsonOf, TextArea, type FormValues } from '../../components/fields.tsx';
+import { formatRelative } from '../../components/format.ts';
+import { Card } from '../../components/layout.tsx';
+import { TwoLines } from '../../components/values.tsx';
+
+const STATES: Readonly<Record<InterruptedCall['state'], string>> = {
+  awaited: 'Waiting for its report',
+  succeeded: 'Succeeded, so compensation undoes it',
+  failed: 'Nothing to undo',
+  unknown: 'Outcome unknown',
+  incident: 'Outcome unknown, and compensation waits for a decision',
+};
+
+export function InterruptedCalls({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {
+  const { id, interruptedCalls = [] } = instance;
+  const canOperate = useCan('operate');
+  if (interruptedCalls.length === 0) return null;
+  return (
+    <Card title="Interrupted calls">
+      <ul class="items">
+        {interruptedCalls.map((call) => (
+          <li key={call.number}>
+            <div>
+              <TwoLines
+                below={`Call ${call.number} on ${call.channel}, idempotency key ${call.idempotencyKey}`}
+              >
+                <strong>{nameOf(call.elementId)}</strong>
+              </TwoLines>
+            </div>
+            <div>
+              <TwoLines below={call.awaitedUntil && `The wait ends ${formatRelative(call.awaitedUntil)}`}>
+                {STATES[call.state]}
+              </TwoLines>
+            </div>
+            {canOperate && (call.state === 'unknown' || call.state === 'incident') && (
+              <Decision url={path`/admin/instances/${id}/interrupted-calls/${String(call.number)}/resolve`} />
+            )}
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+function Decision({ url }: { url: string }) {
+  const undo = async (values: FormValues): Promise<string> => {
+    await post(url, {
+      action: 'undo',
+      result: jsonOf('The result', values['result']),
+      reason: values['reason'] || undefined,
+    });
+    return 'Compensation undoes the call.';
+  };
+  const letGo = async (values: FormValues): Promise<string> => {
+    await post(url, { action: 'let-go', reason: values['reason'] || undefined });
+    return 'The call is not undone.';
+  };
+  return (
+    <div class="row end">
+      <Action label="Undo" title="Undo this call" run={undo}>
+        <p>Do this if the call had its effect. Its undo steps get the result that you found at its target.</p>
+        <TextArea label="Result, as JSON" name="result" isRequired />
+        <Field label="Reason" name="reason" />
+      </Action>
+      <Action label="Let go" title="Let this call go" run={letGo}>
+        <p>Do this if the call had no effect, or if you have undone it yourself. Its undo steps never run.</p>
+        <Field label="Reason" name="reason" />
+      </Action>
+    </div>
+  );
+}

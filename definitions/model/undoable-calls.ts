@@ -1,0 +1,84 @@
+/** Finds the calls that compensation must undo even if they succeed only after they were interrupted. */
+import { enclosingIdsOf } from './compensation.ts';
+import { isActivity, type Activity, type FlowNode, type ProcessDefinition } from './model.ts';
+
+type Model = Pick<ProcessDefinition, 'nodes' | 'flows'>;
+
+/**
+ * Maps the id of each such call to the activities that finish with it, from the call outwards. The last one has the
+ * compensation handler. In a flow that is a sub-process, because `compensate` on a step is short for a `try` around it.
+ */
+export function undoableCallsOf(model: Model): ReadonlyMap<string, readonly Activity[]> {
+  const nodes = [...model.nodes.values()];
+  const calls = nodes.some(hasRulesOfFlows) ? nodes.filter(isActivity).filter(isCall) : [];
+  return new Map(
+    calls.flatMap((call) => {
+      const path = pathToHandler(model, call);
+      return path === null ? [] : [[call.id, path] as const];
+    }),
+  );
+}
+
+function hasRulesOfFlows(node: FlowNode): boolean {
+  return (
+    (node.kind === 'intermediateThrowEvent' || node.kind === 'endEvent') &&
+    node.results.some((each) => each.kind === 'compensation' && each.nested !== undefined)
+  );
+}
+
+function isCall(node: Activity): boolean {
+  if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask') return false;
+  return node.implementation.kind === 'channel' || node.implementation.kind === 'registered';
+}
+
+function pathToHandler(model: Model, activity: Activity): readonly Activity[] | null {
+  if (boundaryKindsOf(model, activity).includes('compensation')) return [activity];
+  const parent = model.nodes.get(activity.parentId);
+  // A file with repeated ids is refused, but until then one of its nodes may seem to enclose itself.
+  if (enclosingIdsOf(model, activity.id).includes(activity.id)) return null;
+  const isLast = activity.loop === null && leadsOnlyToEnd(model, activity);
+  const outer = parent?.kind === 'subProcess' && isLast ? pathToHandler(model, parent) : null;
+  return outer && [activity, ...outer];
+}
+
+/** The branches of a choice may meet on the way. The set of nodes ends the search in a circle of gateways. */
+function leadsOnlyToEnd({ nodes, flows }: Model, activity: Activity): boolean {
+  const passed = new Set<FlowNode>([activity]);
+  for (const { outgoing } of passed) {
+    for (const flowId of outgoing) {
+      const next = nodes.get(flows.get(flowId)?.targetId ?? '');
+      if (next?.kind === 'exclusiveGateway') passed.add(next);
+      else if (next?.kind !== 'endEvent' || next.results.length > 0) return false;
+    }
+  }
+  return true;
+}
+
+function boundaryKindsOf({ nodes }: Model, { boundaryEventIds }: Activity): readonly string[] {
+  return boundaryEventIds.flatMap((id) => {
+    const event = nodes.get(id);
+    return event?.kind === 'boundaryEvent' ? event.triggers.map(({ kind }) => kind) : [];
+  });
+}
+
+/** Tells whether a timeout, an event or a parallel path of the model may end the call before its answer. */
+export function canBeInterrupted(model: Model, callId: string): boolean {
+  const aroundIds = new Set([callId, ...enclosingIdsOf(model, callId)]);
+  return [...model.nodes.values()].some((node) =>
+    aroundIds.has(node.id) && isActivity(node)
+      ? mayEndEarly(model, node)
+      : aroundIds.has(node.parentId) && startsParallelPath(node),
+  );
+}
+
+function mayEndEarly(model: Model, activity: Activity): boolean {
+  if ('timeoutMs' in activity && activity.timeoutMs !== null) return true;
+  if (activity.loop?.kind === 'multiInstance' && !activity.loop.isSequential) return true;
+  return boundaryKindsOf(model, activity).some((kind) => kind !== 'compensation' && kind !== 'error');
+}
+
+function startsParallelPath(node: FlowNode): boolean {
+  if (node.kind === 'boundaryEvent' && !node.isInterrupting) return true;
+  if (node.kind === 'subProcess' && node.variant.kind === 'event') return true;
+  return node.outgoing.length > 1 && node.kind !== 'exclusiveGateway' && node.kind !== 'eventBasedGateway';
+}

@@ -1,0 +1,208 @@
+import { InvariantError } from '../../../base/invariant-error.ts';
+/**
+ * Keeps track of a call that is interrupted while its work may be under way, so that compensation can undo that work.
+ *
+ * I1 The call gets its compensation record at once. The record's handler runs only if the call turns out to have succeeded.
+ * I2 A call that nobody has begun is withdrawn and leaves nothing.
+ * I3 A late result is visible to the handler alone, because the process has gone on without it.
+ */
+import { mergeContext, type Context } from '../../../definitions/data/values/value.ts';
+import type { Activity } from '../../../definitions/model/model.ts';
+import { giveOutputs } from '../data/data-mappings.ts';
+import { holds } from '../data/evaluate.ts';
+import { ownContext, processScopeOf } from '../data/scope-variables.ts';
+import { takeAnswer } from '../data/take-answer.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import type { InboundMessage } from '../state/inbound-message.ts';
+import { NeedsRequests } from '../state/incomplete.ts';
+import { InterruptedCallBook } from '../state/interrupted-call-book.ts';
+import { NOT_BEGUN, type InterruptedCall, type RequestState } from '../state/interrupted-call.ts';
+import { isRun, liveScope, liveToken, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
+import { handlerRecord } from './compensation-records.ts';
+
+/** A service that has accepted a request holds no lock. Its answer is awaited as long as an HTTP response is by default. */
+const ANSWER_WAIT_MS = 30_000;
+
+/**
+ * Call this before the waits of the token are withdrawn. It does nothing unless the token waits for an undoable call.
+ * @param interrupted the outermost token whose activity ends, or null if only this attempt of the call does
+ * @throws NeedsRequests
+ */
+export function keepInterruptedCall(step: Step, token: LiveToken, interrupted: LiveToken | null): void {
+  const path = token.scope.graph.undoableCalls?.get(token.elementId);
+  const wait = token.waits.find((each) => each.kind === 'call');
+  if (path === undefined || wait === undefined || wait.id >= step.before.nextSequence) return;
+  const undone = tokenWithHandler(step, token, interrupted);
+  if (undone === null || wait.kept?.kind === 'error') return;
+  const { id, elementId, idempotencyKey, channel, requestChannel, aliases, kept } = wait;
+  const { busyUntilMs, isInDoubt } = requestOf(step, idempotencyKey) ?? acceptedRequest(step, token);
+  if (busyUntilMs === null && !isInDoubt && kept === undefined) return;
+  const call: InterruptedCall = {
+    id,
+    state: 'awaited',
+    scopeId: processScopeOf(token.scope).id,
+    elementId,
+    idempotencyKey,
+    channel,
+    requestChannel,
+    aliases,
+    variables: path.some(evaluatesResult) ? localsOf(token.scope) : {},
+    timer: null,
+  };
+  step.interruptedCalls ??= new InterruptedCallBook(step.before);
+  addRecord(step, undone, id);
+  if (kept !== undefined) takeLateResult(step, call, kept.message);
+  else if (busyUntilMs === null) settleCall(step, call, 'unknown');
+  else {
+    step.satisfyWait(wait);
+    awaitReport(step, call, busyUntilMs);
+  }
+}
+
+/** Returns null if the request has left the engine for a service that answers later. @throws NeedsRequests */
+export function requestOf({ context }: Step, idempotencyKey: string): RequestState | null {
+  const request = context.requestOf === undefined ? NOT_BEGUN : context.requestOf(idempotencyKey);
+  if (request === undefined) throw new NeedsRequests();
+  return request;
+}
+
+/** A call that has run into its own timeout has waited long enough for such a service. */
+function acceptedRequest({ context }: Step, { scope, elementId, waits }: LiveToken): RequestState {
+  const node = scope.graph.node(elementId);
+  const hasTimeLeft = waits.some((wait) => wait.kind === 'timer' && wait.purpose === 'call-timeout');
+  const hasTimedOut = 'timeoutMs' in node && node.timeoutMs !== null && !hasTimeLeft;
+  return { busyUntilMs: hasTimedOut ? null : context.nowMs + ANSWER_WAIT_MS, isInDoubt: true };
+}
+
+interface Undone {
+  readonly token: LiveToken;
+  readonly handlerId: string;
+}
+
+/** Returns null if the handler around the call stands for other work too, which it would then undo twice or too soon. */
+function tokenWithHandler(step: Step, token: LiveToken, interrupted: LiveToken | null): Undone | null {
+  const { scope, elementId } = token;
+  const handlerId = scope.graph.facts(elementId).compensationHandlerId;
+  if (handlerId !== null) return { token, handlerId };
+  if (token === interrupted || scope.owner === null || scope.tokens.size > 1) return null;
+  if (step.compensations.inScope(scope.id).length > 0) return null;
+  if (interrupted === null && !isRun(token) && !hasOnlyOneStep(scope)) return null;
+  return tokenWithHandler(step, scope.owner, interrupted);
+}
+
+function hasOnlyOneStep({ graph, elementId }: LiveScope): boolean {
+  const node = graph.node(elementId);
+  const inside = node.kind === 'subProcess' ? node.children.map((id) => graph.node(id)) : [];
+  return inside.filter(({ kind }) => kind !== 'startEvent' && kind !== 'endEvent').length === 1;
+}
+
+function addRecord(step: Step, { token, handlerId }: Undone, interruptedCallId: number): void {
+  const record = { interruptedCallId, ...handlerRecord(step, token, handlerId) };
+  const owner = isRun(token) ? token.scope.owner : null;
+  const ofRun = owner && {
+    scopeId: owner.scope.id,
+    pendingTokenId: owner.id,
+    variables: ownContext(token.scope),
+  };
+  step.compensations.add({ ...record, ...ofRun });
+}
+
+function evaluatesResult(activity: Activity): boolean {
+  return activity.data.outputs.length > 0 || ('throws' in activity && activity.throws.length > 0);
+}
+
+function localsOf(scope: LiveScope): Context {
+  if (scope.parent === null || scope.kind === 'called') return {};
+  return mergeContext(localsOf(scope.parent), scope.variables);
+}
+
+export function awaitReport(step: Step, call: InterruptedCall, dueAtMs: number): void {
+  const { id: interruptedCallId, elementId, idempotencyKey } = call;
+  step.interruptedCalls?.set({ ...call, timer: { id: step.allocate(), dueAtMs } });
+  step.historyIn(scopeOfCall(step, call), 'reportAwaited', elementId, {
+    interruptedCallId,
+    idempotencyKey,
+    dueAtMs,
+  });
+}
+
+const EVENTS = { succeeded: 'lateSuccess', failed: 'lateFailure', unknown: 'outcomeUnknown' } as const;
+
+export function settleCall(
+  step: Step,
+  call: InterruptedCall,
+  state: keyof typeof EVENTS,
+  result: Context = {},
+): void {
+  const { id: interruptedCallId, elementId, idempotencyKey } = call;
+  // An open incident stays open until the outcome is known.
+  if (state === 'unknown' && call.state !== 'awaited') return;
+  step.interruptedCalls?.set({
+    ...call,
+    state,
+    timer: null,
+    variables: state === 'unknown' ? call.variables : result,
+  });
+  step.historyIn(scopeOfCall(step, call), EVENTS[state], elementId, { interruptedCallId, idempotencyKey });
+}
+
+/** The outcome is unknown if the model's expressions cannot work with the result. */
+export function takeLateResult(step: Step, call: InterruptedCall, message: InboundMessage): void {
+  try {
+    const result = variablesOfResult(step, call, message);
+    if (result === null) settleCall(step, call, 'failed');
+    else settleCall(step, call, 'succeeded', result);
+  } catch (error) {
+    if (!(error instanceof ElementFailure)) throw error;
+    settleCall(step, call, 'unknown');
+  }
+}
+
+/**
+ * Returns the variables that the call would have written, or null if `throws` makes an error of the result. The call's
+ * own scopes have gone, so this works in a scope that is no part of the instance (I3).
+ * @throws ElementFailure
+ */
+export function variablesOfResult(
+  step: Step,
+  call: InterruptedCall,
+  message: InboundMessage,
+): Context | null {
+  const { id, elementId } = call;
+  const process = scopeOfCall(step, call);
+  const { graph } = process;
+  const node = graph.node(elementId);
+  if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask')
+    throw new InvariantError(`${elementId} makes no call`);
+  const scope = liveScope({ ...process, variables: {} });
+  const token = liveToken({
+    id,
+    scope,
+    elementId,
+    state: 'running',
+    phase: 'completing',
+    arrivedByFlowId: null,
+  });
+  token.message = message;
+  takeAnswer(token, node, message.payload);
+  const written = new Set(Object.keys(scope.variables));
+  scope.variables = mergeContext(mergeContext(process.variables, call.variables), scope.variables);
+  if (node.throws.some(({ when }) => holds(step, token, when, elementId))) return null;
+  for (const activity of graph.undoableCalls?.get(elementId) ?? []) {
+    const outputs = activity.data.outputs.filter(({ to }) => to.kind === 'variable');
+    giveOutputs(step, token, {
+      ...activity,
+      data: { ...activity.data, outputs, locals: [], isClosed: false },
+    });
+    for (const { to } of outputs) if (to.kind === 'variable') written.add(to.path[0] ?? '');
+  }
+  for (const name of graph.transientVariables) written.delete(name);
+  return Object.fromEntries(Object.entries(scope.variables).filter(([name]) => written.has(name)));
+}
+
+export function scopeOfCall({ scopes }: Step, { id, scopeId }: InterruptedCall): LiveScope {
+  const scope = scopes.get(scopeId);
+  if (scope === undefined) throw new InvariantError(`the process of the interrupted call ${id} has ended`);
+  return scope;
+}

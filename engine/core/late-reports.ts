@@ -1,0 +1,100 @@
+/**
+ * Applies the stimuli that tell the outcome of an interrupted call. A failed instance takes them too, because a
+ * worker's lock does not last until a repair.
+ */
+import { endedRefusal, isEnded, refusal, run, type StimulusOf } from './apply-stimulus.ts';
+import {
+  awaitReport,
+  requestOf,
+  scopeOfCall,
+  settleCall,
+  takeLateResult,
+  variablesOfResult,
+} from './compensation/interrupted-calls.ts';
+import { findWait, shareAlias, sourceOf, takesMessageType } from './data/correlation.ts';
+import { admitMessage } from './messages/admit-message.ts';
+import type { AdvanceResult } from './state/effect.ts';
+import { lacksOutcome, type InterruptedCall } from './state/interrupted-call.ts';
+import type { Step } from './state/step.ts';
+import type { Stimulus } from './state/stimulus.ts';
+
+/** Returns null if the stimulus concerns no interrupted call. */
+export function takeLateReport(step: Step, stimulus: Stimulus): AdvanceResult | null {
+  const call = step.interruptedCalls?.all.find(
+    (each) => lacksOutcome(each) && concerns(step, stimulus, each),
+  );
+  if (call === undefined) return null;
+  if (stimulus.kind === 'message') {
+    const scope = scopeOfCall(step, call);
+    const admission = admitMessage(
+      step.budget,
+      scope,
+      sourceOf(scope.graph.node(call.elementId)),
+      stimulus.message,
+    );
+    if (admission.kind === 'refused') return admission;
+    takeLateResult(step, call, stimulus.message);
+  } else if (stimulus.kind === 'callError') settleCall(step, call, 'failed');
+  else checkRequest(step, call, stimulus.kind === 'callFailed');
+  return goOn(step);
+}
+
+function concerns(step: Step, stimulus: Stimulus, call: InterruptedCall): boolean {
+  // An attempt that ends without a result sets a timer under the call's own id.
+  if (stimulus.kind === 'timer')
+    return call.timer !== null && [call.id, call.timer.id].includes(stimulus.waitId);
+  if (stimulus.kind === 'callError' || stimulus.kind === 'callFailed')
+    return stimulus.key === call.idempotencyKey;
+  if (stimulus.kind !== 'message' || stimulus.processes !== undefined) return false;
+  const { key, channel, aliases, message } = stimulus;
+  if (key === call.idempotencyKey) return channel === call.channel || channel === call.requestChannel;
+  if (channel !== call.channel || !shareAlias(call.aliases, aliases)) return false;
+  const source = sourceOf(scopeOfCall(step, call).graph.node(call.elementId));
+  const isOfOtherCall =
+    step.interruptedCalls?.all.some(({ idempotencyKey }) => idempotencyKey === key) === true;
+  if (isOfOtherCall || findWait(step, stimulus) !== undefined) return false;
+  return source === null || takesMessageType(source, message.messageType);
+}
+
+function checkRequest(step: Step, call: InterruptedCall, hasFailed: boolean): void {
+  const { busyUntilMs = null, isInDoubt = true } = requestOf(step, call.idempotencyKey) ?? {};
+  if (hasFailed || busyUntilMs === null) settleCall(step, call, isInDoubt ? 'unknown' : 'failed');
+  else awaitReport(step, call, busyUntilMs);
+}
+
+/** Takes the outcome that an operator has found at the target of the call. */
+export function resolveCall(
+  step: Step,
+  { interruptedCallId, undo }: StimulusOf<'resolveCall'>,
+): AdvanceResult {
+  const { before } = step;
+  if (isEnded(before)) return endedRefusal(before);
+  const call = step.interruptedCalls?.all.find(({ id }) => id === interruptedCallId);
+  if (call?.state !== 'unknown' && call?.state !== 'incident') {
+    const text = `instance ${before.instanceId} has no interrupted call ${interruptedCallId} whose outcome is unknown`;
+    return refusal(
+      'SUTRA.CORE.CALL_NOT_RESOLVABLE',
+      call?.state === 'awaited' ? `${text}; its report may still come` : text,
+    );
+  }
+  if (undo === null) {
+    settleCall(step, call, 'failed');
+    return goOn(step);
+  }
+  const result = variablesOfResult(step, call, {
+    payload: undo.result,
+    headers: {},
+    event: {},
+    messageType: null,
+  });
+  if (result === null) {
+    const text = `${call.elementId} throws an error for this result, so there would be nothing to undo`;
+    return refusal('SUTRA.CORE.CALL_NOT_RESOLVABLE', text);
+  }
+  settleCall(step, call, 'succeeded', result);
+  return goOn(step);
+}
+
+function goOn(step: Step): AdvanceResult {
+  return step.before.status === 'failed' ? step.finish() : run(step);
+}

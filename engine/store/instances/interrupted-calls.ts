@@ -1,0 +1,133 @@
+/**
+ * Reads and marks the tasks and outbox rows of interrupted calls (`engine/core/state/interrupted-call.ts`).
+ *
+ * Such a row stays until its report comes or its timer fires, so a late report takes the way of any other. Its deadline
+ * has passed, which keeps it from every claim.
+ */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
+import { returningNothing, returningRows } from '../driver/returning.ts';
+import { HAS_LOST_ATTEMPT } from '../outbox/delivery.ts';
+
+export interface LockedRequest {
+  readonly idempotencyKey: string;
+  readonly busyUntilMs: number | null;
+  readonly isInDoubt: boolean;
+}
+
+/** This uses `outbox_instance` and `external_task_instance`. The row locks keep an attempt from beginning or ending meanwhile. */
+export const LOCK_REQUESTS: Statement = {
+  name: 'lock_requests',
+  text: `
+WITH deliveries AS (
+  SELECT o.idempotency_key, o.visible_at,
+    o.state <> 'poisoned' AND o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) AS has_begun,
+    o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT}) AS is_in_doubt
+  FROM outbox AS o
+  WHERE o.instance_id = ANY ($1::uuid[]) AND o.expects_answer
+  FOR UPDATE
+),
+tasks AS (
+  SELECT t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
+    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0
+  FROM external_task AS t
+  WHERE t.instance_id = ANY ($1::uuid[]) AND t.expects_answer
+  FOR UPDATE
+)
+SELECT idempotency_key AS "idempotencyKey",
+  CASE WHEN has_begun AND visible_at > now() THEN ceil(extract(epoch FROM visible_at) * 1000)::double precision END
+    AS "busyUntilMs",
+  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt"
+FROM (TABLE deliveries UNION ALL TABLE tasks) AS request`,
+};
+
+export const lockRequests = returningRows<LockedRequest, [instanceIds: readonly string[]]>(LOCK_REQUESTS);
+
+/** This uses `outbox_pkey`. */
+export const MARK_DELIVERY_IN_DOUBT: Statement = {
+  name: 'mark_delivery_in_doubt',
+  text: `
+UPDATE outbox
+SET policy = policy || '{"isInDoubt": true}'
+WHERE id = $1::uuid AND policy -> 'isUndoable' IS NOT NULL`,
+};
+
+/** Lets an undoable call remember that a failed attempt may have had its effect. */
+export const markDeliveryInDoubt = returningNothing<[id: string]>(MARK_DELIVERY_IN_DOUBT);
+
+const marking = (table: string): string => `
+  UPDATE ${table} AS r
+  SET deadline = LEAST(r.deadline, r.created_at),
+    policy = r.policy || jsonb_build_object('isUndoable', true, 'isInterrupted', true, 'terminalWaitId', c.wait_id)
+  FROM unnest($1::uuid[], $2::text[], $3::integer[]) AS c (instance_id, idempotency_key, wait_id)
+  WHERE r.instance_id = ANY ($1::uuid[]) AND r.instance_id = c.instance_id AND r.idempotency_key = c.idempotency_key`;
+
+/**
+ * This uses `outbox_instance` and `external_task_instance`. A task has no lock here if the same batch has ended its attempt.
+ * Its instance is then told at once, as it is of any later failure.
+ */
+export const INTERRUPT_REQUESTS: Statement = {
+  name: 'interrupt_requests',
+  text: `
+WITH deliveries AS (${marking('outbox')}
+),
+tasks AS (${marking('external_task')}
+  RETURNING r.instance_id, c.wait_id, r.element_id, r.held, r.lock_owner
+)
+INSERT INTO timer (instance_id, wait_id, element_id, due_at, held)
+SELECT instance_id, wait_id, element_id, now(), held
+FROM tasks
+WHERE lock_owner IS NULL
+ON CONFLICT (instance_id, wait_id) DO NOTHING`,
+};
+
+export const interruptRequests =
+  returningNothing<[instanceIds: readonly string[], keys: readonly string[], waitIds: readonly number[]]>(
+    INTERRUPT_REQUESTS,
+  );
+
+/**
+ * This uses the primary keys. The entry takes a turn's number, but it changes no snapshot, so an instance that has ended can
+ * get it too. A withdrawn task's receipt has no completion id of its own, so that column marks a result as noted.
+ */
+export const NOTE_DROPPED_RESULT: Statement = {
+  name: 'note_dropped_result',
+  text: `
+WITH noted AS (
+  UPDATE receipt
+  SET completion_id = 'dropped'
+  WHERE task_id = $3::uuid AND outcome = 'withdrawn' AND completion_id IS NULL
+  RETURNING task_id
+),
+counted AS (
+  UPDATE instance
+  SET turn = turn + 1
+  WHERE id = $1::uuid AND ($3::uuid IS NULL OR EXISTS (SELECT FROM noted))
+  RETURNING id, turn
+)
+INSERT INTO history (instance_id, turn, entries)
+SELECT id, turn, $2::text
+FROM counted`,
+};
+
+export interface DroppedResult {
+  readonly instanceId: string;
+  readonly elementId: string | null;
+  readonly channel: string;
+  readonly taskId?: string;
+  readonly workerId?: string;
+  readonly idempotencyKey?: string;
+}
+
+/** Adds to the history that work has succeeded for which nothing waited any more. The result itself is not stored. */
+export async function noteDroppedResult(
+  runner: StatementRunner,
+  { instanceId, elementId, ...detail }: DroppedResult,
+): Promise<void> {
+  const entries = JSON.stringify([{ event: 'resultDropped', elementId, detail }]);
+  await runner.run(NOTE_DROPPED_RESULT, [
+    instanceId,
+    runner.cipher.seal(entries, instanceId),
+    detail.taskId ?? null,
+  ]);
+}
