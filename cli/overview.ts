@@ -18,7 +18,10 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'Operate a running engine, as in `sutra instance list`:': {
     ...Object.fromEntries(
-      Object.entries(nouns).map(([noun, { verbs }]) => [noun, Object.keys(verbs).join(', ')]),
+      Object.entries(nouns).map(([noun, { verbs, synonyms }]) => [
+        noun,
+        Object.keys({ ...verbs, ...synonyms }).join(', '),
+      ]),
     ),
     audit: 'List who changed what; also verify, export',
   },

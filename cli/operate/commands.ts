@@ -49,9 +49,13 @@ export function operateCommands(): readonly Command[] {
 /** A command for each noun, with its verbs below it, and the few commands that are a single word. */
 export function groupedCommands(): readonly Command[] {
   const commands = operateCommands();
-  const groups = Object.entries(nouns).map(([noun, { description, verbs }]) => {
+  // A command has one name and one parent, so a synonym needs a copy.
+  const copies = operateCommands();
+  const groups = Object.entries(nouns).map(([noun, { description, verbs, synonyms = {} }]) => {
     const group = bareCommand(noun).description(description).helpCommand(false);
     for (const verb of Object.keys(verbs)) group.addCommand(renamed(commands, `${noun} ${verb}`, verb));
+    for (const [verb, spelling] of Object.entries(synonyms))
+      group.addCommand(renamed(copies, spelling, verb));
     return group;
   });
   return [...groups, ...commands.filter((command) => command.parent === null)];

@@ -6,6 +6,8 @@
 interface Noun {
   readonly description: string;
   readonly verbs: Readonly<Record<string, string | null>>;
+  /** These verbs are further spellings of other commands, each of which is named by its noun and verb. */
+  readonly synonyms?: Readonly<Record<string, string>>;
 }
 
 export const nouns: Readonly<Record<string, Noun>> = {
@@ -54,13 +56,25 @@ export const nouns: Readonly<Record<string, Noun>> = {
       complete: 'complete',
     },
   },
+  job: {
+    description: 'Enqueue and follow jobs, which need no process. A job is named by the id of its run.',
+    verbs: {},
+    synonyms: {
+      list: 'run list',
+      show: 'run show',
+      enqueue: 'run enqueue',
+      retry: 'run retry',
+      cancel: 'run cancel',
+    },
+  },
   run: {
-    description: 'Enqueue and follow jobs, which need no process.',
+    description: 'Groups of jobs, which can wait for each other.',
     verbs: {
       list: 'runs',
       show: 'run',
       enqueue: 'enqueue',
       finish: 'finish-run',
+      retry: null,
       cancel: 'cancel-run',
       erase: null,
     },
@@ -76,10 +90,12 @@ export const nouns: Readonly<Record<string, Noun>> = {
   delivery: {
     description: 'Outgoing messages that have not been delivered.',
     verbs: { list: 'deliveries', requeue: 'requeue-delivery', discard: 'discard-delivery' },
+    synonyms: { retry: 'delivery requeue' },
   },
   'dead-letter': {
     description: 'Inputs that the engine could not process.',
     verbs: { list: 'dead-letters', show: 'dead-letter', replay: 'replay', discard: 'discard-dead-letter' },
+    synonyms: { retry: 'dead-letter replay' },
   },
   service: {
     description: 'Limit and pause the work that goes to another system.',

@@ -9,6 +9,7 @@ import { formatJson } from '../decision-output.ts';
 import { executionColumns, stepColumns, upgradeColumns } from './columns.ts';
 import {
   count,
+  EXIT_REFUSED,
   note,
   operateCommand,
   runAndShow,
@@ -54,7 +55,7 @@ interface ReplayOptions extends OperateOptions {
 
 export function runCommands(): readonly Command[] {
   const show = operateCommand('run show')
-    .description('Show a run with its steps, or one step with its attempts and its result.')
+    .description('Show a run with its jobs, or one job with its attempts and its result.')
     .argument('<id>', 'the run', uuid)
     .argument('[step]', 'one of its steps', uuid)
     .action((id: string, step: string | undefined, options: OperateOptions) =>
@@ -77,7 +78,7 @@ export function runCommands(): readonly Command[] {
       ),
     );
   const cancel = operateCommand('run cancel')
-    .description('Cancel all open steps of a run, or one. They can be replayed.')
+    .description('Cancel all open jobs of a run, or one. They can be replayed.')
     .argument('<id>', 'the run', uuid)
     .argument('[step]', 'one of its steps', uuid)
     .action((id: string, step: string | undefined, options: OperateOptions) => {
@@ -92,6 +93,7 @@ export function runCommands(): readonly Command[] {
     show,
     enqueueCommand(),
     finish,
+    retryCommand(),
     cancel,
     ...scheduleCommands(),
     replayCommand(),
@@ -101,7 +103,7 @@ export function runCommands(): readonly Command[] {
 
 function enqueueCommand(): Command {
   return withInput(operateCommand('run enqueue'))
-    .description('Add a step to a run. Without --run, it makes a finished run of this one step.')
+    .description('Add a job. Without --run, it gets a run of its own.')
     .addOption(new Option('--run <id>', 'the run').argParser(uuid).conflicts(['tenant', 'module']))
     .option('--idempotency-key <text>', 'repeating the command with this key adds nothing')
     .option('--after <step>', 'wait until this step of the run has succeeded', uuid)
@@ -166,6 +168,36 @@ function noteWarnings(answer: Row): Row {
   for (const warning of rowsOf(answer, 'warnings'))
     note(`warning ${shown(warning, 'code')}: ${onOneLine(shown(warning, 'message'))}`);
   return answer;
+}
+
+function retryCommand(): Command {
+  return operateCommand('run retry')
+    .description('Give new attempts to the jobs of a run that are out of attempts, or to one job.')
+    .argument('<id>', 'the run', uuid)
+    .argument('[step]', 'one of its steps; a job with effect: once must be named', uuid)
+    .action((id: string, step: string | undefined, options: OperateOptions) =>
+      runAndShow(
+        options,
+        (client) => retryJobs(client, id, step),
+        (answer) => `retried ${rowsOf(answer, 'tasks').length} of the jobs of run ${id}`,
+      ),
+    );
+}
+
+async function retryJobs(client: EngineClient, runId: string, stepId: string | undefined): Promise<Row> {
+  const steps =
+    stepId === undefined
+      ? rowsOf(await readRun(client, runId), 'steps').filter((step) => step['status'] === 'EXHAUSTED')
+      : [await client.get(`/sutra/runs/${runId}/steps/${stepId}`)];
+  const tasks: Row[] = [];
+  for (const step of steps) {
+    const id = shown(step, 'id');
+    if (stepId === undefined && rowOf(step, 'policy')?.['effect'] === 'once')
+      note(`job ${id} may have had its effect; check that, then run: sutra job retry ${runId} ${id}`);
+    else tasks.push(await client.post(`/admin/external-tasks/${id}/retries`));
+  }
+  if (tasks.length === 0 || tasks.length < steps.length) process.exitCode = EXIT_REFUSED;
+  return { tasks };
 }
 
 function scheduleCommands(): readonly Command[] {

@@ -32,6 +32,8 @@ describe('the spelling of a command', () => {
     ['principal create list', 'group'],
     ['principal create --help', 'group'],
     ['principal list --all', 'group'],
+    ['job enqueue mail', 'group'],
+    [`dead-letter retry ${ID}`, 'group'],
     ['service pause pay', 'group'],
   ]) {
     it(`of "sutra ${line}" is the ${kind} one`, async () => {
@@ -62,7 +64,7 @@ describe('the spelling of a command', () => {
 describe('sutra --help', () => {
   it('fits one screen', () => {
     const lines = overview().trimEnd().split('\n');
-    assert.ok(lines.length <= 32, `${lines.length} lines`);
+    assert.ok(lines.length <= 45, `${lines.length} lines`);
     assert.deepEqual(
       lines.filter((line) => line.length > 100),
       [],

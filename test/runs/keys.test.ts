@@ -9,7 +9,7 @@ import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { programArguments } from '../support/program.ts';
-import { succeed, TestRun } from './run-calls.ts';
+import { exhaust, publish, succeed, TestRun } from './run-calls.ts';
 
 const run = promisify(execFile);
 const SUTRA = programArguments(new URL('../../cli/sutra.ts', import.meta.url));
@@ -153,6 +153,19 @@ for (const target of testDatabases()) {
       const headers = { 'Idempotency-Key': 'x'.repeat(300) };
       assert.equal((await client.send('/channels/orders', {}, { headers })).duplicate, false);
       assert.match(warned.mock.calls[0].arguments[0], /has no effect unless it has 1 to 255/);
+    });
+
+    it('keeps the key of a job that the command retries, and leaves a job with effect: once', async () => {
+      await publish(engine, 'transfer@1', { effect: 'once' });
+      const steps = await TestRun.create(engine);
+      for (const channel of ['retried', 'transfer@1']) {
+        await steps.add(channel, { idempotencyKey: channel });
+        await exhaust(engine, channel);
+      }
+      const retrying = run(process.execPath, [...SUTRA, 'job', 'retry', steps.id, '--url', engine.url]);
+      await assert.rejects(retrying, { code: 1, stdout: /^retried 1 /, stderr: /may have had its effect/ });
+      assert.equal(await steps.statuses(), 'FAILED QUEUED EXHAUSTED');
+      assert.equal((await engine.fetchTask('retried')).idempotencyKey, 'retried');
     });
 
     it('recognises a job that the command of 0.2.0 stored under its bare key', async () => {

@@ -33,6 +33,12 @@ export async function commandsPage(): Promise<string> {
   const sections = commands.flatMap((command) => {
     const noun = command.parent?.name() ?? '';
     const name = `${noun} ${command.name()}`.trim();
+    const original = nouns[noun]?.synonyms?.[command.name()];
+    if (original !== undefined)
+      return [
+        `## ${name}`,
+        `\`sutra ${name}\` is the same as [${original}](#${original.replace(' ', '-')}).`,
+      ];
     const former = nouns[noun]?.verbs[command.name()] ?? null;
     const rows = rowsOf(command);
     const own = rows.filter((row) => !shared.includes(row));
