@@ -61,7 +61,7 @@ export async function createPackage(folder: string, options: CreateOptions): Pro
 async function projectFiles(name: string, texts: Texts, model: PackageModel): Promise<Files> {
   const { packageTypes } = await import('./dev/package-types.ts');
   const { packEngine } = await import('./dev/pack-engine.ts');
-  const named = (text: string): string => text.replaceAll('my-package', name);
+  const named = (text: string): string => withLabels(text, name, model.identity.tenant);
   const files: (readonly [string, string | Uint8Array])[] = [
     // With their real names, npm and the compiler would take these templates for files of Sutra's own.
     ...(await readTemplates('typescript')).map(
@@ -77,6 +77,10 @@ async function projectFiles(name: string, texts: Texts, model: PackageModel): Pr
     ['vendor/sutra-engine.tgz', await packEngine(join(templatesFolder(), '../..'))],
   ];
   return new Map(files.sort(byPath));
+}
+
+function withLabels(text: string, name: string, tenant: string): string {
+  return text.replaceAll(/my-package|my-tenant/g, (found) => (found === 'my-package' ? name : tenant));
 }
 
 function byPath([one]: readonly [string, unknown], [other]: readonly [string, unknown]): number {
@@ -98,11 +102,9 @@ async function packageTexts(name: string, { tenant, notation, isProject }: Creat
   // A later file replaces an earlier one of the same path.
   const folders = ['package', folder, ...(isProject === true ? ['typed'] : [])];
   const templates = new Map((await Promise.all(folders.map(readTemplates))).flat());
+  // The package's README names the file of the model.
   const named = (text: string): string =>
-    text
-      // The page for people names the model.
-      .replaceAll(notations.flow.model, model)
-      .replaceAll(/my-package|my-tenant/g, (found) => (found === 'my-package' ? name : tenant));
+    withLabels(text.replaceAll(notations.flow.model, model), name, tenant);
   return new Map([...templates].map(([path, text]) => [named(path), named(text)] as const).sort(byPath));
 }
 

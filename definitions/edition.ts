@@ -323,6 +323,11 @@ export const behaviours = {
     now: 'A variable that is computed from a sensitive one is hidden too, unless it is declared with `sensitive: false`.',
     before: 'Operators are shown it, and can search for it. Lint says so.',
   },
+  'typed-labels': {
+    since: 4,
+    now: "With the types of `sutra types`, a client that does not name the package's tenant and module is a compile error.",
+    before: 'The compiler does not check them.',
+  },
   'new-findings-count': {
     since: 4,
     now: 'Findings that release 0.3.0 did not report count for the exit code of `sutra lint`, and some are errors.',

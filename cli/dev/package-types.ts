@@ -1,4 +1,7 @@
 /** The text of the file that `sutra types` writes. Its `Types` has the shape of `PackageTypes` in the SDK. */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { hasBehaviour } from '../../definitions/edition.ts';
+import type { FlowNode } from '../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_JOB_TYPE } from '../../definitions/model/vendor-model.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
@@ -32,10 +35,41 @@ export function packageTypes(model: PackageModel): string {
   const starts = processes
     .filter(({ start }) => start.length > 0)
     .map(({ id }) => `${quoted(id)}: Types["variables"][${quoted(id)}];`);
-  const members = Object.entries({ tasks, messages, inbound, variables, starts }).flatMap(([key, lines]) =>
-    block(key, lines),
-  );
+  const nodes = processes.flatMap((each) => [...each.nodes.values()]);
+  const members = Object.entries({
+    tasks,
+    messages,
+    inbound,
+    variables,
+    starts,
+    userTasks: userTaskLines(nodes, declarations),
+    signals: signalLines(nodes),
+    ...(hasBehaviour(model, 'typed-labels') && { modules: [moduleLine(model)] }),
+  }).flatMap(([key, lines]) => block(key, lines));
   return [TYPES_HEADER, text, 'export interface Types {', ...indented(members), '}', ''].join('\n');
+}
+
+/** Tasks of several processes may have the same id. */
+function userTaskLines(nodes: readonly FlowNode[], declarations: VariableDeclarations): string[] {
+  const completions = new Map<string, Set<string>>();
+  for (const node of nodes) {
+    if (node.kind === 'userTask')
+      getOrAdd(completions, node.id, () => new Set<string>()).add(declarations.completionOf(node));
+  }
+  return [...completions].map(([id, types]) => `${quoted(id)}: ${[...types].join(' | ')};`);
+}
+
+function signalLines(nodes: readonly FlowNode[]): string[] {
+  const keys = nodes
+    .flatMap((node) => ('triggers' in node ? node.triggers : []))
+    .filter((trigger) => trigger.kind === 'signal')
+    .map(({ name, computedName }) => (computedName === undefined ? quoted(name) : '[name: string]'));
+  return [...new Set(keys)].map((key) => `${key}: ${UNKNOWN};`);
+}
+
+/** The labels stand under a key of their own, so that the types of several packages can be intersected. */
+function moduleLine({ identity: { tenant, module } }: PackageModel): string {
+  return `${quoted(`${tenant}/${module}`)}: { tenant: ${quoted(tenant)}; module: ${quoted(module)} };`;
 }
 
 /** The SDK sends JSON. The schema of a channel with another codec describes what that codec makes of its text. */

@@ -1,10 +1,11 @@
 /** TypeScript declarations for the variables of a process, from the types that lint follows through it. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { variablesOf } from '../../definitions/checks/expressions/process-variables.ts';
+import { fieldsOfTask } from '../../definitions/checks/types/form-types.ts';
 import { PackageFacts } from '../../definitions/checks/types/package-facts.ts';
 import { VariableTypes } from '../../definitions/checks/types/variable-types.ts';
 import type { ContextType, StaticType } from '../../definitions/feel/check/static-type.ts';
-import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import type { ProcessDefinition, UserTask } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { Origin } from '../../definitions/model/variables/reads-and-writes.ts';
 
@@ -58,6 +59,21 @@ export class VariableDeclarations {
       ([name, members]) => `${JSON.stringify(name)}?: ${unionText([...members])};`,
     );
     return isComplete ? lines : [...lines, '[name: string]: unknown;'];
+  }
+
+  /** Returns the type of the variables that complete a task. Each is optional, because a form may hide or fill a field. */
+  completionOf(task: UserTask): string {
+    const { fields, isOpen } = fieldsOfTask(task, this.#facts.parts.forms);
+    this.#objectCount = 0;
+    const types = new Map<string, string[]>();
+    for (const {
+      path: [name = '', ...inside],
+      value,
+    } of fields) {
+      getOrAdd(types, name, () => []).push(inside.length > 0 ? 'object' : this.#text(value.type, []), 'null');
+    }
+    const members = [...types].map(([name, type]) => `${JSON.stringify(name)}?: ${unionText(type)}`);
+    return `{ ${[...members, ...(isOpen ? ['[name: string]: unknown'] : [])].join('; ')} }`;
   }
 
   /** An expression gives null if a value is missing, and so does a run of a loop that is ended early. */

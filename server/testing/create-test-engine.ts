@@ -15,6 +15,8 @@ import type { TestEngine, TestEngineOptions } from './test-engine.ts';
 
 const OPTIONS: readonly string[] = [
   'packages',
+  'tenant',
+  'module',
   'handlers',
   'registered',
   'at',

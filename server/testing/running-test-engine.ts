@@ -74,9 +74,11 @@ export class RunningTestEngine implements TestEngine<Client> {
     const connection = { baseUrl: url, ...(parseJson && { parseJson }), ...(stringify && { stringify }) };
     // The engine is in this process: a call that gets no answer would get none again.
     const ofClient = { ...connection, retryFor: 'PT0S', callTimeout: 'PT1H', fetch: this.#signingFetch() };
+    const { tenant, module } = this.#options;
+    const place = { ...(tenant !== undefined && { tenant }), ...(module !== undefined && { module }) };
     this.#connected = {
       url,
-      client: this.#resting(new Client(ofClient)),
+      client: this.#resting(new Client({ ...ofClient, ...place })),
       caller: new ClientCaller(ofClient),
     };
     if (Object.keys(handlers).length === 0) return;

@@ -8,6 +8,9 @@ export interface TestEngineOptions<Handlers = WorkerOptions['channels']> extends
 > {
   /** Package folders, deployed in this order. Jobs need none. */
   readonly packages?: readonly (string | URL)[];
+  /** The engine's `client` gets these, so that its jobs find the channels of that package. */
+  readonly tenant?: string;
+  readonly module?: string;
   /** As a worker's `channels`. Tasks of other channels stay open. */
   readonly handlers?: Handlers;
   /** As for `startEngine`. */

@@ -288,7 +288,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     importedBy: ['test', 'bench'],
   },
   // A project of its own, which imports the installed package.
-  'examples/subscription': { ours: [], packages: ['sutra-engine', 'node:'], importedBy: [] },
+  'examples/subscription': { ours: [], packages: ['sutra-engine', 'kysely', 'pg', 'node:'], importedBy: [] },
   tools: { ours: ['*'], packages: ['@typescript/typescript6', 'commander', 'node:'], importedBy: ['test'] },
   test: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },
   bench: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },

@@ -4,6 +4,8 @@ import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { it } from 'node:test';
+import { postgresqlOnly } from '../support/database.ts';
+import { sql } from '../support/own-servers.ts';
 import { projectDir, sutra } from './command.ts';
 import { install, runIn } from './project.ts';
 
@@ -29,6 +31,25 @@ it('examples/subscription passes its own npm test, and its types are up to date'
   assert.match(output, /pass 5$/m);
 });
 
+for (const target of postgresqlOnly()) {
+  it('examples/subscription starts a subscription only if its transaction saves the customer', async (t) => {
+    const program = await readFile(join(example, 'src/sign-up.ts'), 'utf8');
+    const folder = await projectOf(t, { 'package.json': { type: 'module' }, 'sign-up.ts': program });
+    const store = await target.create();
+    t.after(() => store.drop());
+    await sql(store.url, await readFile(join(example, 'shop.sql'), 'utf8'));
+    const signUp = (id) =>
+      runIn(folder, `SUTRA_DATASOURCE_URL='${store.url}' tsx sign-up.ts ${id} bob@example.com`);
+    assert.deepEqual(await signUp('S-2'), { isPassed: true, output: '' });
+    assert.match((await signUp('S-3')).output, /duplicate key value/);
+    const sent = await sql(store.url, 'SELECT body FROM send_queue');
+    assert.deepEqual(
+      sent.map(({ body }) => JSON.parse(body).id),
+      ['S-2'],
+    );
+  });
+}
+
 const objectOf = (properties, more = {}) => ({
   type: 'object',
   required: Object.keys(properties),
@@ -50,6 +71,10 @@ const FILES = {
   },
   'p/flows/order.yaml': 'steps: [{ start: orders, variable: order }, { call: score, output: score }]',
   'p/flows/manual.yaml': 'steps: [{ call: score, output: changed }, { set: { changed: 1 } }]',
+  'q/package.yaml': 'edition: 4\nlabels: { tenant: main, module: shop, version: c }',
+  'q/flows/review.yaml':
+    'steps: [{ id: approve, user-task: Approve, form: approve }, { wait: { signal: go } }]',
+  'q/forms/approve.json': objectOf({ approved: { type: 'boolean' } }),
   'p/schemas/record/default.json': objectOf(
     {
       description: { type: 'string', description: '*/ throw 1; /*\n@ts-expect-error', readOnly: true },
@@ -80,6 +105,7 @@ const FILES = {
 const PROGRAM = `import { createTestEngine } from 'sutra-engine/testing';
 import { Client, Worker, type Task, type WorkerOptions } from 'sutra-engine/worker';
 import type { Types } from './types.ts';
+import type { Types as Shop } from './shop.ts';
 const baseUrl = '';
 const order = { description: '', ${JSON.stringify(ODD)}: '\\u2028/** 0 */\\u2028' as const, lines: [{ n: 1 }, 'a'] };
 const score = { value: 1, note: null };
@@ -108,6 +134,14 @@ const engine = await createTestEngine<Types>({ handlers: { score: ({ body }) => 
 await engine.client.send('/order', order); // wrong
 await createTestEngine<Types>({ handlers: { scroe: () => score } }); // wrong
 await createTestEngine<Types>({ handlers: { score: () => 1 } }); // wrong
+const shop = new Client<Types & Shop>({ baseUrl, tenant: 'main', module: 'shop' });
+new Client<Shop>({ baseUrl, tenant: 'main', module: 'orders' }); // wrong
+new Client<Shop>({ baseUrl }); // wrong
+for (const task of (await shop.listUserTasks()).userTasks) await shop.completeUserTask(task, { approved: true });
+await shop.completeUserTask('id', { approved: 'yes' }); // wrong
+await shop.sendSignal('go');
+await shop.sendSignal('stop'); // wrong
+await shop.findInstances('A-1', { processId: 'reveiw' }); // wrong
 // Without the types, everything is as before.
 await (await createTestEngine({ handlers: { a: (task: Task<number>) => task.body + 1, b: (task) => task.id } })).client.send('/any', 1);
 await (await createTestEngine({ packages: [] })).client.enqueue('any', 1);
@@ -130,7 +164,10 @@ const narrow = (given: unknown) => given instanceof Client && given.order('a');
 it('the types of a package make exactly the wrong channels, inputs and results compile errors', async (t) => {
   const tsconfig = await readFile(join(example, 'tsconfig.json'), 'utf8');
   const folder = await projectOf(t, { ...FILES, 'tsconfig.json': tsconfig, 'src/program.ts': PROGRAM });
-  const { output } = await runIn(folder, 'sutra types p --out src/types.ts && tsc');
+  const { output } = await runIn(
+    folder,
+    'sutra types p --out src/types.ts && sutra types q --out src/shop.ts && tsc',
+  );
   const refused = [...output.matchAll(/^(\S+)\((\d+),\d+\): error/gm)].map(
     ([, file, line]) => `${file}:${line}`,
   );

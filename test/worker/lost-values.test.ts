@@ -163,6 +163,21 @@ for (const target of anyDatabase()) {
       assert.match(step.lastError, /TOO_LARGE/);
     });
 
+    it('does not retry work whose result is too large for a proxy', async (t) => {
+      const throughProxy = (url, init) =>
+        init.body.length > 5_000
+          ? Promise.resolve(new Response('<html>', { status: 413 }))
+          : fetch(url, init);
+      const channels = { proxied: () => 'x'.repeat(10_000) };
+      const proxied = new Worker({ baseUrl: engine.url, channels, fetch: throughProxy, log: () => {} });
+      t.after(() => proxied.stop());
+      await proxied.start();
+      const { step } = await client
+        .waitForResult(await client.enqueue('proxied', {}))
+        .catch((error) => error);
+      assert.deepEqual([step.status, step.attempts], ['EXHAUSTED', 1]);
+    });
+
     it("obeys the errors of another copy and of the engine's entry point, and sends no stack", async () => {
       for (const [channel, options] of [
         ['foreign', {}],

@@ -46,10 +46,10 @@ interface TypedTransactionClient<Types extends PackageTypes> {
   ): Promise<void>;
 }
 
+type SqlArguments = [transaction: SqlTransaction, options?: TransactionOptions | undefined];
+
 interface TypedMethods<Types extends PackageTypes> {
-  inTransaction(
-    ...given: [transaction: SqlTransaction, options?: TransactionOptions | undefined]
-  ): TypedTransactionClient<Types>;
+  inTransaction(...given: SqlArguments): TypedTransactionClient<Types>;
   send<Path extends keyof Types['messages']>(
     path: Path,
     body: Types['messages'][Path],
@@ -111,6 +111,7 @@ export interface TypedClient<Types extends PackageTypes>
 
 /** A `Client` whose channels, bodies, results and variables are checked against `Types`. */
 export interface PackageClient<Types extends PackageTypes> extends TypedClient<Types>, FurtherMethods<Types> {
+  inTransaction(...given: SqlArguments): TypedTransactionClient<Types>;
   inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionClient<Types>;
 }
 

@@ -59,8 +59,13 @@ export interface Types {
       "paidMonths"?: unknown;
       "loopCounter"?: unknown;
       "payment"?: Payment;
+      "approved"?: boolean | null;
       [name: string]: unknown;
     };
   };
   starts: Record<never, never>;
+  userTasks: {
+    "approve": { "approved"?: boolean | null };
+  };
+  signals: Record<never, never>;
 }
