@@ -8,8 +8,8 @@ function isSchema(value: unknown): value is Schema {
 }
 
 export class Shape {
-  /** Says nothing. */
-  static readonly any = new Shape(null, []);
+  /** This shape allows anything. The compiler turns `Shape` into an alias here, which is not yet set, so it says `this`. */
+  static readonly any: Shape = new this(null, []);
 
   /** The names of the declared properties, in their order. */
   readonly names: readonly string[];
