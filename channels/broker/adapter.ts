@@ -26,6 +26,8 @@ export interface Connection {
   readonly lost: (cause: unknown) => void;
   /** Reports that the broker is not as the channel declares it. The connection stays open. */
   readonly differs: (how: string) => void;
+  /** Shows a note in the state of the open connection, in place of the last one on that subject. Null removes the note. */
+  readonly note: (subject: string, text: string | null) => void;
   /** Adds a closing step. The last one added runs first. */
   readonly onClose: (step: () => Promise<unknown>) => void;
 }
@@ -55,6 +57,8 @@ export interface IncomingMessage {
   /** Messages of one partition are taken in their order, whatever their keys. */
   readonly partition?: number;
   readonly contentType: string | undefined;
+  /** AMQP's `content_encoding`, which names a compression, a charset or both. */
+  readonly contentEncoding?: string | undefined;
   /** A later entry replaces an earlier one. Undefined values are left out. */
   readonly headers: readonly (readonly [name: string, value: unknown])[];
   readonly body: Uint8Array;

@@ -11,7 +11,7 @@ export const RETRY = { retries: 5, initialRetryTime: 100, maxRetryTime: 1_000 };
 /** Java's client writes Snappy in blocks, after this mark and two version numbers. */
 const SNAPPY_BLOCKS = Buffer.from('82534e4150505900', 'hex');
 
-type Exports = Pick<typeof Library, 'Kafka' | 'logLevel' | 'Partitioners'>;
+type Exports = Pick<typeof Library, 'AssignerProtocol' | 'Kafka' | 'logLevel' | 'Partitioners'>;
 
 export async function load(): Promise<Exports> {
   const { default: library } = await import('kafkajs');
@@ -55,7 +55,7 @@ async function unsnappy(data: Buffer): Promise<Uint8Array> {
 
 export class KafkaClient {
   readonly kafka: Library.Kafka;
-  readonly #library: Exports;
+  readonly library: Exports;
   readonly #connection: Connection;
   readonly #sockets = new Set<Socket>();
   /** The bootstrap servers that have not failed yet. Null once one has answered. */
@@ -70,7 +70,7 @@ export class KafkaClient {
     const { servers = [], mechanism = 'plain' } = address.kafka ?? {};
     const brokers = [`${url.hostname}:${url.port || KAFKA_PORT}`, ...servers];
     const sasl = login && { mechanism, username: login.user ?? '', password: login.secret };
-    this.#library = library;
+    this.library = library;
     this.#connection = connection;
     this.#untried = new Set(brokers);
     this.kafka = new library.Kafka({
@@ -99,7 +99,7 @@ export class KafkaClient {
 
   /** A key gets the partition that Java's client would give it. */
   producer(allowAutoTopicCreation: boolean): Promise<Library.Producer> {
-    const createPartitioner = this.#library.Partitioners.DefaultPartitioner;
+    const createPartitioner = this.library.Partitioners.DefaultPartitioner;
     return this.open(this.kafka.producer({ allowAutoTopicCreation, createPartitioner, retry: RETRY }));
   }
 

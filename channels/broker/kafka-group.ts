@@ -7,10 +7,12 @@
  * K3 A partition is paused while much of it waits, which bounds the memory.
  * K4 After each rebalance, every partition starts again at its committed offset. A partition without one gets one first,
  *    or `latest` would skip what arrives before the first commit.
+ * K5 The connection's state says so if this member has no partition for a session's timeout, or if records expired unread.
  */
 import type { Admin, Batch, Consumer, KafkaMessage } from 'kafkajs';
 import { DEFAULT_SESSION_TIMEOUT_MS } from '../../base/broker-address.ts';
 import type { Connection } from './adapter.ts';
+import { assignors } from './kafka-assignor.ts';
 import { explained, RETRY, typeOf, type KafkaClient } from './kafka-client.ts';
 import { pause } from './link.ts';
 
@@ -24,6 +26,8 @@ const REBALANCING = new Set(['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNK
 
 type Take = (partition: number, record: KafkaMessage, settle: () => void) => void;
 
+type OffsetRange = Awaited<ReturnType<Admin['fetchTopicOffsets']>>[number];
+
 interface Partition {
   /** Each batch is reversed, so its next record is its last. */
   readonly batches: KafkaMessage[][];
@@ -33,6 +37,10 @@ interface Partition {
   /** The offset after the last record that was handed on. */
   next: string;
   committed: string | null;
+  /** The offset after the last record that was fetched. */
+  fetched: bigint;
+  /** The first offsets that the fetches have passed over since the last check, without `to` itself. */
+  gap: { readonly from: bigint; readonly to: bigint } | null;
 }
 
 export class GroupMember {
@@ -41,7 +49,12 @@ export class GroupMember {
   readonly #topic: string;
   readonly #take: Take;
   readonly #consumer: Consumer;
+  readonly #admin: Admin;
   readonly #isFromStart: boolean;
+  readonly #sessionTimeoutMs: number;
+  /** When the group left this member without a partition, by the monotonic clock. */
+  #unassignedAt: number | null = null;
+  #skippedCount = 0n;
   /** Each rebalance replaces the map. */
   #partitions = new Map<number, Partition>();
   /** Unsettled records by partition, with those from before a rebalance. */
@@ -55,7 +68,10 @@ export class GroupMember {
     this.#topic = topic;
     this.#take = take;
     this.#isFromStart = kafka?.offsetReset !== 'latest';
+    this.#sessionTimeoutMs = sessionTimeout;
+    this.#admin = client.kafka.admin();
     this.#consumer = client.kafka.consumer({
+      partitionAssigners: assignors(client.library.AssignerProtocol, this.#admin),
       groupId,
       sessionTimeout,
       heartbeatInterval: sessionTimeout / 10,
@@ -69,13 +85,13 @@ export class GroupMember {
   /** Resolves when the group has given this member its partitions, which may be none. */
   async join(): Promise<void> {
     const [consumer, topic] = [this.#consumer, this.#topic];
-    const admin = await this.#client.open(this.#client.kafka.admin());
+    await this.#client.open(this.#admin);
     await this.#client.open(consumer);
     this.#connection.onClose(() => this.#commit());
     let started: Promise<void> | undefined;
     consumer.on(consumer.events.CRASH, ({ payload }) => this.#fail(payload.error));
     consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
-      started = this.#start(admin, payload.memberAssignment[topic] ?? []).catch(this.#fail);
+      started = this.#start(payload.memberAssignment[topic] ?? []).catch(this.#fail);
     });
     await consumer.subscribe({ topic, fromBeginning: this.#isFromStart }).catch(this.#fail);
     this.#connection.ended.throwIfAborted();
@@ -91,12 +107,13 @@ export class GroupMember {
 
   readonly #fail = (error: unknown): void => this.#connection.lost(explained(error, this.#topic));
 
-  async #start(admin: Admin, assigned: readonly number[]): Promise<void> {
+  async #start(assigned: readonly number[]): Promise<void> {
     const [consumer, topic] = [this.#consumer, this.#topic];
     const partitions = (this.#partitions = new Map<number, Partition>());
     consumer.pause([{ topic }]);
-    const ranges = await admin.fetchTopicOffsets(topic);
-    const [stored] = await admin.fetchOffsets({
+    this.#unassignedAt = assigned.length > 0 ? null : (this.#unassignedAt ?? performance.now());
+    const ranges = await this.#admin.fetchTopicOffsets(topic);
+    const [stored] = await this.#admin.fetchOffsets({
       groupId: this.#connection.address.consumer,
       topics: [topic],
     });
@@ -105,9 +122,17 @@ export class GroupMember {
       const { offset = '-1' } = stored?.partitions.find((each) => each.partition === partition) ?? {};
       const committed = offset.startsWith('-') ? null : offset;
       const range = ranges.find((each) => each.partition === partition);
-      const next = committed ?? (this.#isFromStart ? range?.low : range?.high);
-      if (next === undefined) throw new Error(`partition ${partition} has no leader`);
-      partitions.set(partition, { batches: [], waitingBytes: 0, unsettled: new Set(), next, committed });
+      if (range === undefined) throw new Error(`partition ${partition} has no leader`);
+      const next = this.#startOffset(committed, range);
+      partitions.set(partition, {
+        batches: [],
+        waitingBytes: 0,
+        unsettled: new Set(),
+        next,
+        committed,
+        fetched: BigInt(next),
+        gap: null,
+      });
       // This also drops the answer to a fetch from before the rebalance.
       consumer.seek({ topic, partition, offset: next });
     }
@@ -115,9 +140,54 @@ export class GroupMember {
     if (partitions === this.#partitions) consumer.resume([{ topic }]);
   }
 
+  #startOffset(committed: string | null, { partition, low, high }: OffsetRange): string {
+    const reset = this.#isFromStart ? low : high;
+    if (committed === null) return reset;
+    // The end that a new leader reports may lag, so there the broker's answer to the fetch decides about a reset.
+    if (BigInt(committed) > BigInt(high))
+      this.#connection.note(
+        'reset',
+        `the committed offset ${committed} of partition ${partition} was past its end`,
+      );
+    if (BigInt(committed) >= BigInt(low)) return committed;
+    this.#noteSkipped(partition, BigInt(committed), BigInt(reset));
+    return reset;
+  }
+
+  #noteSkipped(partition: number, from: bigint, to: bigint): void {
+    this.#skippedCount += to - from;
+    this.#connection.note(
+      'skipped',
+      `records expired before they were read, so ${this.#skippedCount} offsets were skipped, last ${from} to ${to - 1n} of partition ${partition}`,
+    );
+  }
+
+  /** Compaction and transactions leave gaps too, so a gap counts only if it begins before the oldest record that the broker has. */
+  async #checkGaps(): Promise<void> {
+    const partitions = this.#partitions;
+    if ([...partitions.values()].every(({ gap }) => gap === null)) return;
+    for (const { partition, low } of await this.#admin.fetchTopicOffsets(this.#topic)) {
+      const state = partitions.get(partition);
+      if (!state?.gap) continue;
+      if (state.gap.from < BigInt(low)) this.#noteSkipped(partition, state.gap.from, state.gap.to);
+      state.gap = null;
+    }
+  }
+
+  #checkAssignment(): void {
+    const isIdle =
+      this.#unassignedAt !== null && performance.now() - this.#unassignedAt > this.#sessionTimeoutMs;
+    const text = `group ${this.#connection.address.consumer} has assigned no partition of topic ${this.#topic} to this replica`;
+    this.#connection.note('assignment', isIdle ? text : null);
+  }
+
   #add({ partition: id, messages }: Batch): void {
     const partition = this.#partitions.get(id);
-    if (partition === undefined) return;
+    const [first, last] = [messages[0], messages.at(-1)];
+    if (partition === undefined || first === undefined || last === undefined) return;
+    if (BigInt(first.offset) > partition.fetched)
+      partition.gap ??= { from: partition.fetched, to: BigInt(first.offset) };
+    partition.fetched = BigInt(last.offset) + 1n;
     partition.batches.push(messages.toReversed());
     for (const record of messages) partition.waitingBytes += sizeOf(record);
     if (partition.waitingBytes > MAX_WAITING_BYTES)
@@ -153,8 +223,11 @@ export class GroupMember {
 
   async #keepCommitting(): Promise<void> {
     const { ended } = this.#connection;
-    for (await pause(COMMIT_INTERVAL_MS, ended); !ended.aborted; await pause(COMMIT_INTERVAL_MS, ended))
+    for (await pause(COMMIT_INTERVAL_MS, ended); !ended.aborted; await pause(COMMIT_INTERVAL_MS, ended)) {
       await this.#commit();
+      await this.#checkGaps();
+      this.#checkAssignment();
+    }
   }
 
   async #commit(): Promise<void> {

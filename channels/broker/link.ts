@@ -106,15 +106,20 @@ export class Link<Session> {
     const onClose: Connection['onClose'] = (step) =>
       void (closed.signal.aborted ? runSteps([step]) : steps.push(step));
     try {
-      let difference: string | null = null;
-      const differs = (how: string): void => {
-        difference = difference === null ? how : `${difference}; ${how}`;
-        this.#options.log.warn('broker.differs', { ...this.#fields(), reason: how });
+      const notes = new Map<string, string | null>();
+      const detail = (): string | null => [...notes.values()].filter(Boolean).join('; ') || null;
+      const note: Connection['note'] = (subject, text) => {
+        if (text !== null && text !== notes.get(subject))
+          this.#options.log.warn('broker.differs', { ...this.#fields(), reason: text });
+        notes.set(subject, text);
+        if (this.#state.state === 'up' && !ended.signal.aborted)
+          this.#state = { ...this.#state, detail: detail() };
       };
-      const life = { ended: ended.signal, closed: closed.signal, lost, differs, onClose };
+      const differs = (how: string): void => note(how, how);
+      const life = { ended: ended.signal, closed: closed.signal, lost, differs, note, onClose };
       const session = await unlessAborted(this.#open(life), ended.signal);
       this.#current = { session, ended: ended.signal };
-      this.#enter('up', difference);
+      this.#enter('up', detail());
       await whenAborted(ended.signal);
     } catch (error) {
       lost(error);
@@ -129,7 +134,9 @@ export class Link<Session> {
     void runSteps(steps);
   }
 
-  async #open(life: Pick<Connection, 'ended' | 'closed' | 'lost' | 'differs' | 'onClose'>): Promise<Session> {
+  async #open(
+    life: Pick<Connection, 'ended' | 'closed' | 'lost' | 'differs' | 'note' | 'onClose'>,
+  ): Promise<Session> {
     const { adapter, endpoint, access, open } = this.#options;
     const { auth, broker: address } = endpoint;
     if (endpoint.unresolved !== undefined) throw new Error(endpoint.unresolved);

@@ -179,6 +179,7 @@ function incoming(channel: ConfirmChannel, message: Message): IncomingMessage {
   return {
     id: text('messageId'),
     contentType: text('contentType'),
+    contentEncoding: text('contentEncoding'),
     headers: [
       ['message-type', text('type')],
       ...Object.entries<unknown>(message.properties.headers ?? {}).map(withEventTime),

@@ -17,7 +17,7 @@ if (hasKcat)
       end,
       (stage) => {
         describe('records and groups', { concurrency: true }, () => {
-          for (const rules of [records, order, groups, cluster]) rules(stage);
+          for (const rules of [records, order, groups, sharedGroups, cluster]) rules(stage);
         });
         announced(stage);
       },
@@ -222,6 +222,62 @@ function groups(stage: Stage): void {
     await write(3, '"last"');
     await eventually(async () => (await committed(stage, 'held', 'held-in')) === 64);
     assert.equal(await stage.instanceCount('held'), 64);
+  });
+}
+
+function sharedGroups(stage: Stage): void {
+  const fill = (topic: string) =>
+    stage.peer.producer.send({
+      topic,
+      messages: numbers(4).map((partition) => ({ partition, value: '{}' })),
+    });
+  const says = (module: string, note: RegExp) =>
+    eventually(async () => (await stage.until(module, 'up')).some(({ detail }) => note.test(detail)));
+
+  it('reads every partition of two topics in one group, beside a librdkafka consumer of a third', async (test) => {
+    const modules = ['orders', 'refunds'];
+    for (const module of modules) await deployed(stage, module, { 'group.id': 'shop' });
+    for (const module of modules) await stage.until(module, 'up');
+    await fill('returns');
+    const settings = ['auto.offset.reset=earliest', 'session.timeout.ms=6000', 'heartbeat.interval.ms=500'];
+    const other = stage.peer.kcat(
+      ...settings.flatMap((each) => ['-X', each]),
+      '-u',
+      '-f%p',
+      '-G',
+      'shop',
+      'returns',
+    );
+    test.after(() => other.kill('SIGKILL'));
+    let read = '';
+    other.stdout.on('data', (partitions) => (read += partitions));
+    await eventually(
+      () => new Set(read).size === 4,
+      () => `librdkafka has read the partitions ${read}`,
+      120_000,
+    );
+    for (const module of modules) await fill(`${module}-in`);
+    for (const module of modules) await eventually(async () => (await stage.instanceCount(module)) === 4);
+  });
+
+  it('says that records have expired before it read them', async () => {
+    const keys = { 'group.id': 'expired' };
+    const { deploymentId } = await deployed(stage, 'expired', keys);
+    await stage.until('expired', 'up');
+    await stage.engine.delete(`/admin/deployments/${deploymentId}`);
+    await eventually(async () =>
+      (await stage.engine.get('/sutra/connections')).body.connections.every(
+        ({ module }) => module !== 'expired',
+      ),
+    );
+    // The mock cluster keeps 5 MiB of each partition.
+    for (const n of numbers(120))
+      await stage.peer.producer.send({
+        topic: 'expired-in',
+        messages: [{ partition: 1, value: `${n}`.padEnd(50_000) }],
+      });
+    await deployed(stage, 'resumed', { ...keys, topic: 'expired-in', 'auto.offset.reset': 'latest' });
+    await says('resumed', /120 offsets were skipped, last 0 to 119 of partition 1/);
   });
 }
 
