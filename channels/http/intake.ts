@@ -121,6 +121,7 @@ export class BoundHttpIntake implements Source {
 
   /** @throws EngineError with the code of the refusal; nothing was kept then. */
   async handle(binding: PathBinding, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
+    const arrivedAt = performance.now();
     const outcome = await this.#deliver(binding, request);
     if ('challenge' in outcome) return plainAnswer(outcome.challenge, {});
     this.#options.meter.add(
@@ -135,7 +136,9 @@ export class BoundHttpIntake implements Source {
     else {
       request.releaseBody?.();
       const isAtWait = binding.kind === 'channel' && binding.endpoint.answersAtWait === true;
-      const holdMs = isAtWait ? 0 : Math.min(this.#options.maxHoldMs, sender?.holdMs ?? Infinity);
+      // The sender's clock has also run while the body was read and committed.
+      const leftMs = Math.max(0, Math.ceil((sender?.holdMs ?? Infinity) - (performance.now() - arrivedAt)));
+      const holdMs = isAtWait ? 0 : Math.min(this.#options.maxHoldMs, leftMs);
       answer = settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
     }
     if (sender?.showsAnswer !== true || answer.kind !== 'json') return answer;

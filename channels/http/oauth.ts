@@ -6,7 +6,16 @@
  * A3 A failure is not kept: the next attempt of a delivery asks again.
  */
 import type { OAuthClient } from '../../base/http/channel-auth.ts';
-import { failureOf, networkReason, readBounded, retry, plainRuleOf, type Failure } from './responses.ts';
+import {
+  failureOf,
+  networkReason,
+  readBounded,
+  retry,
+  retryAsAsked,
+  refused,
+  plainRuleOf,
+  type Failure,
+} from './responses.ts';
 
 /** Most of a delivery's default time is left for the request itself. */
 const TOKEN_TIMEOUT_MS = 15_000;
@@ -15,6 +24,13 @@ const MAX_ANSWER_BYTES = 65_536;
 const RENEW_BEFORE_MS = 30_000;
 /** Of a token whose answer does not say. */
 const DEFAULT_LIFE_MS = 3_600_000;
+
+/** Providers report an outage with any status, by a code such as those of RFC 6749 §4.1.2.1, or in words. */
+const OUTAGE =
+  /temporar|unavailable|server[_ ]?error|internal[_ ]?error|slow_down|rate[_ ]?limit|too[_ ]many[_ ]requests|throttl|maintenance|try again later/i;
+/** These codes of RFC 6749 §5.2 blame the request, whatever words describe them. */
+const REFUSAL =
+  /"error"\s*:\s*"(?:invalid_(?:client|grant|scope)|unauthorized_client|unsupported_grant_type)"/;
 
 interface Token {
   readonly kind: 'token';
@@ -26,6 +42,7 @@ interface Token {
 export class TokenCache {
   readonly #client: OAuthClient;
   #held: Token | null = null;
+  #hasWorked = false;
   #asking: Promise<Token | Failure> | null = null;
 
   constructor(client: OAuthClient) {
@@ -44,11 +61,14 @@ export class TokenCache {
 
   /** Never rejects, and ends early when `signal` aborts. The request goes on for the others who wait. */
   async obtain(secret: string, send: typeof fetch, signal: AbortSignal): Promise<Token | Failure> {
-    const asking = (this.#asking ??= requestToken(this.#client, secret, send).then((result) => {
-      this.#asking = null;
-      if (result.kind === 'token') this.#held = result;
-      return result;
-    }));
+    const asking = (this.#asking ??= requestToken(this.#client, secret, send, this.#hasWorked).then(
+      (result) => {
+        this.#asking = null;
+        if (result.kind === 'token') this.#held = result;
+        this.#hasWorked ||= result.kind === 'token';
+        return result;
+      },
+    ));
     return new Promise((resolve) => {
       const leave = (): void => resolve(retry('the token endpoint did not answer in time'));
       if (signal.aborted) leave();
@@ -62,6 +82,7 @@ async function requestToken(
   client: OAuthClient,
   secret: string,
   send: typeof fetch,
+  hasWorked: boolean,
 ): Promise<Token | Failure> {
   const { tokenUrl, clientId, scope, audience, isSecretInBody } = client;
   const form = new URLSearchParams({
@@ -82,26 +103,34 @@ async function requestToken(
   try {
     const response = await send(tokenUrl, { method: 'POST', headers, body: form.toString(), signal });
     if (response.status >= 300) {
-      const isPassing = plainRuleOf(response.status) === 'retry';
-      return await failureOf('the token endpoint', response, isPassing, [secret, basic]);
+      // A gateway answers 404 while it has no route to a service that restarts.
+      const isPassing = plainRuleOf(response.status) === 'retry' || (hasWorked && response.status === 404);
+      const failure = await failureOf('the token endpoint', response, isPassing, [secret, basic]);
+      return reportsOutage(response, failure.error) ? retryAsAsked(failure.error, response) : failure;
     }
-    const token = tokenOf(await readBounded(response, MAX_ANSWER_BYTES), askedAt);
-    // Not quoted: it may hold a token under another name.
-    return (
-      token ?? {
-        kind: 'refused',
-        error: 'the answer of the token endpoint has no access_token of the type Bearer',
-      }
-    );
+    const text = new TextDecoder().decode((await readBounded(response, MAX_ANSWER_BYTES)) ?? undefined);
+    return tokenOf(text, askedAt) ?? failureWithoutToken(response, text);
   } catch (error) {
     return retry(`the token endpoint ${networkReason(error, signal)}`);
   }
 }
 
-function tokenOf(body: Uint8Array | null, askedAt: number): Token | null {
+function reportsOutage({ headers }: Response, text: string): boolean {
+  return headers.has('retry-after') || (OUTAGE.test(text) && !REFUSAL.test(text));
+}
+
+/** The answer is not quoted, because it may hold a token under another name. */
+function failureWithoutToken(response: Response, text: string): Failure {
+  const error = 'the answer of the token endpoint has no access_token of the type Bearer';
+  // An empty answer or a web page comes from a proxy that stands in for the endpoint.
+  const isStandIn = /^\s*(?:<|$)/.test(text);
+  return isStandIn || reportsOutage(response, text) ? retryAsAsked(error, response) : refused(error);
+}
+
+function tokenOf(text: string, askedAt: number): Token | null {
   let answer: Readonly<Record<string, unknown>> | null;
   try {
-    answer = JSON.parse(new TextDecoder().decode(body ?? undefined)) as typeof answer;
+    answer = JSON.parse(text) as typeof answer;
   } catch {
     return null;
   }

@@ -39,7 +39,11 @@ export async function failureOf(
 ): Promise<Failure> {
   const text = quoted(await beginningOf(response), secrets);
   const error = `${who} answered ${response.status}${text === '' ? '' : `: ${text}`}`;
-  if (!isPassing) return refused(error);
+  return isPassing ? retryAsAsked(error, response) : refused(error);
+}
+
+/** Asks for another attempt, no sooner than the response's `Retry-After`. */
+export function retryAsAsked(error: string, response: Response): Failure {
   return {
     kind: 'retry',
     error,

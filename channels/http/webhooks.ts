@@ -6,16 +6,21 @@ import type { Signed, SigningKey } from './signatures.ts';
 type Fields = Readonly<Record<string, unknown>>;
 
 interface Sender {
-  /** It sends again if an answer takes much longer. */
+  /** How long after its arrival a request is answered at the latest, if its message is committed by then. */
   readonly holdMs: number;
   /** It shows the answer to a person, and takes only 200 for success. */
   readonly showsAnswer?: true;
   /** The message's id and its type, each the first of its list that is a short text. */
-  readonly factsOf: (body: Fields) => readonly [ids: readonly unknown[], types: readonly unknown[]];
+  readonly factsOf?: (body: Fields) => readonly [ids: readonly unknown[], types: readonly unknown[]];
 }
 
-/** Slack waits for 3 seconds. The others' time is a guess. */
+/**
+ * Slack documents a timeout of 3 seconds, GitHub one of 10, and Svix and Standard Webhooks one of at least 15. Stripe
+ * documents none. Each hold leaves some of that time for the network.
+ */
 const SENDERS: Readonly<Record<string, Sender>> = {
+  github: { holdMs: 8_000 },
+  'standard-webhooks': { holdMs: 13_000 },
   stripe: { holdMs: 8_000, factsOf: ({ id, type }) => [[id], [type]] },
   svix: { holdMs: 8_000, factsOf: (body) => [[], [body['type'], body['event_type'], body['eventType']]] },
   slack: {
@@ -39,16 +44,16 @@ export function readWebhook(
   headers: IncomingHttpHeaders,
   body: Uint8Array,
 ): { readonly headers: Readonly<Record<string, string>> } | { readonly challenge: string } {
-  const sender = SENDERS[kind];
-  const fields = sender === undefined ? {} : fieldsOf(Buffer.from(body).toString());
+  const factsOf = SENDERS[kind]?.factsOf;
+  const fields = factsOf === undefined ? {} : fieldsOf(Buffer.from(body).toString());
   const { challenge } = fields;
   if (kind === 'slack' && fields['type'] === 'url_verification' && typeof challenge === 'string')
     return { challenge };
   if (kind === 'slack' && fields['ssl_check'] === '1') return { challenge: '' };
-  const [ids, types] = sender?.factsOf(fields) ?? [[], kind === 'github' ? [headers['x-github-event']] : []];
+  const [ids, types] = factsOf?.(fields) ?? [[], kind === 'github' ? [headers['x-github-event']] : []];
   // Without an id, a recorded request must still not count twice.
   const hash = (): string => `${signed.time} ${sha256(body).toString('hex')}`;
-  const id = signed.id || (ids.find(isShortText) ?? (sender && hash()));
+  const id = signed.id || (ids.find(isShortText) ?? (factsOf && hash()));
   const type = types.find(isShortText);
   return { headers: { ...(id && { 'idempotency-key': id }), ...(type && { 'message-type': type }) } };
 }
