@@ -264,7 +264,7 @@ function sharedGroups(stage: Stage): void {
     const keys = { 'group.id': 'expired' };
     const { deploymentId } = await deployed(stage, 'expired', keys);
     await stage.until('expired', 'up');
-    await stage.engine.delete(`/admin/deployments/${deploymentId}`);
+    await stage.engine.call('DELETE', `/admin/deployments/${deploymentId}`);
     await eventually(async () =>
       (await stage.engine.get('/sutra/connections')).body.connections.every(
         ({ module }) => module !== 'expired',
