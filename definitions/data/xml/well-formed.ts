@@ -18,6 +18,12 @@ import type { TreeBuilder } from './tree-builder.ts';
 
 const { SaxesParser } = commonJs('saxes') as typeof Saxes;
 
+/**
+ * Each handler adds a property to the parser, and with nine of them V8 turns it into a dictionary, which parses four times
+ * as slowly. An object of a subclass is made with room for more properties.
+ */
+class Parser extends SaxesParser<{ xmlns: true }> {}
+
 const RESERVED_NAMES = new Set(['__proto__', 'constructor', 'prototype']);
 
 /** Characters between two pauses: some tens of milliseconds of work. */
@@ -46,7 +52,7 @@ export function* checkWellFormed(
 }
 
 /** The offset of a document type declaration in the prolog, the only place where XML allows one. */
-function findDoctype(text: string): number | null {
+export function findDoctype(text: string): number | null {
   let at = 0;
   for (;;) {
     at = skipSpace(text, at);
@@ -74,7 +80,7 @@ class Scan {
   readonly #text: string;
   readonly #file: string;
   readonly #lines: LineIndex;
-  readonly #parser = new SaxesParser({ xmlns: true });
+  readonly #parser = new Parser({ xmlns: true });
   readonly #faults: XmlFault[] = [];
   readonly #tree: TreeBuilder;
   #elementCount = 0;
