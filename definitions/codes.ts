@@ -330,6 +330,13 @@ export const definitionsCodes = {
       'A warning: a template of the original format writes a value as it is, so the value can alter the XML or JSON.',
     remedy: 'Put the helper that the finding names before the value.',
   },
+  'SUTRA.TEMPLATE.ESCAPING_UNKNOWN': {
+    ...refused,
+    meaning:
+      'A warning: the engine cannot tell how to escape a value of a template, because of its format or its place.',
+    remedy:
+      'Name the format in the file’s name, or move the value. If it needs no escaping, write it in three braces.',
+  },
   'SUTRA.PACKAGE.SCHEMA_UNKNOWN': {
     ...refused,
     meaning: 'A channel names a schema folder that the package does not have.',

@@ -251,6 +251,26 @@ export const behaviours = {
     now: 'A data object of a sub-process is the process’s variable of its name, if `q:variables` declares that and nothing else can write it.',
     before: 'They are two variables, and that of the process stays null.',
   },
+  'xsd-types': {
+    since: 3.5,
+    now: 'A value gets the type that its XSD gives it in any way: by `xsi:type`, a substitution group, a wildcard, a list or a union. Defaults are filled in, and white space follows the type.',
+    before: 'Only the declared type counts. The other values stay text, as they were sent.',
+  },
+  'xsd-standards': {
+    since: 3.5,
+    now: 'An XSD file may have an internal DOCTYPE, and the type of a message that an XSD reads may be named by its namespace.',
+    before: 'Such a file is refused, and no message has such a type.',
+  },
+  'xsd-exact-numbers': {
+    since: 4,
+    now: 'A message is refused if a number of its XSD has more than 34 digits, or is `INF` or `NaN`.',
+    before: 'The number stays text.',
+  },
+  'template-places': {
+    since: 3.5,
+    now: 'A template escapes a value for its place, such as a part of a CSV cell or a CDATA section. It knows YAML, JSON lines and vendors’ JSON types, and goes by the file’s name if it does not know the content type.',
+    before: 'A value is escaped alike in every place, and not at all for those content types.',
+  },
   'http-clients': {
     since: 3,
     now: 'An outbound HTTP channel may have `timeout`, `tls`, and `auth` of the kind `oauth2`.',

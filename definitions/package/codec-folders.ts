@@ -1,8 +1,7 @@
 /** Reads `schemas/`: its JSON Schemas, and the XSD files and manifests of the folders that channels name. */
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
-import { prepareXsd } from '../data/xsd/libxml.ts';
-import { XsdFiles } from '../data/xsd/xsd-codec.ts';
+import { XsdFiles } from '../data/xsd/xsd-files.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { ChannelDefinition, CodecFolder, PackageFile } from '../model/package-model.ts';
 import { YamlFile } from '../notations/yaml/reader.ts';
@@ -32,7 +31,7 @@ export function* readCodecFolders(
     [...schemas],
     new Array<Finding>(),
   ];
-  const xsdFiles = new XsdFiles(files.filter(isXsd));
+  const xsdFiles = new XsdFiles(files.filter(isXsd), edition);
   const read = new Set<PackageFile>();
   for (const folder of names) {
     const prefix = `schemas/${folder.replaceAll(':', '/')}/`;
@@ -49,8 +48,7 @@ export function* readCodecFolders(
     if (manifest !== undefined) read.add(manifest);
     if (kind === 'json-schema' && manifest !== undefined) folders.set(folder, { formats, xsd: null });
     if (kind === 'json-schema' || !own.some(isXsd)) continue;
-    yield prepareXsd(own) ?? undefined;
-    folders.set(folder, { formats, xsd: yield* xsdFiles.codecOf(own.filter(isXsd)) });
+    folders.set(folder, { formats, xsd: yield* xsdFiles.codecOf(own.filter(isXsd).map(({ path }) => path)) });
   }
   for (const { path } of files.filter((file) => !read.has(file) && !xsdFiles.isRead(file.path))) {
     const message = `${path} is not read: schemas are schemas/<codec>/<name>.json, or .xsd files of a codec that a channel names.`;

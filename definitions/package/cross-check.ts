@@ -12,6 +12,7 @@
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { nearestHint } from '../../base/nearest-name.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { hasBehaviour, keptMeaning } from '../edition.ts';
 import { TurnBudget } from '../feel.ts';
 import { checkExpression } from '../feel/check/check-expression.ts';
 import { anyType } from '../feel/check/static-type.ts';
@@ -29,6 +30,7 @@ import {
   type ThrowDefinition,
 } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
+import { isQualifiedType } from '../model/qualified-type.ts';
 import { transportKindOf } from '../notations/channels/transports.ts';
 
 /** What a call throws whose answer does not come in time. */
@@ -151,7 +153,11 @@ function checkType(
   channels: Channels,
   findings: Finding[],
 ): void {
-  const names = channels.get(channel)?.folder?.xsd?.typeNames ?? [];
+  const xsd = channels.get(channel)?.folder?.xsd ?? null;
+  if (xsd === null) return;
+  if (isQualifiedType(messageType) && !hasBehaviour(xsd.source, 'xsd-standards'))
+    findings.push({ ...keptMeaning('no message has a type with a namespace'), place });
+  const names = [...xsd.typeNames, ...xsd.qualifiedTypes];
   if (messageType.kind !== 'exact' || names.length === 0 || names.includes(messageType.value)) return;
   const hint = nearestHint(messageType.value, names, quoteText);
   const message = `The schemas of channel ${quoteText(channel)} have no element ${quoteText(messageType.value)}, so no such message comes${hint}.`;

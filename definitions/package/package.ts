@@ -122,7 +122,7 @@ function* compileUnder(
   findings.push(...schemas.findings, ...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError));
   const found: FoundInModels = { findings, channelRequests: [], expressions: [] };
-  const templates = new TemplateDirectory(layout.templates, isOriginalFormat);
+  const templates = new TemplateDirectory(layout.templates, isOriginalFormat, edition);
   const bpmn = { decisions, templates, isOriginalFormat, edition, maxExpressionLength, ...labels.allowed };
   if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared, edition))
     findings.push(noModel);

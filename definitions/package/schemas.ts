@@ -2,7 +2,8 @@
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import { schemaFault } from '../data/formats/compile-schema.ts';
-import { defaultJsonLimits, parseExactJsonFile } from '../data/values/exact-json.ts';
+import { schemaWithDoubles } from '../data/formats/exact-keywords.ts';
+import { parseExactJsonFile } from '../data/values/exact-json.ts';
 import type { PackageModel } from '../model/package-model.ts';
 import type { PackageLayout } from './layout.ts';
 
@@ -28,13 +29,14 @@ export function* readSchemas(files: PackageLayout['schemas']): Steps<SchemasRead
         place,
       });
     };
-    const parsed = parseExactJsonFile(file.content, { ...defaultJsonLimits, numbers: 'doubles' });
+    const parsed = parseExactJsonFile(file.content);
     if (!parsed.ok) {
       note(`The schema cannot be read: ${parsed.message}`, parsed.line, parsed.column);
       continue;
     }
-    const fault = schemaFault(parsed.value);
-    if (fault === null) ofFolder.set(name, parsed.value);
+    const schema = schemaWithDoubles(parsed.value);
+    const fault = schemaFault(schema);
+    if (fault === null) ofFolder.set(name, schema);
     else note(`The schema cannot be used: ${fault}`, 1, 1);
   }
   return { schemas, findings };

@@ -1,6 +1,7 @@
 /** Checks a task's input against its contract, and looks for secrets in its output. */
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson, withDoubles } from '../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { schemaFileOf, channelOfTask, type PackageModel } from '../../definitions/model/package-model.ts';
@@ -16,7 +17,10 @@ export function inputViolation(model: PackageModel, name: string, body: Value): 
   if (schemaName === null) return null;
   try {
     const json = toPlainJson(body);
-    const message = { payload: JSON.parse(json) as Value, headers: {}, event: {}, messageType: null };
+    const exact = parseExactJsonText(json);
+    // A process can make a value that is deeper or larger than a message may be.
+    const payload = (exact.ok ? exact.value : JSON.parse(json)) as Value;
+    const message = { payload, headers: {}, event: {}, messageType: null };
     validatePayload(model, { name, codec: null, schemaName }, message, json.length);
     return null;
   } catch (error) {

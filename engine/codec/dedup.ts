@@ -78,7 +78,7 @@ export function dedupKeyOf(
 
 /** The message with what its turn's history says of its key. */
 export function withKey(
-  { payload, headers, event, messageType, check }: InboundMessage,
+  { payload, headers, event, messageType, qualifiedTypes, check }: InboundMessage,
   text: string | null,
   expression: CompiledExpression | null = null,
 ): InboundMessage {
@@ -87,6 +87,7 @@ export function withKey(
     headers,
     event,
     messageType,
+    qualifiedTypes,
     dedupKey: text === null ? null : { text, expression },
   };
   return check === undefined ? message : { check, ...message };

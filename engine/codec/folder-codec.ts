@@ -26,7 +26,7 @@ export function formatIn(
   );
 }
 
-export type Content = Pick<InboundMessage, 'payload' | 'messageType' | 'check'>;
+export type Content = Pick<InboundMessage, 'payload' | 'messageType' | 'qualifiedTypes' | 'check'>;
 
 /** @throws EngineError SUTRA.CODEC.* */
 export function decodeByXsd(
@@ -50,8 +50,8 @@ export function valueByXsd(channel: DecodedChannel, xsd: XsdCodec, value: Value)
   return contentOf(asCodecErrors(channel, 'a message of its schema', read));
 }
 
-function contentOf({ payload, messageType, violations }: XsdMessage): Content {
-  if (violations.length === 0) return { payload, messageType };
+function contentOf({ violations, ...content }: XsdMessage): Content {
+  if (violations.length === 0) return content;
   const code = 'SUTRA.PARSE.XSD.SCHEMA_VIOLATION';
   const issues = violations.map(({ path, message }) => ({
     code,
@@ -60,5 +60,5 @@ function contentOf({ payload, messageType, violations }: XsdMessage): Content {
     message,
     value: null,
   }));
-  return { payload, messageType, check: { issues } };
+  return { check: { issues }, ...content };
 }

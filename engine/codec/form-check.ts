@@ -6,7 +6,7 @@
  * F3 A row of a list keeps the properties that the form does not show, wherever the row has moved.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { withDoubles } from '../../definitions/data/values/plain-json.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { Form } from '../../definitions/model/user-task.ts';
 import { checkComponents, type CheckedForm, type FieldError, type FormBase } from './form-components.ts';
@@ -32,8 +32,7 @@ function checkJsonSchema(schema: Context, submitted: Context, data: FormBase): C
   const errors: FieldError[] = [];
   const { variables, checked } = editable(schema, submitted, data, '', errors);
   const { check, compiled } = getOrAdd(validators, schema, () => compileValidator(schema));
-  const plain = withDoubles(checked);
-  const isValid = check(plain, JSON.stringify(plain).length);
+  const isValid = check(checked, toPlainJson(checked).length);
   const [first] = compiled.errors ?? [];
   if (isValid === null) errors.push({ field: '', message: 'takes too long to check' });
   else if (!isValid && first !== undefined) {

@@ -2,14 +2,14 @@
  * JSON Schema validation of payloads, compiled once a deployment and schema.
  *
  * A schema folder holds one file per message type, and `default.json` for the rest; a folder with a
- * single file uses it for every message. A schema sees a number that no JS number holds as the double next to it.
+ * single file uses it for every message.
  */
 import type { ValidateFunction } from 'ajv';
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { schemaCompiler } from '../../definitions/data/formats/compile-schema.ts';
-import { withDoubles } from '../../definitions/data/values/plain-json.ts';
+import { useExactNumbers, withNumberStandIns } from '../../definitions/data/formats/exact-keywords.ts';
 import { schemaFileOf, type PackageModel } from '../../definitions/model/package-model.ts';
 import type { InboundMessage, Issue } from '../core/state/inbound-message.ts';
 import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
@@ -22,8 +22,24 @@ export interface Validator {
 }
 
 export function compileValidator(schema: unknown, limitMs?: number): Validator {
-  const compiled = schemaCompiler(schema)();
-  return { check: boundedCheck(schema, compiled, limitMs), compiled };
+  const compiled = schemaCompiler(schema, useExactNumbers)();
+  // The value is put into a list, because an exact number is found through whatever holds it.
+  const checkFirst = boundedCheck(
+    schema,
+    (list) => {
+      const parentData = list as [object];
+      const [data] = parentData;
+      return compiled(data, {
+        parentData,
+        parentDataProperty: 0,
+        rootData: data,
+        instancePath: '',
+        dynamicAnchors: {},
+      });
+    },
+    limitMs,
+  );
+  return { check: (value, bodyBytes) => checkFirst(withNumberStandIns([value]), bodyBytes), compiled };
 }
 
 /** By schema folder and file, so that a retired deployment's validators go with it. */
@@ -31,7 +47,7 @@ const validators = new WeakMap<object, Map<string, Validator>>();
 
 /** @throws EngineError SUTRA.INBOUND.VALIDATION_FAILED */
 export function validatePayload(
-  model: PackageModel,
+  model: Pick<PackageModel, 'schemas'>,
   channel: DecodedChannel,
   message: InboundMessage,
   bodyBytes: number,
@@ -53,7 +69,7 @@ const JSON_VIOLATION = 'SUTRA.PARSE.JSON.SCHEMA_VIOLATION';
 
 /** What an XSD has found when the message was decoded, or the first fault by its JSON Schema. @throws EngineError if that takes too long */
 export function issuesOf(
-  model: PackageModel,
+  model: Pick<PackageModel, 'schemas'>,
   channel: DecodedChannel,
   message: InboundMessage,
   bodyBytes: number,
@@ -71,7 +87,7 @@ export function issuesOf(
       },
     ];
   }
-  const isValid = validator.check(withDoubles(message.payload), bodyBytes);
+  const isValid = validator.check(message.payload, bodyBytes);
   if (isValid === true) return [];
   if (isValid === null) throw tooCostly(channel);
   const {
@@ -82,7 +98,11 @@ export function issuesOf(
   return [{ ...issue, path: instancePath, message: reason, keyword }];
 }
 
-function validatorOf(model: PackageModel, schemaName: string, messageType: string | null): Validator | null {
+function validatorOf(
+  model: Pick<PackageModel, 'schemas'>,
+  schemaName: string,
+  messageType: string | null,
+): Validator | null {
   const folder = model.schemas.get(schemaName);
   const name = folder === undefined ? undefined : schemaFileOf(folder, messageType);
   if (folder === undefined || name === undefined) return null;

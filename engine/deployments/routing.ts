@@ -15,7 +15,8 @@ import {
 } from '../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
-import { takesMessageType } from '../core/data/correlation.ts';
+import { takesMessageType, takesQualifiedType } from '../core/data/correlation.ts';
+import type { InboundMessage } from '../core/state/inbound-message.ts';
 
 export interface LiveDeployment {
   readonly id: string;
@@ -217,9 +218,20 @@ function waitsOf(node: FlowNode): readonly WaitOnChannel[] {
 }
 
 /**
- * The starts that a message type reaches: by exact type, else by pattern, else the catch-alls.
+ * Lists the starts that a message reaches: by its namespace, else by exact type, else by pattern, else the catch-alls.
  */
-export function matchStarts(route: ChannelRoute, messageType: string | null): readonly StartRoute[] {
+export function matchStarts(
+  route: ChannelRoute,
+  { messageType, qualifiedTypes }: InboundMessage,
+): readonly StartRoute[] {
+  for (const kind of ['exact', 'pattern'] as const) {
+    for (const name of qualifiedTypes ?? []) {
+      const matching = route.starts.filter(
+        ({ source }) => source.messageType.kind === kind && takesQualifiedType(source, name),
+      );
+      if (matching.length > 0) return matching;
+    }
+  }
   for (const kind of ['exact', 'pattern', 'any'] as const) {
     const matching = route.starts.filter(
       ({ source }) => source.messageType.kind === kind && takesMessageType(source, messageType),

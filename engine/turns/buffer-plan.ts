@@ -30,7 +30,10 @@ export function channelBufferPlan(
       tenant,
       module,
       channel: channel.name,
-      queueKey: queueKeyOf(tenant, module, channel.name, [message.messageType, keys]),
+      queueKey: queueKeyOf(tenant, module, channel.name, [
+        message.qualifiedTypes?.[0] ?? message.messageType,
+        keys,
+      ]),
       waitKeys: values.map((value) => waitKeyOf(tenant, channel.name, value)),
       correlationKeys: values,
       dedupKey: message.dedupKey?.text ?? null,
@@ -87,13 +90,11 @@ export function publicationTargets(
   startsAlways: boolean,
 ): readonly (AliasTarget | StartTarget)[] {
   const replyTo = { channel: route.channel.name, dedupKey: message.dedupKey?.text ?? null };
-  const starts = startTargets(route, matchStarts(route, message.messageType), message, replyTo).map(
-    (start) => {
-      if (correlationKey === '' || startsAlways) return start;
-      const startKey = { name: `correlationKey:${start.processId}`, value: storableKey(correlationKey) };
-      return { ...start, stimulus: { startKey, ...start.stimulus } };
-    },
-  );
+  const starts = startTargets(route, matchStarts(route, message), message, replyTo).map((start) => {
+    if (correlationKey === '' || startsAlways) return start;
+    const startKey = { name: `correlationKey:${start.processId}`, value: storableKey(correlationKey) };
+    return { ...start, stimulus: { startKey, ...start.stimulus } };
+  });
   if (startsAlways && starts.length > 0) return starts;
   const waits = aliasTarget(route, message, budget, correlationKey);
   return waits === null ? starts : [waits, ...starts];

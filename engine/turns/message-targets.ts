@@ -46,7 +46,7 @@ export function planMessage(
 
 /** What this message starts; more than one only on a broadcast channel. */
 export function startsOf(route: ChannelRoute, message: InboundMessage): readonly StartRoute[] {
-  let starts = matchStarts(route, message.messageType);
+  let starts = matchStarts(route, message);
   // An unreadable message has no type. It goes to a start that says what becomes of invalid ones.
   if (starts.length === 0 && message.check?.isUnreadable === true)
     starts = route.starts.filter(({ source }) => (source.rules?.mode ?? null) !== null);

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runAtOnce } from '../../base/steps.ts';
+import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { readSchemas } from '../../definitions/package/schemas.ts';
 import { validatePayload } from '../../engine/codec/validate.ts';
 
@@ -11,7 +13,7 @@ const read = (schema) =>
       {
         folder: 's',
         name: 'default',
-        file: { path: 'a.json', content: Buffer.from(JSON.stringify(schema)) },
+        file: { path: 'a.json', content: Buffer.from(toPlainJson(schema)) },
       },
     ]),
   );
@@ -65,6 +67,29 @@ test('uniqueItems takes 30,000 objects, and finds a duplicate whatever the order
     /items ## 7 and 30000 are identical/,
   );
 });
+
+for (const [schema, valid, invalid, reason] of [
+  ['{"multipleOf": 0.01}', '19.99', '19.99000000000000000001', /multiple of 0.01/],
+  [
+    '{"maximum": 9223372036854775807}',
+    '9223372036854775807',
+    '9223372036854775808',
+    /<= 9223372036854775807/,
+  ],
+  ['{"exclusiveMinimum": 500}', '500.00000000000000000001', '500', /> 500/],
+  ['{"type": "integer"}', '12345678901234567890', '12345678901234567890.5', /must be integer/],
+  ['{"enum": [9007199254740993, "a"]}', '9007199254740993', '9007199254740992', /allowed values/],
+  ['{"const": {"a": 1, "b": 2}}', '{"b": 2, "a": 1}', '{"a": 1.00000000000000000001, "b": 2}', /constant/],
+  ['{"uniqueItems": true}', '[9007199254740993, 9007199254740992]', '[1e400, 10e399]', /duplicate/],
+])
+  test(`${schema} sees every digit, at the root and behind a reference`, () => {
+    const exact = (text) => parseExactJsonText(text).value;
+    const list = exact(`{"$defs": {"n": ${schema}}, "items": {"$ref": "#/$defs/n"}}`);
+    const root = { $schema: 'http://json-schema.org/draft-07/schema#', ...exact(schema) };
+    assert.deepEqual([refusal(root, exact(valid)), refusal(list, [exact(valid)])], [null, null]);
+    assert.match(refusal(root, exact(invalid)), reason);
+    assert.match(refusal(list, [exact(invalid)]), reason);
+  });
 
 const nested = (depth: number) => (depth === 0 ? 'leaf' : [nested(depth - 1)]);
 const branch = { type: 'array', items: { $ref: '#' } };

@@ -60,6 +60,26 @@ describe('messages', () => {
       assert.deepEqual((await post(...request)).body, payload, JSON.stringify(request));
   });
 
+  it('routes messages with the same root by their namespace, to starts and to waits', async () => {
+    const names = ['pain', 'pacs', 'camt', 'acmt', 'reda'];
+    const schemas = names.map((name) => [
+      `schemas/iso/${name}.xsd`,
+      xsd('<xs:element name="Document" type="xs:int"/>', `urn:iso:${name}`),
+    ]);
+    const post = await deploy('codec: urn:iso', 'steps: [{ start: in, type: Document }, { reply: =0 }]', {
+      ...Object.fromEntries(schemas),
+      'flows/pain.yaml': `steps: [{ start: in, type: 'urn:iso:pain' }, { reply: =1 }, { wait: more, type: '{urn:iso:camt}Document', alias: { id: =payload } }]`,
+      'flows/pacs.yaml': `steps: [{ start: in, type-pattern: 'urn:iso:pac*' }, { reply: =2 }]`,
+    });
+    const send = (name, channel, id = 7) =>
+      post(`<Document xmlns="urn:iso:${name}">${id}</Document>`, XML, channel);
+    for (const [index, name] of ['reda', 'pain', 'pacs'].entries())
+      assert.equal((await send(name)).body, index);
+    assert.equal((await send('pain', 'in', 'x')).status, 422);
+    assert.notEqual((await send('acmt', 'more')).status, 202);
+    assert.equal((await send('camt', 'more')).status, 202);
+  });
+
   it('refuses what breaks the schema, names the place and quotes no value', async () => {
     const manifest = { 'schemas/shop/v1/codec-manifest.yaml': 'schemaKind: xsd\nformats: [xml, json]' };
     const post = await deploy(CODEC, 'steps: [{ start: in }]', { ...shop, ...manifest });

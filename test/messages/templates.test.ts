@@ -1,14 +1,18 @@
 /** The language of templates, as a package compiles it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { parse } from 'yaml';
+import { readXmlRoot } from '../../definitions/data/formats/xml-value.ts';
 import { parseExactJson, defaultJsonLimits } from '../../definitions/data/values/exact-json.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { TemplateDirectory } from '../../definitions/notations/templates/template-directory.ts';
 
-function compiled(text, { name = 'a.hbs', type = null, isOriginal = false } = {}) {
+function compiled(text, { name = 'a.hbs', type = null, isOriginal = false, edition } = {}) {
   const directory = new TemplateDirectory(
     [{ path: `templates/${name}`, content: Buffer.from(text) }],
     isOriginal,
+    edition,
   );
   return { ...directory.find(`templates/${name}`, type), findings: directory.finish() };
 }
@@ -134,6 +138,90 @@ describe('escaping', () => {
       ],
     );
   });
+});
+
+describe('the place of a value', () => {
+  const signs = [
+    ']',
+    ']]>',
+    '>',
+    '<',
+    '&',
+    '"',
+    "'",
+    ',',
+    ': ',
+    ' #',
+    '\\',
+    '\n',
+    '\r',
+    '\t',
+    ' ',
+    '-',
+    '{',
+    'a',
+    '1',
+    'true',
+    '\u0085',
+  ];
+  const texts = fc.array(fc.constantFrom(...signs), { maxLength: 6 }).map((parts) => parts.join(''));
+  const cells = (row) =>
+    [...`${row},`.matchAll(/(?:"((?:[^"]|"")*)"|([^,\r\n]*)),/gy)].map(
+      ([, quoted, plain]) => plain ?? quoted.replaceAll('""', '"'),
+    );
+  const lines = (text) => text.split('\n').map((line) => JSON.parse(line));
+  const codes = (...args) => [...new Set(compiled(...args).findings.map(({ code }) => code))];
+
+  for (const [text, options, read, expected] of [
+    [
+      'For {{v}},"a, {{v}}",x{{v}}{{v}}',
+      { type: 'text/csv' },
+      cells,
+      (v) => [`For ${v}`, `a, ${v}`, `x${v}${v}`],
+    ],
+    ['<a><![CDATA[]{{v}}{{v}}>]]>{{v}}</a>', {}, (xml) => readXmlRoot(xml).text, (v) => `]${v}${v}>${v}`],
+    ['["{{v}}"]\n[{{v}}]', { type: 'application/x-ndjson' }, lines, (v) => [[v], [v]]],
+    ['["{{v}}"]', { type: 'application/x-amz-json-1.1' }, JSON.parse, (v) => [v]],
+    ['["{{v}}"]', { name: 'a.json.hbs', type: 'application/vnd.shop' }, JSON.parse, (v) => [v]],
+    [
+      `a: {{v}} # {{v}}\nb: it's {{v}}\nc: ['x''{{v}}', "{{v}}", {{v}}]\nd:\n  - e: |\n      {{v}}\n      z\n    f: >-\n      y\n      {{v}}\nn: -{{n}}`,
+      { name: 'a.yaml.hbs' },
+      parse,
+      (v) => ({ a: v, b: `it's ${v}`, c: [`x'${v}`, v, v], d: [{ e: `${v}\nz\n`, f: `y ${v}` }], n: -5 }),
+    ],
+  ] as const)
+    it(`gives the reader any text back from ${JSON.stringify([text, options])}`, () => {
+      fc.assert(
+        fc.property(texts, (v) => assert.deepEqual(read(render(text, { v, n: 5 }, options)), expected(v))),
+        { seed: 1, numRuns: 50 },
+      );
+      assert.deepEqual(codes(text, options), []);
+      assert.deepEqual(codes(text, { edition: 3, ...options }), ['SUTRA.DIALECT.EARLIER_EDITION']);
+    });
+
+  it('guards against a formula only at the beginning of a cell', () =>
+    assert.equal(render('{{v}} x;x {{v}}', { v: '=1' }, { type: 'text/csv' }), "'=1 x;x =1"));
+
+  it('leaves edition 3 its text, and says nothing where both agree', () => {
+    assert.equal(render('For {{v}},1', { v: 'a,b' }, { type: 'text/csv', edition: 3 }), 'For "a,b",1');
+    assert.deepEqual(codes('{{v}},"{{v}}"', { type: 'text/csv', edition: 3 }), []);
+    assert.deepEqual(codes('<a b="{{v}}">{{v}}</a>', { edition: 3 }), []);
+  });
+
+  for (const [text, options] of [
+    ['NAD+{{v}}', { type: 'application/edifact' }],
+    ["SELECT '{{v}}'", { name: 'a.sql.hbs' }],
+    ['<a b={{v}}/>', {}],
+    ['<a><!-- {{v}} --></a>', {}],
+    ['<a><![CDATA[<b>{{v}}</b>]]></a>', {}],
+    ['<script>f("{{v}}")</script>', { type: 'text/html' }],
+    ['{"a": "{{json v}}"}', {}],
+    ['a; {{v}},b', { type: 'text/csv' }],
+  ] as const)
+    it(`warns of ${text}, unless it has three braces`, () => {
+      assert.deepEqual(codes(text, options), ['SUTRA.TEMPLATE.ESCAPING_UNKNOWN']);
+      assert.deepEqual(codes(text.replace(/\{\{.*?\}\}/, '{$&}'), options), []);
+    });
 });
 
 describe('XSLT', () => {

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Ajv, AnySchema, AnySchemaObject, Options, SchemaValidateFunction, ValidateFunction } from 'ajv';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { onFirstUse } from '../../../base/load-package.ts';
+import { comparableText, originalOf, schemaWithDoubles } from './exact-keywords.ts';
 
 type AjvClass = new (options: Options) => Ajv;
 
@@ -36,7 +37,9 @@ const DRAFT_ADDRESS = /^https?:\/\/json-schema\.org\/(draft[-/][\d-]+)\/schema#?
  * @throws Error when ajv cannot be loaded. The returned function throws only for errors in the schema.
  */
 export function schemaCompiler(schema: unknown, adapt?: (ajv: Ajv) => void): () => ValidateFunction {
-  const { $schema: address, ...rest } = (typeof schema === 'object' ? schema : {}) as AnySchemaObject;
+  const { $schema: address, ...rest } = (
+    typeof schema === 'object' ? originalOf(schema) : {}
+  ) as AnySchemaObject;
   const draft = DRAFT_ADDRESS.exec(String(address))?.[1];
   const create = drafts.get(draft ?? 'draft/2020-12');
   if (create === undefined) {
@@ -49,7 +52,7 @@ export function schemaCompiler(schema: unknown, adapt?: (ajv: Ajv) => void): () 
   const checker = getOrAdd(checkers, create, () => extended(create({ strict: false, logger: false })));
   const compiler = extended(create({ strict: false, logger: false, validateSchema: false }));
   adapt?.(compiler);
-  const ofDraft = (draft === undefined ? schema : rest) as AnySchema;
+  const ofDraft = schemaWithDoubles(draft === undefined ? originalOf(schema) : rest) as AnySchema;
   return () => {
     if (checker.validateSchema(ofDraft) !== true)
       throw new Error(`schema is invalid: ${checker.errorsText()}`);
@@ -66,8 +69,8 @@ function extended(ajv: Ajv): Ajv {
 /** Takes linear time. ajv's own compares every pair of objects. */
 const uniqueItems: SchemaValidateFunction = (isWanted: boolean, items: readonly unknown[]) => {
   const indexOf = new Map<string, number>();
-  for (const [index, item] of isWanted ? items.entries() : []) {
-    const text = JSON.stringify(item, withSortedKeys);
+  for (const [index, item] of isWanted ? originalOf(items).entries() : []) {
+    const text = comparableText(item);
     // V8 hashes only the length of a string of over 16,383 characters.
     const key = text.length > 10_000 ? createHash('sha256').update(text).digest('hex') : text;
     const earlier = indexOf.get(key);

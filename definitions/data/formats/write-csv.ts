@@ -38,8 +38,12 @@ export function writeCsv(value: Value, { delimiter, decimal, hasHeader, columns 
     .join('');
 }
 
+export function withoutFormula(text: string): string {
+  return isFormula(text) ? `'${text}` : text;
+}
+
 export function csvCell(text: string): string {
-  return quoted(isFormula(text) ? `'${text}` : text, /[",;|\t\r\n]|^\s|\s$/);
+  return quoted(withoutFormula(text), /[",;|\t\r\n]|^\s|\s$/);
 }
 
 function quoted(text: string, special: RegExp): string {

@@ -14,7 +14,7 @@ import { FormatError } from './format-error.ts';
 import type { Shape } from './shape.ts';
 import { typedValue } from './typed-text.ts';
 
-const SCHEMA_INSTANCE = 'http://www.w3.org/2001/XMLSchema-instance';
+export const SCHEMA_INSTANCE = 'http://www.w3.org/2001/XMLSchema-instance';
 const TEXT = '#text';
 /** An element that repeats is two levels of a value, and values may have 200. */
 export const MAX_XML_BODY_DEPTH = 90;
@@ -23,7 +23,9 @@ export const MAX_XML_BODY_DEPTH = 90;
 export interface XmlShape {
   is(type: 'array' | 'null' | 'object'): boolean;
   readonly items: XmlShape;
-  property(name: string): XmlShape;
+  property(name: string, namespace?: string): XmlShape;
+  /** Returns the element with its defaults filled in and the shape of the type that it chooses, or null if it is nil. */
+  resolve?(element: XmlElement): readonly [XmlElement, XmlShape] | null;
   /** @param place for a message @throws FormatError */
   typed(text: string, place: () => string): Value;
 }
@@ -76,36 +78,40 @@ function childrenOf(
   const byName = new Map<string, XmlElement[]>();
   for (const child of children) getOrAdd(byName, child.localName, () => []).push(child);
   for (const [name, elements] of byName) {
-    const own = shape.property(name);
-    const values = elements.map((each) =>
-      valueOf(each, own.is('array') ? own.items : own, `${path}/${name}`, depth + 1),
+    const values = elements.map((each) => {
+      const own = shape.property(name, each.namespace);
+      return valueOf(each, own.is('array') ? own.items : own, `${path}/${name}`, depth + 1);
+    });
+    setProperty(
+      into,
+      name,
+      values.length > 1 || shape.property(name).is('array') ? values : (values[0] ?? null),
     );
-    setProperty(into, name, own.is('array') || values.length > 1 ? values : (values[0] ?? null));
   }
   return into;
 }
 
-function valueOf(
-  { attributes, children, text }: XmlElement,
-  shape: XmlShape,
-  path: string,
-  depth: number,
-): Value {
+/** Returns the value of an attribute such as `xsi:type`. */
+export function instanceAttribute({ attributes }: XmlElement, name: string): string | undefined {
+  return attributes.find(({ namespace, localName }) => namespace === SCHEMA_INSTANCE && localName === name)
+    ?.value;
+}
+
+function valueOf(element: XmlElement, declared: XmlShape, path: string, depth: number): Value {
+  const resolved =
+    declared.resolve === undefined ? ([element, declared] as const) : declared.resolve(element);
+  if (resolved === null || /^(?:true|1)$/.test(instanceAttribute(element, 'nil') ?? '')) return null;
+  const [{ attributes, children, text }, shape] = resolved;
   const typed = (found: string, own: XmlShape, name = ''): Value =>
     found.trim() === '' && own.is('null') ? null : own.typed(found, () => quoteText(path + name));
-  const isNil = attributes.some(
-    (each) =>
-      each.namespace === SCHEMA_INSTANCE && each.localName === 'nil' && /^(?:true|1)$/.test(each.value),
-  );
-  if (isNil) return null;
   const own = attributes.filter(({ namespace }) => namespace !== SCHEMA_INSTANCE);
   if (own.length + children.length === 0 && !shape.is('object')) return typed(text, shape);
   const value: Record<string, Value> = {};
   // Only then do the prefixes stay.
   const hasClash = new Set(own.map(({ localName }) => localName)).size < own.length;
-  for (const { name, localName, value: found } of own) {
+  for (const { name, namespace, localName, value: found } of own) {
     const key = `@${hasClash ? name : localName}`;
-    value[key] = typed(found, shape.property(key), `/${key}`);
+    value[key] = typed(found, shape.property(key, namespace), `/${key}`);
   }
   if (text.trim() !== '') value[TEXT] = typed(text, shape.property(TEXT));
   return childrenOf(children, shape, value, path, depth);

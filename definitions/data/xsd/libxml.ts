@@ -11,9 +11,11 @@ export interface XsdFault {
 }
 
 /** Gives no fault for a valid document. */
-export type XsdCheck = (xml: string) => readonly XsdFault[];
+export type XsdCheck = (xml: string, maxFaults: number) => readonly XsdFault[];
 
 let libxml: typeof Libxml | undefined;
+/** Validates a document, and collects only its first faults. */
+let withFirstFaults: (maxFaults: number, validate: () => void) => void;
 let loading: Promise<void> | undefined;
 /** What imports may read while a schema is compiled. */
 let readable: ReadonlyMap<string, PackageFile> = new Map();
@@ -38,7 +40,44 @@ async function load(): Promise<void> {
       return true;
     },
   });
+  withFirstFaults = await boundedCollector();
   libxml = library;
+}
+
+/**
+ * The library works out the path of every fault by counting its siblings, so a fault in each row takes quadratic time. It
+ * has no option against that, so its callback is replaced while we validate. Run the tests of messages after upgrading it.
+ */
+async function boundedCollector(): Promise<typeof withFirstFaults> {
+  const internals = await import('libxml2-wasm/lib/libxml2.mjs');
+  const { error, XmlErrorStruct: fields, xmlGetNodePath } = internals;
+  // The module exports this function of Emscripten, but its declarations leave it out.
+  const addFunction = Reflect.get(internals, 'addFunction') as (
+    callback: unknown,
+    signature: string,
+  ) => number;
+  let room = 0;
+  const collector = addFunction((index: number, fault: number) => {
+    if (room === 0 || fields.level(fault) <= 1) return;
+    room -= 1;
+    error.storage.get(index).push({
+      message: fields.message(fault),
+      level: fields.level(fault),
+      line: fields.line(fault),
+      col: fields.col(fault),
+      xpath: xmlGetNodePath(fields.node(fault)) ?? '',
+    });
+  }, 'vii');
+  return (maxFaults, validate) => {
+    const { errorCollector } = error;
+    room = maxFaults;
+    error.errorCollector = collector;
+    try {
+      validate();
+    } finally {
+      error.errorCollector = errorCollector;
+    }
+  };
 }
 
 /** @param files all that it may import, by path */
@@ -62,21 +101,33 @@ export function compileXsd(
     });
     // The validator points into its source, so the two are freed together when the check is collected.
     const schema = { source, validator: XsdValidator.fromDoc(source) };
-    return (xml) => {
+    return withPaddedDates((xml, maxFaults) => {
       let document: Libxml.XmlDocument | undefined;
       try {
-        document = XmlDocument.fromString(xml, { option });
-        schema.validator.validate(document);
+        const parsed = (document = XmlDocument.fromString(xml, { option }));
+        withFirstFaults(maxFaults, () => schema.validator.validate(parsed));
         return [];
       } catch (error) {
-        return faultsOf(error);
+        return faultsOf(error).slice(0, maxFaults);
       } finally {
         document?.dispose();
       }
-    };
+    });
   } catch (error) {
     return faultsOf(error);
   } finally {
     readable = new Map();
   }
+}
+
+const PADDED_FAULT = /: '(?:\s[^']*|[^']*\s)' is not a valid value of the (?:local )?atomic type/;
+const PADDED_DATE = />\s*(-*(?:\d{4}|\d\d[-:]|P)[\w:.+-]*)\s*<\//g;
+
+/** libxml2 refuses a date, time or duration with white space around it, which XSD allows and pretty-printers write. */
+function withPaddedDates(check: XsdCheck): XsdCheck {
+  return (xml, maxFaults) => {
+    const faults = check(xml, maxFaults);
+    const mayBePadded = faults.some(({ message }) => PADDED_FAULT.test(message));
+    return mayBePadded ? check(xml.replaceAll(PADDED_DATE, '>$1</'), maxFaults) : faults;
+  };
 }

@@ -4,13 +4,13 @@ import { compare, Decimal128, isFeelNumber, toDecimal } from '../../data/values/
 import { toPlainJson } from '../../data/values/plain-json.ts';
 import { isContext, ownProperty, type Value } from '../../data/values/value.ts';
 import type { Meter } from '../../feel/budget.ts';
-import { escapeJson, textOf, written, type TemplateFormat } from './escaping.ts';
+import { escapeJson, textOf, written, type Escaping } from './escaping.ts';
 
 export interface Helper {
   /** The least and the most arguments. */
   readonly arity: readonly [number, number];
   /** What it gives is safe in this format. */
-  readonly escapesFor?: TemplateFormat;
+  readonly escapesFor?: Escaping;
   /** It reads parts of a value whose names the template does not spell. */
   readonly isOpaque?: true;
   /** @throws FormatError */
@@ -79,7 +79,7 @@ function fixed([value, places]: readonly Value[]): string {
   );
 }
 
-function escaper(format: TemplateFormat): Helper {
+function escaper(format: Escaping): Helper {
   return { arity: [1, 1], escapesFor: format, call: ([value = null]) => written(value, format, false) };
 }
 

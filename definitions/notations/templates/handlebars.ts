@@ -7,11 +7,12 @@
 import type { Place } from '../../../base/engine-error.ts';
 import { nearestHint } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { FormatError } from '../../data/formats/format-error.ts';
 import { readNumberLiteral } from '../../data/values/number-literal.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { ALL_VARIABLES, ANY_PART } from '../../model/variables/template-names.ts';
-import { textOf, written, type TemplateFormat } from './escaping.ts';
+import { ESCAPED_AS, textOf, written, type TemplateFormat } from './escaping.ts';
 import { helpers, isTruthy, partOf, type Helper } from './functions.ts';
 import {
   parseHandlebars,
@@ -24,7 +25,8 @@ import {
   type Program,
   type Statement,
 } from './handlebars-syntax.ts';
-import { atTag, Reads, TemplateFault, templateOf, type Rendering } from './template.ts';
+import { fillerOf, HOLE, type Filler, type ValuePlace } from './places.ts';
+import { atTag, failureAt, Reads, TemplateFault, templateOf, type Rendering, type Tag } from './template.ts';
 
 export const MAX_TEMPLATE_DEPTH = 64;
 const STEP_UNITS = 4;
@@ -46,10 +48,14 @@ type Scope = { readonly outer: Scope; readonly params: readonly string[]; readon
 type Read = (rendering: Rendering, frame: Frame | null) => Value;
 type Write = (rendering: Rendering, frame: Frame | null) => void;
 
+type Print = (rendering: Rendering, value: Value) => void;
+
 export interface HandlebarsOptions {
   readonly format: TemplateFormat;
-  /** Given, nothing is escaped, and it is told of each value that could break the format. */
-  readonly onUnescaped?: ((tag: string, place: Place) => void) | undefined;
+  /** The original format escapes nothing, and edition 3 escapes a value alike wherever it stands. */
+  readonly escapes: 'nothing' | 'alike' | 'by-place';
+  /** It is told of each tag whose value needs escaping, and of the kind of place in which the tag stands. */
+  readonly onValue: (tag: Tag, kind: ValuePlace) => void;
 }
 
 /** @throws TemplateFault */
@@ -60,11 +66,35 @@ export function compileHandlebars(
 ): CompiledExpression {
   const compiler = new Compiler(file, options);
   const write = compiler.program(parseHandlebars(file, text), null);
-  return templateOf(file, compiler.reads, (rendering) => write(rendering, null));
+  const filler = options.escapes === 'nothing' ? null : fillerOf(options.format, compiler.outline);
+  const tags = compiler.holeTags.values();
+  filler?.(compiler.outline, (kind) => {
+    const { value: tag } = tags.next();
+    if (tag) options.onValue(tag, kind);
+    return '';
+  });
+  return templateOf(file, compiler.reads, (rendering) => {
+    write(rendering, null);
+    if (filler !== null && rendering.holes.length > 0) fillHoles(rendering, filler);
+  });
+}
+
+function fillHoles(rendering: Rendering, filler: Filler): void {
+  const { holes, text } = rendering;
+  let index = -1;
+  try {
+    rendering.text = filler(text, () => holes[(index += 1)]?.value ?? null);
+  } catch (error) {
+    throw failureAt(holes[index]?.tag.name ?? 'a value', holes[index]?.tag.place ?? {}, error);
+  }
 }
 
 class Compiler {
   readonly reads = new Reads();
+  /** The outline is the text of all branches, with a hole for each value that a filler writes. */
+  outline = '';
+  /** Each hole has its tag here, or null if its value is one of ours that needs no escaping. */
+  readonly holeTags: (Tag | null)[] = [];
   readonly #file: string;
   readonly #options: HandlebarsOptions;
   #isQuoted = false;
@@ -92,26 +122,57 @@ class Compiler {
     if (node.type !== 'ContentStatement')
       throw this.#fault(node, 'partials and decorators are not supported');
     const { value } = node;
+    this.outline += value;
     const unescaped = this.#options.format === 'json' ? value.replaceAll(/\\./g, '') : value;
     if (unescaped.split('"').length % 2 === 0) this.#isQuoted = !this.#isQuoted;
     return (rendering) => rendering.write(value);
   }
 
   #mustache(node: Mustache, scope: Scope): Write {
-    const { format, onUnescaped } = this.#options;
-    const [tag, place, isQuoted] = [quoteText(nameOf(node.path)), this.#placeOf(node), this.#isQuoted];
+    const tag = { name: quoteText(nameOf(node.path)), place: this.#placeOf(node) };
     const isCall = node.params.length > 0 || node.hash !== undefined;
     const read = isCall ? this.#call(node, scope) : this.#expression(node.path, scope);
-    const outermost = isCall ? node : node.path.type === 'SubExpression' ? node.path : null;
-    const isSafe = format === 'text' || (outermost !== null && this.#helper(outermost).escapesFor === format);
-    if (!isSafe && !/^"(?:uuid|now|@index)"$/.test(tag)) onUnescaped?.(tag, place);
-    const isRaw = isSafe || !node.escaped || onUnescaped !== undefined;
-    if (!isRaw && format === 'json' && !isQuoted) this.reads.mentions.add(ANY_PART);
-    return (rendering, frame) =>
-      atTag(tag, place, () => {
-        const value = read(rendering, frame);
-        rendering.write(isRaw ? textOf(value) : written(value, format, isQuoted));
-      });
+    const print = this.#printer(
+      tag,
+      node,
+      isCall ? node : node.path.type === 'SubExpression' ? node.path : null,
+    );
+    return (rendering, frame) => atTag(tag.name, tag.place, () => print(rendering, read(rendering, frame)));
+  }
+
+  /** @param call the outermost helper of the tag, which may have escaped the value already */
+  #printer(tag: Tag, node: Mustache, call: Call | null): Print {
+    const { format, escapes, onValue } = this.#options;
+    const [escaping, isQuoted] = [ESCAPED_AS[format], this.#isQuoted];
+    const isHarmless = /^"(?:uuid|now|@index)"$/.test(tag.name);
+    const helper = call === null ? undefined : this.#helper(call);
+    if (!node.escaped && escapes !== 'nothing') return printRaw;
+    if (call !== null && helper?.escapesFor === escaping) {
+      const isForQuotes = nameOf(call.path) === 'escapeJson';
+      const isMisplaced =
+        escaping === 'csv'
+          ? isQuoted || /[^\t;,|\n]/.test(this.outline.slice(-1))
+          : escaping === 'json' && isQuoted !== isForQuotes;
+      if (isMisplaced && escapes !== 'nothing')
+        onValue(tag, { doubt: 'in a place for which that helper does not escape' });
+      return printRaw;
+    }
+    const hasHole = escapes !== 'nothing' && fillerOf(format, '') !== null;
+    if (hasHole) {
+      this.outline += HOLE;
+      this.holeTags.push(isHarmless ? null : tag);
+    } else if (!isHarmless) onValue(tag, {});
+    // In YAML, as in XML and CSV, `fixed` is there to write a number with its trailing zeros.
+    if (escapes === 'nothing' || (format === 'yaml' && helper === helpers.get('fixed'))) return printRaw;
+    if (format === 'yaml' || (format === 'json' && !isQuoted)) this.reads.mentions.add(ANY_PART);
+    if (!hasHole || escapes === 'alike')
+      return (rendering, value) => rendering.write(written(value, escaping, isQuoted));
+    return (rendering, value) => {
+      // This refuses a value that the format cannot carry, and pays for its text before that is made.
+      rendering.meter.spendCharacters(written(value, escaping, false).length);
+      rendering.write(HOLE);
+      rendering.holes.push({ value, tag });
+    };
   }
 
   #block(node: Block, scope: Scope): Write {
@@ -224,6 +285,12 @@ class Compiler {
   #fault(node: Located, message: string): TemplateFault {
     return new TemplateFault(message, this.#placeOf(node));
   }
+}
+
+function printRaw(rendering: Rendering, value: Value): void {
+  const text = textOf(value);
+  if (text.includes(HOLE)) throw new FormatError('it has a NUL character');
+  rendering.write(text);
 }
 
 function nameOf(node: Expression): string {

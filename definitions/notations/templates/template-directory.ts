@@ -3,10 +3,13 @@ import type { Finding, Place } from '../../../base/engine-error.ts';
 import { decodeFileText } from '../../../base/file-text.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { PackageFile } from '../../data/package-file.ts';
+import { hasBehaviour, keptMeaning, type Edition } from '../../edition.ts';
 import { compileExpression, type CompiledExpression } from '../../feel.ts';
-import { contentTypeOf, formatOfContentType } from './escaping.ts';
+import { ESCAPED_AS } from './escaping.ts';
 import { compileHandlebars } from './handlebars.ts';
-import { TemplateFault } from './template.ts';
+import type { ValuePlace } from './places.ts';
+import { chooseBasicFormat, chooseFormat } from './template-format.ts';
+import { TemplateFault, type Tag } from './template.ts';
 import { compileXslt } from './xslt.ts';
 
 export const MAX_TEMPLATE_BYTES = 262_144;
@@ -20,16 +23,20 @@ export interface Template {
 /** Stands in for a template that has a fault, or is not at hand. It is never rendered. */
 const STAND_IN: Template = { expression: compileExpression('vars'), contentType: 'text/plain' };
 
+const HELPER_NAMES = { xml: 'escapeXml', json: 'escapeJson', csv: 'escapeCsv', form: 'escapeUrl' };
+
 export class TemplateDirectory {
   /** For a model that is read without its package, which may have any template. */
   static readonly unknown = new TemplateDirectory(null, false);
 
   readonly #files: ReadonlyMap<string, PackageFile> | null;
   readonly #isOriginalFormat: boolean;
+  readonly #knowsPlaces: boolean;
   readonly #compiled = new Map<string, Map<string | null, Template>>();
   readonly #findings = new Map<string, Finding>();
 
-  constructor(files: readonly PackageFile[] | null, isOriginalFormat: boolean) {
+  constructor(files: readonly PackageFile[] | null, isOriginalFormat: boolean, edition?: Edition) {
+    this.#knowsPlaces = hasBehaviour({ edition }, 'template-places');
     this.#files = files === null ? null : new Map(files.map((file) => [file.path, file]));
     this.#isOriginalFormat = isOriginalFormat;
   }
@@ -71,23 +78,58 @@ export class TemplateDirectory {
       if (text === null || text.includes('\0'))
         throw new TemplateFault('it is not UTF-8 text', { file: path });
       if (text.trim() === '') throw new TemplateFault('it is empty', { file: path });
-      const contentType = named ?? contentTypeOf(path, text);
-      const format = formatOfContentType(contentType);
-      const helper = { xml: 'escapeXml', json: 'escapeJson', csv: 'escapeCsv', form: 'escapeUrl', text: '' }[
-        format
-      ];
-      const warn = (tag: string, place: Place): void => {
-        const message = `${tag} is not escaped in the original format, so its value can alter the text around it; use ${helper}`;
-        this.#note('SUTRA.TEMPLATE.VALUE_UNESCAPED', 'warning', message, place);
-      };
-      const onUnescaped = this.#isOriginalFormat ? warn : undefined;
-      return { expression: compileHandlebars(path, text, { format, onUnescaped }), contentType };
+      return this.#isOriginalFormat ? this.#unescaped(path, text, named) : this.#escaped(path, text, named);
     } catch (error) {
       if (!(error instanceof TemplateFault)) throw error;
       const message = `The template cannot be used: ${error.message.replace(/\.$/, '')}`;
       this.#note('SUTRA.TEMPLATE.INVALID', 'error', message, error.place);
       return STAND_IN;
     }
+  }
+
+  #unescaped(path: string, text: string, named: string | null): Template {
+    const { contentType, format } = chooseBasicFormat(path, text, named);
+    const escaping = ESCAPED_AS[format ?? 'text'];
+    const onValue = ({ name, place }: Tag): void => {
+      if (escaping === 'text') return;
+      const message = `${name} is not escaped in the original format, so its value can alter the text around it; use ${HELPER_NAMES[escaping]}`;
+      this.#note('SUTRA.TEMPLATE.VALUE_UNESCAPED', 'warning', message, place);
+    };
+    return {
+      expression: compileHandlebars(path, text, { format: escaping, escapes: 'nothing', onValue }),
+      contentType,
+    };
+  }
+
+  #escaped(path: string, text: string, named: string | null): Template {
+    const current = chooseFormat(path, text, named);
+    const { contentType, format } = this.#knowsPlaces ? current : chooseBasicFormat(path, text, named);
+    const keep = (effect: string, place: Place): void => {
+      const { code, severity, message } = keptMeaning(effect);
+      this.#findings.set(JSON.stringify([code, place]), { code, severity, message, place });
+    };
+    if (contentType !== current.contentType) keep(`the text is sent as ${contentType}`, { file: path });
+    const onValue = ({ name, place }: Tag, { isCorrected, doubt }: ValuePlace): void => {
+      if (!this.#knowsPlaces && (isCorrected === true || format !== (current.format ?? 'text')))
+        keep(`${name} is not escaped for its place`, place);
+      const problem =
+        current.format === null
+          ? `is not escaped, because the format of ${named ?? 'the file'} is not known; end the file's name in that of a format, such as .json.hbs or .txt.hbs`
+          : doubt &&
+            `stands ${doubt}, where its value can be altered or can alter the text around it; move it`;
+      if (problem !== undefined)
+        this.#note(
+          'SUTRA.TEMPLATE.ESCAPING_UNKNOWN',
+          'warning',
+          `${name} ${problem}, or escape it yourself and write {{{…}}}`,
+          place,
+        );
+    };
+    const escapes = this.#knowsPlaces ? 'by-place' : 'alike';
+    return {
+      expression: compileHandlebars(path, text, { format: format ?? 'text', escapes, onValue }),
+      contentType,
+    };
   }
 
   #note(code: string, severity: Finding['severity'], message: string, place: Place): void {

@@ -23,12 +23,19 @@ export class TemplateFault extends Error {
   }
 }
 
+export interface Tag {
+  readonly name: string;
+  readonly place: Place;
+}
+
 /** One rendering. */
 export class Rendering {
   readonly meter: Meter;
   readonly #lookup: VariableLookup;
   readonly #known = new Map<string, Value>();
   text = '';
+  /** These values belong into the holes of the text, in their order. */
+  readonly holes: { readonly value: Value; readonly tag: Tag }[] = [];
 
   constructor(lookup: VariableLookup, meter: Meter) {
     this.#lookup = lookup;
@@ -51,13 +58,19 @@ export class Rendering {
 }
 
 /** Runs one tag, and names it if a value does not fit. @throws FeelEvaluationError */
-export function atTag<Result>(tag: string, { line }: Place, run: () => Result): Result {
+export function atTag<Result>(tag: string, place: Place, run: () => Result): Result {
   try {
     return run();
   } catch (error) {
-    if (!(error instanceof FormatError)) throw error;
-    throw new FeelEvaluationError(`line ${line ?? 1} cannot write ${tag}: ${error.message}`);
+    throw failureAt(tag, place, error);
   }
+}
+
+/** Names the tag in the error of a value that does not fit. Any other error is returned as it is. */
+export function failureAt(tag: string, { line }: Place, error: unknown): unknown {
+  return error instanceof FormatError
+    ? new FeelEvaluationError(`line ${line ?? 1} cannot write ${tag}: ${error.message}`)
+    : error;
 }
 
 /** What a template reads. */

@@ -1,5 +1,6 @@
 /** Which wait of an instance a message is for. */
 import { messageTriggersOf, type FlowNode, type SourceDefinition } from '../../../definitions/model/model.ts';
+import { isQualifiedType } from '../../../definitions/model/qualified-type.ts';
 import type { AliasValue, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessChoice, Stimulus } from '../state/stimulus.ts';
@@ -20,6 +21,11 @@ export function takesMessageType(source: SourceDefinition, messageType: string |
       if (wanted.matches?.(messageType) === true) return true;
       return wanted.hasWildcards !== false && matchesPattern(wanted.pattern, messageType);
   }
+}
+
+/** Says whether the source asks for a namespace, and takes a message whose type has this qualified name. */
+export function takesQualifiedType(source: SourceDefinition, name: string): boolean {
+  return isQualifiedType(source.messageType) && takesMessageType(source, name);
 }
 
 /** `*` stands for any text, also none. Linear in the text for each part: no pattern can make it hang. */
@@ -77,7 +83,12 @@ export function findWait(
     if ((callId ?? own) !== own) continue;
     if (processes !== undefined && !isChosen(processes, graph.process.id)) continue;
     const source = sourceOf(graph.node(wait.elementId), wait.trigger);
-    if (source === null || takesMessageType(source, message.messageType)) oldest = wait;
+    if (
+      source === null ||
+      takesMessageType(source, message.messageType) ||
+      message.qualifiedTypes?.some((name) => takesQualifiedType(source, name))
+    )
+      oldest = wait;
   }
   return oldest;
 }

@@ -10,6 +10,8 @@ export interface InboundMessage {
   /** CloudEvent attributes, or an empty context. */
   readonly event: Context;
   readonly messageType: string | null;
+  /** The type of a message that an XSD has read is also known by these names, which have its namespace. */
+  readonly qualifiedTypes?: readonly string[] | undefined;
   /** Under which it is recorded, for the history; null: under none. Absent: nobody has said. */
   readonly dedupKey?: DedupKey | null;
   readonly scoped?: ScopedResult;

@@ -5,7 +5,7 @@ import type { XmlElement } from '../../../data/xml/document.ts';
 import { FeelEvaluationError, compileExpression, type CompiledExpression } from '../../../feel.ts';
 import type { Rendering, ServiceTask } from '../../../model/model.ts';
 import { RENDERED_TEXT } from '../../../model/variables/template-names.ts';
-import { formatOfContentType } from '../../templates/escaping.ts';
+import { basicFormat } from '../../templates/template-format.ts';
 import type { ActivityBase } from '../node-base.ts';
 import { qChild, requireBehaviour, type ReadContext } from './context.ts';
 import { findTemplate } from './package-files.ts';
@@ -32,11 +32,7 @@ export function readTemplateTask(
   const [first, second] = [reply, send].flatMap((each) =>
     each?.body === null ? (each.contentType ?? []) : [],
   );
-  if (
-    first !== undefined &&
-    second !== undefined &&
-    formatOfContentType(first) !== formatOfContentType(second)
-  )
+  if (first !== undefined && second !== undefined && basicFormat(first) !== basicFormat(second))
     rejectQ(
       context,
       element,
@@ -46,7 +42,7 @@ export function readTemplateTask(
   const template = findTemplate(context, element, ['templates', name], first ?? null);
   if (template === null) return null;
   const { expression, contentType } = template;
-  const body = formatOfContentType(contentType) === 'json' ? asJson(TEXT, expression.text) : TEXT;
+  const body = basicFormat(contentType) === 'json' ? asJson(TEXT, expression.text) : TEXT;
   const withText = <Message extends Pick<NonNullable<typeof send>, 'body' | 'contentType'>>(
     message: Message | null,
   ): Message | null =>
