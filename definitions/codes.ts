@@ -97,6 +97,14 @@ export const definitionsCodes = {
     meaning: 'A payload is not UTF-8, or holds a NUL character or half of a surrogate pair.',
     remedy: 'Nothing was kept. Send well-formed text without NUL; send binary data as base64.',
   },
+  'SUTRA.CODEC.TOO_COSTLY': {
+    httpStatus: 413,
+    retry: 'after-change',
+    meaning:
+      'A large body could not be decoded and validated within the time or the memory that it may take.',
+    remedy:
+      'Send the data in several messages, give the engine a larger heap, or look for a pattern with nested repetitions in the schema.',
+  },
   'SUTRA.CODEC.TOO_MANY_VALUES': {
     httpStatus: 413,
     retry: 'after-change',

@@ -77,6 +77,7 @@ function endpointsOf(
         payloadCapBytes,
         auth,
         answersAtWait: rest.answersAtWait,
+        codec: rest.codec,
         keyHeader: rest.keyHeader,
         unresolved: rest.unresolved,
         timeoutMs: rest.timeoutMs,

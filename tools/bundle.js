@@ -68,8 +68,14 @@ const engine = await build({
   },
   inject: ['tools/real-timers.js'],
 });
-// The thread of the embedded database has globals of its own. It is started by its file name, beside the engine.
-const thread = await build({ ...options, entryPoints: ['dist/engine/store/embedded/embedded-worker.js'] });
+// A thread has globals of its own. It is started by its file name, beside the engine.
+const thread = await build({
+  ...options,
+  entryPoints: {
+    'embedded-worker': 'dist/engine/store/embedded/embedded-worker.js',
+    'decoder-worker': 'dist/engine/codec/thread/decoder-worker.js',
+  },
+});
 writeLicences(outdir, { inputs: { ...engine.metafile.inputs, ...thread.metafile.inputs } });
 
 // PGlite looks for these beside its code.

@@ -158,7 +158,7 @@ export class BrokerTransport implements Transport {
   #consumer(endpoint: BrokerEndpoint, old: ReadonlyMap<string, Consumer>): Consumer {
     const { tenant, module, name: channel, ackMode, broker } = endpoint;
     const isOrdered = broker.isOrdered && this.#options.inbound.hasKeys({ tenant, module, channel });
-    const key = `${declarationOf(endpoint)} ${ackMode} ${isOrdered}`;
+    const key = `${declarationOf(endpoint)} ${ackMode} ${isOrdered} ${endpoint.codec === 'bytes'}`;
     const consumer = old.get(key) ?? new Consumer(this.#adapter, endpoint, isOrdered, this.#options);
     this.#consumers.set(key, consumer);
     return consumer;

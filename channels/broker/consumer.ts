@@ -15,7 +15,7 @@
 import { setMaxListeners } from 'node:events';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
-import type { MemoryGate } from '../../base/memory-gate.ts';
+import { MemoryGate } from '../../base/memory-gate.ts';
 import { newId } from '../../base/new-id.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { StatementRunner } from '../../engine/ports/statement-runner.ts';
@@ -32,6 +32,7 @@ import type {
 import { afterRefusal, asRefusal, errorLabel } from '../../engine/scheduler/refusal.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { BrokerAdapter, Flow, IncomingMessage, Settlement } from './adapter.ts';
+import { withoutEncoding } from './content-encoding.ts';
 import { ExclusiveSession } from './exclusive-session.ts';
 import { KeyOrder, type PlaceInOrder } from './key-order.ts';
 import { Link, pause, reasonOf, unlessAborted, type BrokerEndpoint } from './link.ts';
@@ -60,7 +61,10 @@ export interface ConsumerOptions {
 /** A message on its way through the consumer. */
 interface Arrival {
   readonly message: IncomingMessage;
-  readonly delivery: InboundDelivery;
+  /** It is replaced once the body is unpacked, so that a dead letter or a waiting message can be read by itself. */
+  delivery: InboundDelivery;
+  /** The content encoding that the body still has. */
+  encoding: string | undefined;
   readonly halt: AbortSignal;
   readonly arrivedAt: number;
   readonly inPartition: PlaceInPartition | null;
@@ -83,6 +87,8 @@ export class Consumer {
   readonly #link: Link<void>;
   readonly #session: ExclusiveSession | null;
   readonly #order = new KeyOrder();
+  /** Messages are unpacked and decoded one at a time, so that a small one does not overtake a large one. */
+  readonly #opening = new MemoryGate(0);
   readonly #partitions = new Map<number, PartitionOrder>();
   readonly #draining = new AbortController();
   readonly #underWay = new Set<Promise<void>>();
@@ -193,9 +199,13 @@ export class Consumer {
       message.partition === undefined || !this.#endpoint.broker.isOrdered
         ? null
         : getOrAdd(this.#partitions, message.partition, () => new PartitionOrder()).join();
+    // A process that takes bytes gets those that were sent.
+    const isBytes =
+      (this.#endpoint.codec ?? (content.contentType === 'application/octet-stream' && 'bytes')) === 'bytes';
     const arrival: Arrival = {
       message,
       delivery,
+      encoding: isBytes ? undefined : message.contentEncoding,
       halt,
       arrivedAt,
       inPartition,
@@ -257,14 +267,23 @@ export class Consumer {
     }
   }
 
-  /** Null: an earlier message has one of its keys. It is decoded again later, so that it holds no memory while it waits. */
+  /** Returns null if the consumer has halted, or an earlier message has one of its keys. It is decoded again later, so that it holds no memory while it waits. */
   async #submit(arrival: Arrival, sequence: PlaceInSequence | undefined): Promise<Outcome | null> {
-    const { inbound, memory } = this.#options;
-    const { message, delivery } = arrival;
-    // The gate lets messages through in their order.
-    const leave = await memory.enter(delivery.body.length);
+    const { inbound, memory, maxPayloadBytes } = this.#options;
+    const letNextOpen = await this.#opening.enter(1);
+    let leave: (() => void) | undefined;
     try {
-      const opened = inbound.open(delivery, this.#endpoint.broker.isOrdered, message.orderKey);
+      if (arrival.halt.aborted) return null;
+      if (arrival.encoding !== undefined)
+        arrival.delivery = await withoutEncoding(arrival.delivery, arrival.encoding, maxPayloadBytes);
+      arrival.encoding = undefined;
+      leave = await memory.enter(arrival.delivery.body.length);
+      const opened = await inbound.open(
+        arrival.delivery,
+        this.#endpoint.broker.isOrdered,
+        arrival.message.orderKey,
+      );
+      letNextOpen();
       if (arrival.place === null) {
         arrival.keys = opened.keys;
         arrival.place = this.#order.join(opened.keys);
@@ -272,7 +291,8 @@ export class Consumer {
       }
       return await opened.deliver(sequence);
     } finally {
-      leave();
+      letNextOpen();
+      leave?.();
     }
   }
 

@@ -6,14 +6,17 @@ import { formatOf } from '../../definitions/data/formats/media-format.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
+import type { DecodedChannel } from './codec.ts';
 import { cleanHeaders, decodeMessage } from './decode.ts';
 import { asCodecErrors, xmlText } from './text-formats.ts';
 import { issuesOf, validatePayload } from './validate.ts';
 
+export type CheckedChannel = DecodedChannel & Pick<ChannelDefinition, 'routesIssues' | 'keepsText'>;
+
 /** @param model undefined: it is not at hand, so JSON Schemas are not checked @throws EngineError */
 export function checkedMessage(
-  model: PackageModel | undefined,
-  channel: ChannelDefinition,
+  model: Pick<PackageModel, 'schemas'> | undefined,
+  channel: CheckedChannel,
   delivery: InboundDelivery,
 ): InboundMessage {
   const { body, contentType } = delivery;
@@ -32,8 +35,8 @@ export function checkedMessage(
 }
 
 function withIssues(
-  model: PackageModel | undefined,
-  channel: ChannelDefinition,
+  model: Pick<PackageModel, 'schemas'> | undefined,
+  channel: CheckedChannel,
   delivery: InboundDelivery,
 ): InboundMessage {
   try {

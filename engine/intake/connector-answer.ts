@@ -13,17 +13,17 @@ import type { InstanceTarget } from '../turns/turn.ts';
  * @param decode reads the body by the channel's codec and schema
  * @throws EngineError when the body of a success is refused, or an expression fails
  */
-export function connectorStimulus(
+export async function connectorStimulus(
   connector: Connector,
   { channel, idempotencyKey: key }: Delivery,
   answer: PeerAnswer,
-  decode: () => Value,
+  decode: () => Promise<Value>,
   budget: TurnBudget,
-): InstanceTarget['stimulus'] {
+): Promise<InstanceTarget['stimulus']> {
   const { status, headers } = answer;
   const rule = statusRuleOf(connector, status);
   const isSuccess = (status < 300 || connector.isOfModel === true) && rule.kind === 'accept';
-  const body = answer.body.length === 0 ? null : isSuccess ? decode() : errorBody(channel, answer);
+  const body = answer.body.length === 0 ? null : isSuccess ? await decode() : errorBody(channel, answer);
   const names: Context = { status, header: headers, body };
   const evaluate = (expression: CompiledExpression, what: string): Value => {
     try {

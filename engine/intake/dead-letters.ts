@@ -10,6 +10,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
+import type { MessageReader } from '../codec/thread/message-reader.ts';
 import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import { sameStart } from '../deployments/start-points.ts';
@@ -39,9 +40,10 @@ export interface DeadLettersOptions {
   readonly database: Database;
   readonly submit: SubmitTurn;
   /** As a message of a channel becomes a turn. @throws EngineError of the refusal. */
-  readonly requestOf: (delivery: InboundDelivery) => TurnRequest;
+  readonly requestOf: (delivery: InboundDelivery) => Promise<TurnRequest>;
   readonly live: () => readonly LiveDeployment[];
   /** For the expressions of one message. */
+  readonly reader: MessageReader;
   readonly budget: () => TurnBudget;
   readonly maxCount: number;
   readonly meter: Meter;
@@ -97,7 +99,11 @@ export class DeadLetters {
   async store(route: ChannelRoute, delivery: InboundDelivery, refusal: EngineError): Promise<EngineError> {
     const { channel } = route;
     const { database, budget, maxCount, log } = this.#options;
-    const letter = messageLetter(delivery, keyOfRefused(route, delivery, budget()), refusal);
+    const letter = messageLetter(
+      delivery,
+      await keyOfRefused(route, delivery, this.#options.reader, budget()),
+      refusal,
+    );
     try {
       const [kept] = await insertDeadLetters(database, [letter], maxCount);
       if (kept === undefined) {
@@ -204,7 +210,7 @@ export class DeadLetters {
   ): Promise<ReplayedLetter | null> {
     const { id, attempts } = letter;
     try {
-      const request = this.#requestOf(letter, correction);
+      const request = await this.#requestOf(letter, correction);
       const answer = await this.#options.submit({
         ...request,
         settles: { kind: 'deadLetter', id, attempts },
@@ -258,7 +264,7 @@ export class DeadLetters {
     }
   }
 
-  #requestOf(letter: DeadLetterRow, correction: LetterCorrection | null): TurnRequest {
+  async #requestOf(letter: DeadLetterRow, correction: LetterCorrection | null): Promise<TurnRequest> {
     const { tenant, module, channel, headers } = letter;
     if (letter.kind !== 'message' || channel === null) return this.#startOf(letter);
     return this.#options.requestOf({

@@ -14,6 +14,7 @@ import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { checkedMessage } from '../codec/checked-message.ts';
 import { dedupKeyOf, withKey } from '../codec/dedup.ts';
+import { MessageReader } from '../codec/thread/message-reader.ts';
 import { runBatch, type BatchOptions } from '../commit/batch.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
 import { RowCache } from '../commit/read/row-cache.ts';
@@ -133,6 +134,9 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly #options: IntakeOptions;
   readonly #queue: TurnQueue;
   readonly #watch: InstanceWatch;
+  readonly #reader = new MessageReader({
+    onNoThread: (reason) => this.#options.log.warn('codec.no-thread', { reason }),
+  });
   /** The relay brings a hundred bodies at once, which may not fit into the heap when they are decoded. */
   readonly #relayed = new MemoryGate(heapLimits.requestBytes);
 
@@ -197,7 +201,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const { database, deployments, settings, meter, log } = this.#options;
     return new DeadLetters({
       // A replay is refused, not buffered: the person who asked for it gets the answer.
-      requestOf: (delivery) => this.#prepare(this.#routeOf(delivery), delivery, false).request,
+      requestOf: async (delivery) => (await this.#prepare(this.#routeOf(delivery), delivery, false)).request,
+      reader: this.#reader,
       live: () => deployments.live(),
       budget: () => this.#budget(),
       maxCount: settings.deadLetter.maxCount,
@@ -248,7 +253,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   #createSent(submit: SubmitTurn): SentMessages {
     return new SentMessages({
       deployments: this.#options.deployments,
-      requestOf: (delivery) => this.#prepare(this.#routeOf(delivery), delivery, true).request,
+      requestOf: async (delivery) => (await this.#prepare(this.#routeOf(delivery), delivery, true)).request,
       buffered: (answer) => this.buffer.kept(answer),
       rate: this.rate,
       submit,
@@ -276,7 +281,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   /** Refuses what comes, answers held requests as still running, and lets accepted turns commit. */
   async stop(): Promise<void> {
     this.#watch.stop();
-    await this.#queue.stop();
+    await Promise.all([this.#queue.stop(), this.#reader.stop()]);
     await this.rate?.stop();
   }
 
@@ -309,7 +314,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     // Decoding is the dearer part of a refusal.
     this.#queue.admitNew();
     try {
-      return await this.#take(this.#prepare(route, delivery, mayBuffer));
+      return await this.#take(await this.#prepare(route, delivery, mayBuffer));
     } catch (refusal) {
       throw await this.deadLetters.keep(route, delivery, refusal);
     }
@@ -339,7 +344,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const route = this.#routeOf(delivery);
     this.#queue.admitNew();
     const { tenant, module, channel } = route;
-    const message = withKey(this.#decode(route, delivery), null);
+    const message = withKey(await this.#decode(route, delivery), null);
     const stimulus = {
       kind: 'message',
       channel: channel.name,
@@ -400,8 +405,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const route = this.#routeOf(inbound);
     const request =
       answerOfPeer === null
-        ? this.#prepare(route, inbound, true).request
-        : this.#peerAnswer(route, inbound, delivery, answerOfPeer);
+        ? (await this.#prepare(route, inbound, true)).request
+        : await this.#peerAnswer(route, inbound, delivery, answerOfPeer);
     const answer = await this.#queue.submit({ ...request, settles: { kind: 'outbox', id: delivery.id } });
     if (answer.kind === 'buffered') this.buffer.kept(answer);
     return settledTurn(answer);
@@ -417,7 +422,16 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     );
   }
 
-  #decode(route: ChannelRoute, delivery: InboundDelivery): InboundMessage {
+  async #decode(route: ChannelRoute, delivery: InboundDelivery): Promise<InboundMessage> {
+    this.#checkSize(route, delivery);
+    return this.#reader.read(
+      this.#options.deployments.loadedModel(route.deploymentId),
+      route.channel,
+      delivery,
+    );
+  }
+
+  #checkSize(route: ChannelRoute, delivery: InboundDelivery): void {
     const cap = Math.min(
       route.channel.payloadCapBytes ?? Infinity,
       this.#options.settings.codec.maxPayloadBytes,
@@ -429,11 +443,14 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
         { attributes: { limit: cap } },
       );
     }
-    return checkedMessage(this.#options.deployments.loadedModel(route.deploymentId), route.channel, delivery);
   }
 
-  #prepare(route: ChannelRoute, delivery: InboundDelivery, mayBuffer: boolean): PreparedMessage {
-    const message = this.#decode(route, delivery);
+  async #prepare(
+    route: ChannelRoute,
+    delivery: InboundDelivery,
+    mayBuffer: boolean,
+  ): Promise<PreparedMessage> {
+    const message = await this.#decode(route, delivery);
     const budget = this.#budget();
     const starts = startsOf(route, message);
     const key = dedupKeyOf(route.channel, starts[0]?.source ?? null, message, budget);
@@ -454,16 +471,23 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     };
   }
 
-  #bufferedRequest(message: StoredMessage): TurnRequest {
+  async #bufferedRequest(message: StoredMessage): Promise<TurnRequest> {
     if (message.module === '') return publicationRequest(this.#publicationDeps(), message, 0, message);
-    const { request } = this.#prepare(this.#routeOf(message), message, false);
+    const { request } = await this.#prepare(this.#routeOf(message), message, false);
     return { buffer: { message, keepMs: 0, position: message.position, inboxKeys: null }, ...request };
   }
 
   #publicationDeps(): PublicationDeps {
     return {
       deployments: this.#options.deployments,
-      decode: (route, delivery) => this.#decode(route, delivery),
+      decode: (route, delivery) => {
+        this.#checkSize(route, delivery);
+        return checkedMessage(
+          this.#options.deployments.loadedModel(route.deploymentId),
+          route.channel,
+          delivery,
+        );
+      },
       budget: () => this.#budget(),
     };
   }
@@ -481,12 +505,12 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   /** The answer that came back with a dial: it belongs to the delivery's own call and to nothing else. */
-  #peerAnswer(
+  async #peerAnswer(
     route: ChannelRoute,
     inbound: InboundDelivery,
     delivery: Delivery,
     answer: PeerAnswer,
-  ): TurnRequest {
+  ): Promise<TurnRequest> {
     const { tenant, module, channel, idempotencyKey, instanceId } = delivery;
     // The version that made a connector's request reads its response.
     const { deploymentId } = delivery;
@@ -498,13 +522,13 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
             channel,
             key: idempotencyKey,
             aliases: [],
-            message: withKey(this.#decode(route, inbound), idempotencyKey),
+            message: withKey(await this.#decode(route, inbound), idempotencyKey),
           }
-        : connectorStimulus(
+        : await connectorStimulus(
             own.connector,
             delivery,
             answer,
-            () => this.#decode({ ...route, channel: own, deploymentId }, inbound).payload,
+            async () => (await this.#decode({ ...route, channel: own, deploymentId }, inbound)).payload,
             this.#budget(),
           );
     const dedup = { tenant, module, channel, dedupKey: idempotencyKey };

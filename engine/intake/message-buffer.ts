@@ -30,7 +30,7 @@ export interface MessageBufferOptions {
   readonly database: Database;
   readonly submit: SubmitTurn;
   /** Routes the message as if it arrived now. @throws EngineError of the refusal. */
-  readonly requestOf: (message: StoredMessage) => TurnRequest;
+  readonly requestOf: (message: StoredMessage) => Promise<TurnRequest>;
   readonly maxDeadLetters: number;
   readonly countLetters: (counts: LetterCounts) => void;
   readonly meter: Meter;
@@ -118,7 +118,7 @@ export class MessageBuffer implements BufferPort {
     try {
       const detail = { messageId: id };
       const answer = await submit({
-        ...requestOf(message),
+        ...(await requestOf(message)),
         settles: { kind: 'buffered', id, receiverCount: message.receivedBy.length },
         cause: { event: 'messageUnbuffered', elementId: null, detail },
       });

@@ -5,6 +5,7 @@
  * Q2 A channel's count is never too low for what this replica has stored. While it is zero, Q1 costs no statement.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { MemoryGate } from '../../base/memory-gate.ts';
 import { newId } from '../../base/new-id.ts';
 import type { AliasValue } from '../core/state/snapshot.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
@@ -48,7 +49,7 @@ export interface QueuedMessagesOptions extends Omit<WaitingLoopOptions, 'request
   readonly deployments: Pick<DeploymentRegistry, 'route' | 'sync'>;
   readonly rate: MessageRate | null;
   /** @throws EngineError of the refusal */
-  readonly prepare: (delivery: InboundDelivery) => PreparedMessage;
+  readonly prepare: (delivery: InboundDelivery) => Promise<PreparedMessage>;
   /** @throws EngineError of the refusal */
   readonly take: (message: PreparedMessage) => Promise<InboundOutcome | BufferedOutcome>;
   /** Of one channel. */
@@ -59,6 +60,8 @@ export class QueuedMessages implements QueuePort {
   readonly loop: WaitingLoop;
   readonly #options: QueuedMessagesOptions;
   readonly #writes: Batcher<WaitingWrite>;
+  /** Stored messages are decoded one at a time, so that a small one does not overtake a large one. */
+  readonly #decoding = new MemoryGate(0);
   /** Both by `channelText`. */
   #counts = new Map<string, WaitingCount>();
   /** What this replica has stored since the last count began. */
@@ -81,7 +84,10 @@ export class QueuedMessages implements QueuePort {
     });
     this.loop = new WaitingLoop({
       ...options,
-      requestOf: (delivery) => options.prepare(delivery).request,
+      requestOf: async (delivery) => {
+        const leave = await this.#decoding.enter(1);
+        return (await options.prepare(delivery).finally(leave)).request;
+      },
       count: async () => {
         await this.#count();
         // Another replica may have stored them for a deployment that this one has not heard of.
@@ -134,11 +140,11 @@ export class QueuedMessages implements QueuePort {
       .finally(() => (this.#probeAt = performance.now() + PROBE_REUSE_MS)));
   }
 
-  open(delivery: InboundDelivery, isOrdered: boolean, orderKey?: string): QueuedMessage {
+  async open(delivery: InboundDelivery, isOrdered: boolean, orderKey?: string): Promise<QueuedMessage> {
     const values: AliasValue[] = isOrdered && orderKey !== undefined ? [{ name: '', value: orderKey }] : [];
     let prepared: () => PreparedMessage;
     try {
-      const message = this.#options.prepare(delivery);
+      const message = await this.#options.prepare(delivery);
       if (isOrdered) values.push(...message.orderValues());
       prepared = () => message;
     } catch (refusal) {

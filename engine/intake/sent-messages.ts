@@ -11,7 +11,7 @@ import type { MessageRate } from './tenants/message-rate.ts';
 export interface SentMessagesOptions {
   readonly deployments: Pick<DeploymentRegistry, 'sync'>;
   /** As a message of a channel becomes a turn. @throws EngineError of the refusal. */
-  readonly requestOf: (delivery: InboundDelivery) => TurnRequest;
+  readonly requestOf: (delivery: InboundDelivery) => Promise<TurnRequest>;
   readonly submit: SubmitTurn;
   readonly rate: MessageRate | null;
   readonly buffered: (answer: BufferedAnswer) => void;
@@ -54,7 +54,7 @@ export class SentMessages implements SentPort {
   /** The sender may have deployed the channel, or its new schema, through another replica a moment ago. */
   async #firstGroupOfLatest(rows: readonly SentRow[]): Promise<readonly TurnRequest[]> {
     try {
-      return this.#firstGroup(rows);
+      return await this.#firstGroup(rows);
     } catch {
       await this.#options.deployments.sync();
       return this.#firstGroup(rows);
@@ -62,13 +62,13 @@ export class SentMessages implements SentPort {
   }
 
   /** The turns of the leading rows that may share a commit. @throws the refusal of the first row */
-  #firstGroup(rows: readonly SentRow[]): readonly TurnRequest[] {
+  async #firstGroup(rows: readonly SentRow[]): Promise<readonly TurnRequest[]> {
     const requests: TurnRequest[] = [];
     let group: string | undefined;
     for (const [index, row] of rows.entries()) {
       let request: TurnRequest;
       try {
-        request = this.#options.requestOf(deliveryOf(row));
+        request = await this.#options.requestOf(deliveryOf(row));
       } catch (error) {
         if (index === 0) throw error;
         break;

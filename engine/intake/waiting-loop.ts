@@ -49,7 +49,7 @@ export interface WaitingLoopOptions {
   /** The channels that have rows. */
   readonly count: () => Promise<readonly WaitingCount[]>;
   /** @throws EngineError of the refusal */
-  readonly requestOf: (delivery: InboundDelivery) => TurnRequest;
+  readonly requestOf: (delivery: InboundDelivery) => Promise<TurnRequest>;
   readonly submit: SubmitTurn;
   readonly buffered: (answer: BufferedAnswer) => void;
   readonly deadLetters: DeadLetters;
@@ -209,7 +209,11 @@ export class WaitingLoop implements Service {
     const { id } = head;
     try {
       const settles = { kind: 'waiting', id } as const;
-      const answer = await submit({ ...requestOf(delivery), shardKey: channelText(delivery), settles });
+      const answer = await submit({
+        ...(await requestOf(delivery)),
+        shardKey: channelText(delivery),
+        settles,
+      });
       if (answer.kind === 'buffered') buffered(answer);
       return settledTurn(answer) === 'busy' ? 'stays' : 'left';
     } catch (error) {

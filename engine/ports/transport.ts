@@ -153,6 +153,7 @@ export interface ChannelEndpoint {
   readonly payloadCapBytes: number | null;
   readonly auth: ChannelAuth | null;
   readonly answersAtWait?: true | undefined;
+  readonly codec?: string | null | undefined;
   readonly keyHeader?: string | undefined;
   readonly timeoutMs?: number | undefined;
   /** Of an HTTP channel. A broker's is in `broker`. */
@@ -269,8 +270,8 @@ export interface PlaceInSequence {
 export interface QueuePort {
   /** Whether the channel's models give its messages keys. */
   hasKeys(channel: ChannelName): boolean;
-  /** Decodes the message. Never throws. @param orderKey a key that the broker gives it */
-  open(delivery: InboundDelivery, isOrdered: boolean, orderKey?: string): QueuedMessage;
+  /** Decodes the message, and never rejects. A large one takes longer than those after it. @param orderKey a key that the broker gives it */
+  open(delivery: InboundDelivery, isOrdered: boolean, orderKey?: string): Promise<QueuedMessage>;
   /** Stores the message, and delivers it when it can. False: the channel has as many such messages as it may. */
   store(delivery: InboundDelivery, keys: readonly string[], obstacle: Obstacle): Promise<boolean>;
   /** Stores a refused message as a dead letter. False: that is not possible now. */

@@ -3,8 +3,8 @@ import type { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
-import { decodeMessage } from '../codec/decode.ts';
 import { dedupKeyOf, headerKeyOf, idempotencyKeyOf } from '../codec/dedup.ts';
+import type { MessageReader } from '../codec/thread/message-reader.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import type { DeadLetterWrite } from '../store/dead-letters.ts';
@@ -87,15 +87,24 @@ export function startLetter(
  * By what the sender's repetitions are known: the dedup key that the message would have had, or what of it can be
  * read without its body; null: none.
  */
-export function keyOfRefused(
+export async function keyOfRefused(
   route: ChannelRoute,
   delivery: InboundDelivery,
+  reader: MessageReader,
   budget: TurnBudget,
-): string | null {
-  const known = orNull(() => {
-    const message = decodeMessage(route.channel, delivery);
-    return dedupKeyOf(route.channel, startsOf(route, message)[0]?.source ?? null, message, budget);
-  });
+): Promise<string | null> {
+  const { channel, starts } = route;
+  // The body is decoded a second time only if the key may come from an expression or a CloudEvent.
+  const isEvent =
+    channel.eventMode !== undefined ||
+    'ce-id' in delivery.headers ||
+    /cloudevents/i.test(delivery.contentType ?? '');
+  const isNeeded =
+    isEvent || channel.dedupKey !== null || starts.some(({ source }) => source.dedupKey !== null);
+  const message = isNeeded ? await reader.read(undefined, channel, delivery).catch(() => null) : null;
+  const known =
+    message &&
+    orNull(() => dedupKeyOf(channel, startsOf(route, message)[0]?.source ?? null, message, budget));
   return known ?? orNull(() => headerKeyOf(route.channel, delivery.headers)) ?? eventKeyOf(delivery);
 }
 

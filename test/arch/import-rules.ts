@@ -178,7 +178,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'engine/codec': {
     ours: ['base', ...definitionsForEngine, 'engine/ports', 'engine/core'],
-    packages: ['ajv', 'yaml', 'node:buffer', 'node:vm'],
+    packages: ['ajv', 'yaml', 'node:buffer', 'node:timers', 'node:v8', 'node:vm', 'node:worker_threads'],
   },
   'engine/deployments': { ours: foundation, packages: ['node:'] },
   'engine/turns': { ours: [...foundation, 'engine/codec', 'engine/deployments'], packages: ['node:'] },

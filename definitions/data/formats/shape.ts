@@ -13,7 +13,7 @@ export class Shape {
 
   /** The names of the declared properties, in their order. */
   readonly names: readonly string[];
-  readonly #root: unknown;
+  readonly root: unknown;
   /** The schemas that apply here, with those behind `$ref`, `allOf`, `anyOf` and `oneOf`. */
   readonly #parts = new Set<Schema>();
   readonly #types: ReadonlySet<unknown>;
@@ -24,7 +24,7 @@ export class Shape {
 
   /** @param names their order, where that of an object's keys will not do: it puts numbers first */
   constructor(root: unknown, schemas: readonly unknown[] = [root], names?: readonly string[]) {
-    this.#root = root;
+    this.root = root;
     for (const schema of schemas.filter(isSchema)) this.#parts.add(schema);
     // The iterator of a set also visits what is added meanwhile.
     for (const { $ref, allOf, anyOf, oneOf } of this.#parts) {
@@ -60,7 +60,7 @@ export class Shape {
 
   /** Equal schemas share one shape. A recursive schema would otherwise keep one for each path that a sender chooses. */
   #shapeOf(schemas: readonly unknown[]): Shape {
-    const shape = new Shape(this.#root, schemas);
+    const shape = new Shape(this.root, schemas);
     const parts = [...shape.#parts];
     const similar = getOrAdd(this.#known, parts[0], () => []);
     const equal = similar.find(

@@ -32,7 +32,12 @@ export function earlierTypes(
 function basesOf(files: readonly SchemaFile[], parts: SchemaParts): ReadonlySet<unknown> {
   const types = files.flatMap(globalsOf).filter(({ element }) => element.localName === 'complexType');
   const derivations = types.flatMap(childrenOf).flatMap(childrenOf);
-  return new Set(['anyType', 'anySimpleType', ...derivations.flatMap((each) => parts.typesIn(each, 'base'))]);
+  const complex = new Set<unknown>(types.map(({ element }) => element));
+  // A simple base is left out, because the text of its extension has the same type in either edition.
+  const bases = derivations
+    .flatMap((each) => parts.typesIn(each, 'base'))
+    .filter((base) => typeof base !== 'string' && complex.has(base.element));
+  return new Set(['anyType', 'anySimpleType', ...bases]);
 }
 
 interface Editions {

@@ -19,7 +19,10 @@ export function violationOf({ message, xpath }: XsdFault, root: XmlElement): Vio
   const [subject = '', element = root.localName, attribute] = SUBJECT.exec(text) ?? [];
   const name = attribute === undefined ? element : `@${attribute}`;
   const path = pathOf(xpath ?? '', root) + (attribute === undefined ? '' : `/${name}`);
-  return { path, message: `${name}: ${reasonOf(text.slice(subject.length))}`.slice(0, MAX_MESSAGE_LENGTH) };
+  return {
+    path,
+    message: `${name}: ${reasonOf(text.slice(subject.length))}`.slice(0, MAX_MESSAGE_LENGTH).toWellFormed(),
+  };
 }
 
 function reasonOf(text: string): string {

@@ -8,30 +8,16 @@
  *    answer that cannot come.
  * H3 After `close` the thread is gone, and nothing of it keeps the process alive.
  */
-import { Worker, type WorkerOptions } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
+import { startThread } from '../../../base/threads/start-thread.ts';
 import { plannerSettings, requiredSettings } from '../driver/session-settings.ts';
 import type { EmbeddedWorkerData, FromWorker, ToWorker } from './protocol.ts';
 
-/**
- * The worker's file is beside this one: `.js` in the build, `.ts` in the source. Node 20 gives a source run's
- * TypeScript loader to the main thread only, so there the thread first registers it for itself.
- */
 function startWorker(data: EmbeddedWorkerData): Worker {
-  const options = { workerData: data, name: 'sutra-embedded-database', ...withoutHostFlags() };
-  if (!import.meta.url.endsWith('.ts'))
-    return new Worker(new URL('./embedded-worker.js', import.meta.url), options);
-  const file = JSON.stringify(new URL('./embedded-worker.ts', import.meta.url).href);
-  const loader = JSON.stringify(import.meta.resolve('tsx/esm/api'));
-  const bootstrap = `import(${loader}).then(({ register }) => { register(); return import(${file}); })`;
-  return new Worker(bootstrap, { ...options, eval: true });
-}
-
-/**
- * A thread inherits Node's flags, which are meant for the host program: `--input-type` forbids a file as the entry, and
- * `--import` would run the host's set-up a second time. Only Yarn's Plug'n'Play needs its flags, to find our files.
- */
-function withoutHostFlags(): WorkerOptions {
-  return 'pnp' in process.versions ? { execArgv: [] } : { execArgv: [], env: {} };
+  return startThread(import.meta.url, 'embedded-worker', {
+    workerData: data,
+    name: 'sutra-embedded-database',
+  });
 }
 
 interface Waiter {

@@ -1,6 +1,7 @@
 /** RabbitMQ, NATS and MQTT: the rules of every transport, and their own. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { deflateSync, gzipSync } from 'node:zlib';
 import { exampleFiles } from '../../console/shop.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
@@ -109,6 +110,39 @@ for (const end of rabbitMq)
       await stage.peer.channel.bindQueue('routed-out', 'shop', 'invoice');
       const { got } = (await eventually(() => out[0])).body;
       assert.deepEqual([got['routing-key'], got.count, got.odd], ['order.new', '3', 'a\uFFFDb']);
+    });
+
+    it('applies content_encoding, keeps the order behind a large message, and names an encoding that it lacks', async () => {
+      const channels = {
+        in: end.channel('encoded-in', 'inbound'),
+        out: end.channel('encoded-out', 'outbound'),
+      };
+      const alias = { id: '=payload.id' };
+      const waits = [1, 2, 3].map((n) => ({ id: `wait${n}`, wait: 'in', type: `t${n}`, alias }));
+      await stage.engine.deploy(
+        filesOf('encoded', channels, [
+          { start: 'in', type: 't0', alias },
+          ...waits,
+          { send: 'out', body: '=payload' },
+        ]),
+      );
+      await stage.until('encoded', 'up');
+      const out = await stage.listen('encoded-out');
+      const json = '{"id":"Köln"}';
+      const messages = [
+        ['gzip', gzipSync(json.padEnd(2 ** 20))],
+        ['binary', Buffer.from(json)],
+        ['ISO-8859-1', Buffer.from(json, 'latin1')],
+        ['deflate, UTF-8', deflateSync(json)],
+        ['zstd', Buffer.from('28b52ffd', 'hex')],
+      ];
+      for (const [n, [contentEncoding, body]] of messages.entries())
+        stage.peer.channel.sendToQueue('encoded-in', body, { contentEncoding, type: `t${n}` });
+      assert.deepEqual((await eventually(() => out[0])).body, { id: 'Köln' });
+      const letter = await eventually(
+        async () => (await stage.rows('SELECT message FROM dead_letter WHERE module = ?', 'encoded'))[0],
+      );
+      assert.match(letter.message, /"zstd" is not supported/);
     });
 
     it('computes the routing key', async () => {

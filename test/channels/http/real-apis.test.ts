@@ -98,7 +98,6 @@ describe('a channel that calls a real API', () => {
   });
 
   it('sends nothing without a token, and asks only where the operator allows', async () => {
-    await deploy(`auth: { ${OAUTH}, token-url: '${issuer.url}' }`);
     for (const [answer, expected] of [
       [
         [503, `down for ${CLIENT_SECRET}`],
@@ -106,7 +105,7 @@ describe('a channel that calls a real API', () => {
       ],
       [[200, '{"jwt":"abc"}'], /^poisoned: .* has no access_token of the type Bearer$/],
       [[400, '{"error":"temporarily_unavailable"}'], /^\w+(?<!poisoned): .* answered 400/],
-      [[403, '', { 'retry-after': '1' }], /^\w+(?<!poisoned): .* answered 403/],
+      [[403, '', { 'retry-after': '3600' }], /^\w+(?<!poisoned): .* answered 403/],
       [[200, '{"error":"server_error"}'], /^\w+(?<!poisoned): .* has no access_token/],
       [[200, '<h1>Back soon</h1>'], /^\w+(?<!poisoned): .* has no access_token/],
       [[400, '{"error":"invalid_scope","error_description":"unavailable"}'], /^poisoned: /],
@@ -115,10 +114,11 @@ describe('a channel that calls a real API', () => {
       [token('abc', { token_type: 'DPoP' }), /no access_token of the type Bearer/],
       [[302, '', { location: service.url }], /^poisoned: the token endpoint answered 302$/],
     ]) {
+      await deploy(`auth: { ${OAUTH}, token-url: '${issuer.url}' }`);
       issuer.script = [answer];
       assert.match((await failure()).text, expected);
+      assert.deepEqual(service.seen, []);
     }
-    assert.deepEqual(service.seen, []);
     await assert.rejects(
       deploy(`auth: { ${OAUTH}, token-url: 'https://login.invalid' }`),
       /DESTINATION_FORBIDDEN/,

@@ -1,0 +1,108 @@
+/**
+ * Decodes and validates messages: small ones at once, and large ones in a thread, so that they hold up no other request.
+ *
+ * R1 Large bodies are read one after another, in the order in which they came. A small one can overtake them.
+ * R2 The thread starts with the first large body, and ends when none has come for a while.
+ * R3 Where no thread can start, as under Node's permission model, large bodies are read like small ones, and the log says so.
+ */
+import { asError } from '../../../base/as-error.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { heapLimits } from '../../../base/heap-limits.ts';
+import { MemoryGate } from '../../../base/memory-gate.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import type { InboundMessage } from '../../core/state/inbound-message.ts';
+import type { InboundDelivery } from '../../ports/transport.ts';
+import { checkedMessage, type CheckedChannel } from '../checked-message.ts';
+import { codecFor, isJsonType, mediaType } from '../codec.ts';
+import { DecoderThread } from './decoder-thread.ts';
+
+/** The main thread takes some tens of milliseconds for a body of these sizes. */
+const LARGE_BYTES = { json: 1024 * 1024, other: 64 * 1024 } as const;
+const IDLE_MS = 30_000;
+
+export interface MessageReaderOptions {
+  readonly onNoThread: (reason: string) => void;
+  /** Gives the time in which the thread must decode and validate a body of this size. */
+  readonly limitMsOf?: (bodyBytes: number) => number;
+}
+
+/** This is a minute and 10 seconds for each MiB, or an eighth of that with strict limits. Only a runaway check takes so long. */
+function defaultLimitMs(bodyBytes: number): number {
+  return heapLimits.schemaCheckMs * (30 + (5 * bodyBytes) / 2 ** 20);
+}
+
+export class MessageReader {
+  readonly #options: MessageReaderOptions;
+  readonly #turns = new MemoryGate(0);
+  #thread: DecoderThread | null = null;
+  #idle: NodeJS.Timeout | undefined;
+  #retryAt = 0;
+  #stopping: EngineError | null = null;
+
+  constructor(options: MessageReaderOptions) {
+    this.#options = options;
+  }
+
+  /** @param model if it is undefined, the message is not validated @throws EngineError of the refusal */
+  async read(
+    model: PackageModel | undefined,
+    channel: CheckedChannel,
+    delivery: InboundDelivery,
+  ): Promise<InboundMessage> {
+    if (!isLarge(channel, delivery)) return checkedMessage(model, channel, delivery);
+    const { limitMsOf = defaultLimitMs } = this.#options;
+    const leave = await this.#turns.enter(delivery.body.length);
+    clearTimeout(this.#idle);
+    try {
+      const thread = await this.#threadFor(channel);
+      if (thread === null) return checkedMessage(model, channel, delivery);
+      return await thread.decode(channel, delivery, model !== undefined, limitMsOf(delivery.body.length));
+    } finally {
+      if (this.#stopping === null) this.#idle = setTimeout(this.#endThread, IDLE_MS).unref();
+      leave();
+    }
+  }
+
+  /** Refuses the large bodies that wait or are being read. Nothing of them has been stored. */
+  async stop(): Promise<void> {
+    this.#stopping ??= new EngineError(
+      'SUTRA.INTAKE.STOPPING',
+      'This replica is stopping; send the message again.',
+      { attributes: { retryable: true } },
+    );
+    clearTimeout(this.#idle);
+    await this.#thread?.end(this.#stopping);
+  }
+
+  readonly #endThread = (): void => {
+    void this.#thread?.end();
+    this.#thread = null;
+  };
+
+  async #threadFor(channel: CheckedChannel): Promise<DecoderThread | null> {
+    if (this.#stopping !== null) throw this.#stopping;
+    if (performance.now() < this.#retryAt) return null;
+    if (this.#thread?.isUsable === false) this.#endThread();
+    try {
+      const thread = (this.#thread ??= new DecoderThread());
+      await thread.prepare(channel);
+      return thread;
+    } catch (error) {
+      if (error === this.#stopping) throw error;
+      this.#retryAt = performance.now() + IDLE_MS;
+      this.#options.onNoThread(asError(error).message);
+      return null;
+    }
+  }
+}
+
+function isLarge(channel: CheckedChannel, { body, contentType }: InboundDelivery): boolean {
+  if (body.length < LARGE_BYTES.other) return false;
+  if (channel.folder !== undefined) return true;
+  const codec = codecFor(channel, contentType);
+  // Moving a text between threads takes as long as decoding it.
+  if ((codec === 'text' || codec === 'bytes') && channel.schemaName === null) return false;
+  const isJson =
+    codec === 'json' && (channel.codec !== null || isJsonType(mediaType(contentType) ?? 'application/json'));
+  return !isJson || body.length >= LARGE_BYTES.json;
+}
