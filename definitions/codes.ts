@@ -345,6 +345,11 @@ export const definitionsCodes = {
     remedy:
       'Name the format in the file’s name, or move the value. If it needs no escaping, write it in three braces.',
   },
+  'SUTRA.PACKAGE.ORIGINAL_UNSUPPORTED': {
+    ...refused,
+    meaning: 'A warning: an element of a package in the original format does something else here than there.',
+    remedy: 'Change the element as the finding says.',
+  },
   'SUTRA.PACKAGE.SCHEMA_UNKNOWN': {
     ...refused,
     meaning: 'A channel names a schema folder that the package does not have.',

@@ -251,6 +251,12 @@ export const behaviours = {
     now: 'A data object of a sub-process is the process’s variable of its name, if `q:variables` declares that and nothing else can write it.',
     before: 'They are two variables, and that of the process stays null.',
   },
+  'original-messages': {
+    since: 3.5,
+    now: 'In the original format, a send, reply or call without a body carries `responseBody` or a variable like it, and a call’s mapping sees the answer as `payload`. A `destination` may be a URL, a codec may be `schemas/<name>`, and `package.yaml` may have `name` and `entryProcesses`.',
+    before:
+      'A send or call carries all variables, a reply null, and the mapping sees the first message. The rest is refused.',
+  },
   'xsd-types': {
     since: 3.5,
     now: 'A value gets the type that its XSD gives it in any way: by `xsi:type`, a substitution group, a wildcard, a list or a union. Defaults are filled in, and white space follows the type.',

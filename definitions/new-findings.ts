@@ -9,6 +9,7 @@ type EditionHolder = { readonly edition?: Edition | undefined } | null | undefin
 
 /** Every warning with one of these codes is new. A new finding with an older code needs `newFinding`. */
 export const NEW_CODES: readonly string[] = [
+  'SUTRA.PACKAGE.ORIGINAL_UNSUPPORTED',
   'SUTRA.TEMPLATE.ESCAPING_UNKNOWN',
   'SUTRA.PACKAGE.MEANING_CHANGED',
   // Release 0.3.0 reported this one, but did not count it.

@@ -54,6 +54,10 @@ export interface HeaderDefinition {
 
 /** `q:send`: exactly one of `channel` and `destination` is set. */
 export interface SendDefinition {
+  /** The model names this address itself, and `channel` is added to the package for it. */
+  readonly url?: string;
+  /** A body that is a text is sent as it stands, and not as a JSON string. */
+  readonly isVerbatim?: true;
   readonly channel: string | null;
   /** A FEEL expression that yields the name of the channel. */
   readonly destination: CompiledExpression | null;
@@ -65,6 +69,8 @@ export interface SendDefinition {
 
 /** `q:reply`: the answer to the held HTTP request that started the instance. */
 export interface ReplyDefinition {
+  /** A body that is a text is sent as it stands, and not as a JSON string. */
+  readonly isVerbatim?: true;
   readonly contentType: string | null;
   readonly body: CompiledExpression | null;
   readonly headers: readonly HeaderDefinition[];

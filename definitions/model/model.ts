@@ -320,6 +320,10 @@ export interface ServiceTask extends ActivityBase {
   /** Asked when the work is done, over the variables that it has given; the first that holds throws its error. */
   readonly throws: readonly ErrorCondition[];
   readonly job?: JobDefinition;
+  /** The request is the value of `requestBody` or a variable like it, as in the original format. */
+  readonly hasOriginalRequest?: true;
+  /** Only the output mappings see the answer. */
+  readonly dropsAnswer?: boolean;
   readonly reply: ReplyDefinition | null;
 }
 

@@ -105,6 +105,8 @@ export interface ChannelRequest {
   readonly hasPriority?: boolean;
   /** A Camunda 8 model catches the message. */
   readonly isPublished?: true;
+  /** The messages are posted to this address. */
+  readonly url?: string;
   /** The work is a request that the engine sends. A null origin is computed. */
   readonly http?: { readonly origin: string | null; readonly contentType: string };
 }

@@ -6,6 +6,7 @@ import { hasBehaviour, keptMeaning, type Edition } from '../edition.ts';
 import type { DeclaredStore } from '../model/data-store.ts';
 import type { PackageFile } from '../model/package-model.ts';
 import { REFERENCE } from '../notations/channels/auth.ts';
+import { unsupportedIn } from '../notations/original-words.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/reader.ts';
 
 export const STORES_FILE = 'datastores.yaml';
@@ -61,13 +62,14 @@ export function readStores(files: readonly PackageFile[], edition: Edition): Sto
 
 function readEntry(entry: YamlEntry, files: readonly PackageFile[]): StoreEntry | null {
   const sqlKeys = ['url-ref', 'username-ref', 'password-ref', 'migrations'];
-  entry.refuseUnknownKeys(['name', 'type', 'sql', 'dataClass'], { sql: sqlKeys });
+  if (entry.refusesUnsupported('type', unsupportedIn('store'))) return null;
+  entry.refuseUnknownKeys(['name', 'type', 'sql', 'dataClass'], { sql: sqlKeys }, unsupportedIn('store'));
   for (const key of ['name', 'type', 'sql']) if (!entry.has(key)) entry.missing(key);
   entry.choice('type', ['sql']);
   const name = entry.text('name');
   const sql = entry.entry('sql', `sql of ${entry.what}`);
   if (name === undefined || sql === undefined) return null;
-  sql.refuseUnknownKeys(sqlKeys);
+  sql.refuseUnknownKeys(sqlKeys, {}, unsupportedIn('store'));
   if (!sql.has('url-ref')) sql.missing('url-ref');
   return {
     name,

@@ -10,6 +10,7 @@ import { quoteText } from '../../base/quote-text.ts';
 import { hasBehaviour, isEdition, NEWEST_EDITION, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
 import { channelNameFault } from '../notations/bpmn/q-values.ts';
+import { unsupportedIn } from '../notations/original-words.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/reader.ts';
 import type { TranslateOptions } from '../vendors/translate.ts';
 import { readEnvironmentNames } from './environment.ts';
@@ -111,9 +112,16 @@ function readLabels(
     hasBehaviour({ edition }, behaviour) ? key : [],
   );
   if (mayNameEdition) newer.push('edition');
-  root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners', 'deployed-with', ...newer], {
-    labels: labelNames,
-  });
+  // These two only inform a reader, in the original format as here.
+  if (root?.has('engine') === true && hasBehaviour({ edition }, 'original-messages'))
+    newer.push('name', 'entryProcesses');
+  root?.refuseUnknownKeys(
+    ['labels', 'unbound-tasks', 'listeners', 'deployed-with', ...newer],
+    {
+      labels: labelNames,
+    },
+    unsupportedIn('package'),
+  );
   const declared = { searchable: readSearchable(root), retention: readRetention(root) };
   const channels = { environment: readEnvironmentNames(root), isOriginalFormat: readFormat(root) };
   const allowed = readAllowed(root, edition);
@@ -121,7 +129,7 @@ function readLabels(
   const deployedWith = new Map((origins?.keys() ?? []).map((path) => [path, origins?.text(path) ?? '']));
   if (root !== null && !root.has('labels')) root.missing('labels');
   const labels = root?.entry('labels', 'labels');
-  labels?.refuseUnknownKeys(labelNames);
+  labels?.refuseUnknownKeys(labelNames, {}, channels.isOriginalFormat ? unsupportedIn('labels') : undefined);
   const [tenant, module, version] = labelNames.map((name) => {
     if (labels === undefined) return undefined;
     if (!labels.has(name)) labels.missing(name);

@@ -42,6 +42,7 @@ import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
 import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
+import { applyOriginalMeaning } from './compile/original-meaning.ts';
 
 export interface CompileOptions {
   /** `tenant--module--version`, for a package without `package.yaml`. */
@@ -127,6 +128,7 @@ function* compileUnder(
   if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared, edition))
     findings.push(noModel);
   const processes = yield* compileModels(layout.models, bpmn, found);
+  if (isOriginalFormat) applyOriginalMeaning(processes, declared, found);
   const implicit = addImplicitChannels(declared, found.channelRequests, identity ?? unknownIdentity);
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes);
   findings.push(...templates.finish(), ...implicit.findings);

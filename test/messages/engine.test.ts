@@ -1,12 +1,15 @@
 /** Messages that are validated, rendered and redacted, through a running engine. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
 import { flowPackage } from '../perimeter/packages.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 import { bpmn, limitsDmn, node, ORDER, original, xsd } from './files.ts';
 
 const XML = { 'content-type': 'application/xml' };
@@ -78,6 +81,57 @@ describe('messages', () => {
     assert.equal((await send('pain', 'in', 'x')).status, 422);
     assert.notEqual((await send('acmt', 'more')).status, 202);
     assert.equal((await send('camt', 'more')).status, 202);
+  });
+
+  it('sends, calls and maps as the original format does, and gives no other variable away', async (test) => {
+    const got = {};
+    const peer = createServer((request, response) => {
+      void request.toArray().then((chunks) => (got[request.url] = Buffer.concat(chunks).toString()));
+      response
+        .setHeader('content-type', 'application/json')
+        .end('{"status":"APPROVED","requestBody":"theirs"}');
+    }).listen(0, '127.0.0.1');
+    test.after(() => peer.close().closeAllConnections());
+    await once(peer, 'listening');
+    const url = `http://127.0.0.1:${peer.address().port}`;
+    const map = (from, to) =>
+      `<dataOutputAssociation><assignment><from>${from}</from><to>${to}</to></assignment></dataOutputAssociation>`;
+    const send = (id, more = '') =>
+      node('sendTask', id, `<q:send mode="native" destination="${url}/${id}" ${more}/>`);
+    const call = (id, inside) => node('serviceTask', id, '', `implementation="channel:${id}"`, inside);
+    const channels = ['bank', 'again'].map(
+      (name) => `name: ${name}, transport: http, direction: outbound, bind: '${url}/${name}'`,
+    );
+    const elements = [
+      node('startEvent', 's', '<q:source channel="credit"/>'),
+      send('empty'),
+      node('serviceTask', 'set', '', '', map('"[1]"', 'responseBody')),
+      node('task', 'answer', '<q:reply/>'),
+      call('bank', map('payload.status', 'responseBody')),
+      send('shop'),
+      send('kept', 'body="payload"'),
+      call('again', ''),
+      send('replaced', 'body="payload.status"'),
+    ];
+    await engine.deploy(
+      original({
+        ...flowPackage(['name: credit, transport: http', ...channels], {}, 'credit'),
+        'bpmn/p.bpmn': bpmn('credit', elements),
+      }),
+    );
+    assert.deepEqual((await engine.post('/channels/credit', { account: 1 })).body, [1]);
+    await eventually(
+      () => Object.keys(got).length === 6,
+      () => JSON.stringify(got),
+    );
+    assert.deepEqual(got, {
+      '/empty': '',
+      '/bank': '[1]',
+      '/shop': 'APPROVED',
+      '/kept': '{"account":1}',
+      '/again': 'APPROVED',
+      '/replaced': '"APPROVED"',
+    });
   });
 
   it('refuses what breaks the schema, names the place and quotes no value', async () => {

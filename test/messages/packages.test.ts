@@ -123,6 +123,47 @@ describe('packages that read and write messages', () => {
       assert.equal(compile(shop({ 'flows/f.yaml': flow, 'templates/a.hbs': 'a' }), 2).model, null);
   });
 
+  it('names our way for each word of the original format that it does not support', () => {
+    const plain = model([start()]);
+    const sending = (attributes) => model([start(), node('sendTask', 't', `<q:send ${attributes}/>`)]);
+    for (const [files, ourWay] of [
+      [{ ...plain, 'package.yaml': `${plain['package.yaml']}\nentryProcesses: [p]\naudit: {}` }, /q:audit/],
+      [{ ...plain, 'channels.yaml': 'channels: [{ name: in, transport: http, path: /in }]' }, /bind: POST/],
+      [
+        { ...plain, 'channels.yaml': 'channels: [{ name: in, transport: aws-sqs, region: x }]' },
+        /http channel/,
+      ],
+      [
+        { ...plain, 'channels.yaml': 'channels: [{ name: in, transport: http, auth: { scheme: mtls } }]' },
+        /tls/,
+      ],
+      [{ ...plain, 'datastores.yaml': 'datastores: [{ name: a, type: file }]' }, /type: sql/],
+      [sending('channel="in" mode="cloudevent-binary"'), /cloudevents/],
+      [sending('channel="in" messageType="a"'), /message-type/],
+      [sending('destination="kafka://orders"'), /outbound channel/],
+      [model([start('dedupKey="event.receivedAt"')]), /now\(\)/],
+      [
+        {
+          ...model([start(), node('serviceTask', 't', '', 'implementation="a.hbs"')]),
+          'templates/a.hbs': 'a',
+        },
+        /q:reply/,
+      ],
+    ]) {
+      const messages = compile(original(files), 3.5)
+        .findings.map(({ message }) => message)
+        .join('\n');
+      assert.match(messages, /not supported/);
+      assert.match(messages, ourWay);
+      assert.doesNotMatch(messages, /nearest/);
+    }
+  });
+
+  it('leaves edition 3 its reply without a body in the original format, and says so', () =>
+    assert.deepEqual(codes(original(model([start(), node('endEvent', 'e', '<q:reply/>')]))), [
+      'DIALECT.EARLIER_EDITION',
+    ]));
+
   it('converts the new keys of a flow to BPMN and back', () => {
     const text = `id: f
 steps:

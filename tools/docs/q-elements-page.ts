@@ -43,12 +43,10 @@ Any other element or attribute of the namespace is refused.`,
 }
 
 function attributes(row: QElementRow): string {
-  const all = Object.entries(row.attributes ?? {})
-    .filter(([, { isExecuted }]) => isExecuted)
-    .map(([name, { kind, isRequired, owners }]) => {
-      const value = VALUES[kind] ?? kind.replace('-', ' ');
-      return `${isRequired ? `**\`${name}\`**` : `\`${name}\``} (${value}${owners === null ? '' : `; only on ${codes(owners)}`})`;
-    });
+  const all = Object.entries(row.attributes ?? {}).map(([name, { kind, isRequired, owners }]) => {
+    const value = VALUES[kind] ?? kind.replace('-', ' ');
+    return `${isRequired ? `**\`${name}\`**` : `\`${name}\``} (${value}${owners === null ? '' : `; only on ${codes(owners)}`})`;
+  });
   const rules = row.exclusive.map(([one, other]) => `. \`${one}\` excludes \`${other}\``);
   return all.join(', ') + rules.join('');
 }

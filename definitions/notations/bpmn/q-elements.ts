@@ -37,7 +37,6 @@ export type QAttributeKind =
 export interface QAttributeRow {
   readonly kind: QAttributeKind;
   readonly isRequired: boolean;
-  readonly isExecuted: boolean;
   /** The only BPMN elements on which it means something; null: wherever its element may stand. */
   readonly owners: readonly string[] | null;
 }
@@ -57,15 +56,11 @@ export interface QElementRow {
 }
 
 function required(kind: QAttributeKind): QAttributeRow {
-  return { kind, isRequired: true, isExecuted: true, owners: null };
+  return { kind, isRequired: true, owners: null };
 }
 
 function optional(kind: QAttributeKind): QAttributeRow {
-  return { kind, isRequired: false, isExecuted: true, owners: null };
-}
-
-function later(kind: QAttributeKind): QAttributeRow {
-  return { kind, isRequired: false, isExecuted: false, owners: null };
+  return { kind, isRequired: false, owners: null };
 }
 
 const ROW: QElementRow = {
@@ -137,6 +132,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     attributes: {
       channel: optional('channel'),
       destination: optional('expression'),
+      mode: optional('reply-mode'),
       contentType: optional('media-type'),
       body: optional('expression'),
     },
@@ -235,8 +231,6 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     attributes: {
       name: required('variable'),
       type: optional('text'),
-      schema: later('text'),
-      source: later('text'),
       transient: optional('boolean'),
       sensitive: optional('boolean'),
       subjectKey: optional('boolean'),

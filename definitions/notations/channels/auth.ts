@@ -4,6 +4,7 @@
  */
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { ChannelAuth } from '../../model/package-model.ts';
+import { unsupportedIn } from '../original-words.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { urlFault } from './bind.ts';
 import { readDuration } from './read-duration.ts';
@@ -89,9 +90,10 @@ function readOauth(entry: YamlEntry): ChannelAuth | null {
 
 /** The spelling of the original package format: `{scheme: apikey, apikey: {value, header}}` or `{scheme: bearer, bearer: {token}}`. */
 function readScheme(auth: YamlEntry): ChannelAuth | null {
+  if (auth.refusesUnsupported('scheme', unsupportedIn('auth'))) return null;
   const scheme = auth.choice('scheme', ['apikey', 'bearer'] as const, false);
   if (scheme === undefined) return null;
-  auth.refuseUnknownKeys(['scheme', scheme]);
+  auth.refuseUnknownKeys(['scheme', scheme], {}, unsupportedIn('auth'));
   if (!auth.has(scheme)) auth.missing(scheme);
   const entry = auth.entry(scheme, scheme);
   if (entry === undefined) return null;
@@ -139,7 +141,7 @@ function asReference(text: string): string {
 }
 
 function refuseLiteral(entry: YamlEntry, key: string, owner: string): void {
-  const message = `${key} of ${owner} must be env:NAME or secret:NAME; a secret itself is never written here`;
+  const message = `${key} of ${owner} must be env:NAME or secret:NAME; a secret itself is never written here, and other secret stores are not supported`;
   entry.error('SUTRA.CHANNELS.SECRET_LITERAL', message, key);
 }
 

@@ -65,6 +65,10 @@ export function addImplicitChannels(
     if (own !== undefined) channels.set(name, withPublications(withPriority(own, uses), uses));
     if (own !== undefined || first === undefined) continue;
     const plain = implicitChannel(name, uses, first, identity);
+    if (first.url !== undefined) {
+      channels.set(name, { ...plain, transport: http.name, bind: first.url, direction: 'outbound' });
+      continue;
+    }
     const channel = first.http === undefined ? plain : { ...plain, ...outboundOf(first.http) };
     channels.set(name, withPublications(channel, uses));
     const what =

@@ -38,6 +38,7 @@ import { transportKeys, transportKindOf, transportKinds, type TransportKind } fr
 import { replaceVariables, type PackageRules } from './variables.ts';
 
 export type { TaskCeilings } from './task-policy.ts';
+import { unsupportedIn } from '../original-words.ts';
 
 export interface ChannelsReading {
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
@@ -224,7 +225,7 @@ class ChannelReader {
   /** Null when the name or the transport is wrong; the rest of its keys is checked all the same. */
   read(): ChannelDefinition | null {
     const entry = this.#entry;
-    entry.refuseUnknownKeys(channelKeys, innerKeys);
+    if (!this.#checkKeys()) return null;
     const name = this.#name();
     const transport = this.#transport();
     const bound = this.#bind(name, transport);
@@ -276,6 +277,25 @@ class ChannelReader {
     };
   }
 
+  /** Returns false for a transport that only the original format has, whose keys would all be taken for misspellings. */
+  #checkKeys(): boolean {
+    const entry = this.#entry;
+    if (
+      entry.refusesUnsupported(
+        'transport',
+        unsupportedIn('transport'),
+        'SUTRA.CHANNELS.TRANSPORT_NOT_BUILT_IN',
+      )
+    )
+      return false;
+    entry.refuseUnknownKeys(
+      channelKeys,
+      innerKeys,
+      this.#rules.isOriginalFormat === true ? unsupportedIn('channel') : undefined,
+    );
+    return true;
+  }
+
   #name(): string | null {
     const entry = this.#entry;
     if (!entry.has('name')) entry.missing('name');
@@ -296,7 +316,7 @@ class ChannelReader {
     if (transport !== undefined) return transport;
     const transports = transportKinds.map(({ name }) => name);
     if (notBuiltInTransports.includes(text)) {
-      const message = `the transport ${text} is not built in yet; use ${transports.join(', ')}`;
+      const message = `the transport ${text} is not supported, because it is not built in yet; use ${transports.join(', ')}`;
       entry.error('SUTRA.CHANNELS.TRANSPORT_NOT_BUILT_IN', message, 'transport');
     } else {
       const message = `there is no transport ${quoteText(text)}${nearestHint(text, transports)}`;
@@ -347,9 +367,15 @@ class ChannelReader {
       );
       return none;
     }
-    const schemaName = schemaNameOf(text);
+    const isPath =
+      text.startsWith('schemas/') && hasBehaviour({ edition: this.#edition }, 'original-messages');
+    const schemaName = schemaNameOf(isPath ? text.replace('schemas', 'urn').replaceAll('/', ':') : text);
     if (schemaName !== null) return { codec: null, schemaName };
-    const message = `there is no codec ${quoteText(text)}${nearestHint(name, codecs)}`;
+    const unsupported = unsupportedIn('codec')(name);
+    const message =
+      unsupported !== null
+        ? `the codec ${name} ${unsupported}`
+        : `there is no codec ${quoteText(text)}${nearestHint(name, codecs)}`;
     entry.error('SUTRA.CHANNELS.CODEC_UNKNOWN', message, 'codec');
     return none;
   }

@@ -15,6 +15,7 @@ import { composeYaml, type YamlLimits, type YamlText } from '../../data/yaml/doc
 import { offsetInScalar } from '../../data/yaml/scalar-places.ts';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../../feel.ts';
 import type { PackageFile } from '../../model/package-model.ts';
+import type { Unsupported } from '../original-words.ts';
 import { unknownKeyMessage, type KeyPlace } from './key-places.ts';
 
 /** The codes of one kind of file. */
@@ -157,16 +158,26 @@ export class YamlEntry {
     return found === undefined ? this.offset : (found.value?.range[0] ?? found.key);
   }
 
-  /** @param inner the keys of the mappings that may stand inside this one, by their paths */
-  refuseUnknownKeys(known: readonly string[], inner: Readonly<Record<string, readonly string[]>> = {}): void {
+  /**
+   * @param inner the keys of the mappings that may stand inside this one, by their paths
+   * @param unsupported explains a key that is no misspelling
+   */
+  refuseUnknownKeys(
+    known: readonly string[],
+    inner: Readonly<Record<string, readonly string[]>> = {},
+    unsupported?: Unsupported,
+  ): void {
     const below = Object.entries(inner).map(([path, keys]): KeyPlace => [`under ${path}`, keys]);
     const places = [...below, ...this.#outerPlaces];
     this.#places = [[`directly in ${this.what}`, known], ...places];
     for (const [key, { key: offset }] of this.#values) {
       if (known.includes(key)) continue;
+      const reason = unsupported?.(key) ?? null;
       this.file.error(
         this.file.codes.keyUnknown,
-        unknownKeyMessage(key, this.what, { free: known, places }),
+        reason === null
+          ? unknownKeyMessage(key, this.what, { free: known, places })
+          : `${quoteText(key)} ${reason}`,
         offset,
       );
     }
@@ -206,6 +217,14 @@ export class YamlEntry {
       this.error(this.file.codes.valueInvalid, message, key);
     }
     return found;
+  }
+
+  /** Reports a value of the key that `unsupported` explains, and says whether it has. */
+  refusesUnsupported(key: string, unsupported: Unsupported, code = this.file.codes.valueInvalid): boolean {
+    const value: unknown = this.node(key)?.toJSON();
+    const reason = typeof value === 'string' ? unsupported(value) : null;
+    if (reason !== null) this.error(code, `the ${key} ${String(value)} ${reason}`, key);
+    return reason !== null;
   }
 
   boolean(key: string): boolean | undefined {

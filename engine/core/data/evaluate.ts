@@ -5,6 +5,7 @@ import { ownProperty, Temporal, type Context, type Value } from '../../../defini
 import { TurnBudgetError, type CompiledExpression, type VariableLookup } from '../../../definitions/feel.ts';
 import { ALL_VARIABLES } from '../../../definitions/feel/camunda/names.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
+import { ANSWER } from '../../../definitions/model/original-body.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -44,6 +45,7 @@ export function resolve(site: Site, name: string): Value | undefined {
   if (message !== null) {
     if (name === 'header') return message.headers;
     if (name === 'event') return message.event;
+    if (name === ANSWER) return message.payload;
   }
   const value = lookUp(site.scope, name);
   return value === undefined && message !== null && name === 'payload' ? message.payload : value;

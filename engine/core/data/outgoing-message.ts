@@ -10,6 +10,7 @@ import type { CsvOptions } from '../../../definitions/data/formats/read-csv.ts';
 import { writeBody } from '../../../definitions/data/formats/write-body.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
+import { verbatim } from '../../../definitions/model/original-body.ts';
 import type {
   ChannelDefinition,
   CloudEventDefinition,
@@ -42,6 +43,14 @@ export function outgoingMessage(
   }
   const content = written(scope, message, channel, channel?.csv);
   return content === message ? message : { ...message, ...content };
+}
+
+/** Keeps a text from being sent as a JSON string. A channel with a format of its own names the content type. */
+export function verbatimOn(channel: ChannelDefinition | undefined, { contentType, body }: Content): Content {
+  return verbatim({
+    contentType: contentType ?? (channel === undefined ? null : contentTypeOf(channel, body)),
+    body,
+  });
 }
 
 /** A reply is written as the channel of its request writes, if it names the format. @throws ElementFailure */

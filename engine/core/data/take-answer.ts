@@ -5,6 +5,7 @@ import { assign, assignAll } from './scope-variables.ts';
 
 /** Writes a call's answer to its output variable. Without one, each property of a context becomes a variable. */
 export function takeAnswer({ scope, message }: LiveToken, node: ServiceTask, answer: Value): void {
+  if (node.dropsAnswer === true) return;
   const result = node.job?.code?.facts.resultVariable;
   if (result !== undefined) {
     // A worker either names its variables, the result among them, or answers with the result alone.

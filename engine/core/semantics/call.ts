@@ -6,6 +6,7 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { setProperty, type Context } from '../../../definitions/data/values/value.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
+import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original-body.ts';
 import { keepInterruptedCall } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
@@ -15,7 +16,7 @@ import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
 import { jobRetries, jobType } from '../data/job.ts';
-import { outgoingMessage } from '../data/outgoing-message.ts';
+import { outgoingMessage, verbatimOn } from '../data/outgoing-message.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
@@ -143,8 +144,17 @@ function requestOf(
   checkTaskInput(token, channels, channel, body);
   const retries = job?.retries ? jobRetries(step, token, channels, job.retries) : null;
   const fairnessKey = taskFairnessKey(step, token, channels, { channel, body, headers });
-  const given = { headers, contentType: node.contentType, body };
-  const message = outgoingMessage(step, token.scope, channels?.outgoingOf?.(channel), given);
+  const outgoing = channels?.outgoingOf?.(channel);
+  const given = node.hasOriginalRequest
+    ? {
+        headers,
+        ...verbatimOn(outgoing, {
+          contentType: null,
+          body: originalBody(REQUEST_NAMES, (name) => body[name]),
+        }),
+      }
+    : { headers, contentType: node.contentType, body };
+  const message = outgoingMessage(step, token.scope, outgoing, given);
   return {
     channel,
     input: body,

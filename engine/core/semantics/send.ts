@@ -1,11 +1,12 @@
 /** What leaves an instance: messages into the outbox, replies to the request that started it. */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { ReplyDefinition, SendDefinition } from '../../../definitions/model/model.ts';
+import { verbatim } from '../../../definitions/model/original-body.ts';
 import { auditSend } from '../data/audit.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
-import { outgoingMessage, replyContent } from '../data/outgoing-message.ts';
+import { outgoingMessage, replyContent, verbatimOn } from '../data/outgoing-message.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
@@ -51,10 +52,14 @@ export function emitSend(step: Step, effect: SendEffect, audited: Value | undefi
 export function sendMessage(step: Step, token: LiveToken, definition: SendDefinition): void {
   const channel = definition.channel ?? destinationOf(step, token, definition);
   const headers = evaluateHeaders(step, token, definition.headers);
-  const body =
+  const value =
     definition.body === null ? visibleContext(token.scope) : evaluateVariables(step, token, definition.body);
   const { scope, elementId } = token;
   const channels = channelsAt(step, scope);
+  const given = { contentType: definition.contentType, body: value };
+  const { contentType, body } = definition.isVerbatim
+    ? verbatimOn(channels?.outgoingOf?.(channel), given)
+    : given;
   checkTaskInput(token, channels, channel, body);
   const priority = taskPriority(step, token, channels, { channel, body, headers });
   const fairnessKey = taskFairnessKey(step, token, channels, { channel, body, headers });
@@ -66,7 +71,7 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
     channel,
     idempotencyKey: newIdempotencyKey(step, scope, 'send'),
     headers,
-    contentType: definition.contentType,
+    contentType,
     body,
     expectsAnswer: false,
     priority,
@@ -116,9 +121,11 @@ export function sendReply(
   if (definition === null) return;
   const headers = evaluateHeaders(step, token, definition.headers);
   const value = definition.body === null ? null : evaluateVariables(step, token, definition.body);
-  const { contentType, body } = replyContent(step, token.scope, {
-    contentType: definition.contentType,
-    body: value,
-  });
+  const given = { contentType: definition.contentType, body: value };
+  const { contentType, body } = replyContent(
+    step,
+    token.scope,
+    definition.isVerbatim ? verbatim(given) : given,
+  );
   step.effects.push({ kind: 'reply', elementId: token.elementId, contentType, headers, body });
 }

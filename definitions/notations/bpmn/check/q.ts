@@ -7,10 +7,13 @@
 import type { XmlAttribute, XmlDocument, XmlElement } from '../../../data/xml/document.ts';
 import { findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
+import { unsupportedIn } from '../../original-words.ts';
 import { Q_NAMESPACE, resemblesQ } from '../namespaces.ts';
 import { type QAttributeRow, type QElementRow, qElementRow, qElements } from '../q-elements.ts';
 import { isCamundaName, valueFault } from '../q-values.ts';
 import type { Report } from '../report.ts';
+
+const unsupported = unsupportedIn('bpmn');
 
 export interface QContext {
   readonly document: XmlDocument;
@@ -107,7 +110,7 @@ function checkElement(
     report.error('SUTRA.Q.ELEMENT_MISPLACED', element, misplacement);
   }
   if (!row.isExecuted) {
-    const message = `q:${element.localName} is recognised but not executed; take it out`;
+    const message = `q:${element.localName} ${unsupported(element.localName) ?? 'is not supported; take it out'}`;
     report.error('SUTRA.Q.ELEMENT_NOT_EXECUTED', element, message);
   }
   if (row.attributes === null) {
@@ -134,7 +137,16 @@ function checkAttributes(
 ): void {
   const { report } = context;
   for (const attribute of element.attributes) {
-    if (attribute.namespace === '' && Object.hasOwn(known, attribute.localName)) {
+    const word = attribute.name === 'mode' ? `mode=${attribute.value}` : attribute.name;
+    const reason = unsupported(`${element.localName}@${word}`);
+    if (reason !== null) {
+      report.attributeError(
+        'SUTRA.Q.ATTRIBUTE_NOT_EXECUTED',
+        element,
+        attribute,
+        `${word} of q:${element.localName} ${reason}`,
+      );
+    } else if (attribute.namespace === '' && Object.hasOwn(known, attribute.localName)) {
       checkValue(context, owner, element, attribute, known[attribute.localName]);
     } else if (attribute.namespace === '' || attribute.namespace === Q_NAMESPACE) {
       const hint =
@@ -171,11 +183,6 @@ function checkValue(
   row: QAttributeRow | undefined,
 ): void {
   const name = `${attribute.localName} of q:${element.localName}`;
-  if (row?.isExecuted === false) {
-    const message = `${name} is recognised but not executed; take it out`;
-    context.report.attributeError('SUTRA.Q.ATTRIBUTE_NOT_EXECUTED', element, attribute, message);
-    return;
-  }
   if (row !== undefined && row.owners !== null && !row.owners.includes(owner)) {
     const message = `${name} has no meaning on ${owner}; it may be used on: ${row.owners.join(', ')}`;
     context.report.attributeError('SUTRA.Q.ATTRIBUTE_UNKNOWN', element, attribute, message);

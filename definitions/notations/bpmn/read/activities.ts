@@ -152,6 +152,8 @@ function readImplementation(
 
 /** Why an implementation is of no kind that is executed here, and what to do. */
 function remedyOf({ localName }: XmlElement, { value }: XmlAttribute): string {
+  if (value.endsWith('.srl'))
+    return 'is in the rule language of the original format, which is not supported; write the rules in DMN';
   if (localName === 'businessRuleTask') {
     return OTHER_DECISION.test(value)
       ? 'names no decision: write "decision:<id or name>"'

@@ -40,7 +40,9 @@ export function findDecisionFile(
     report.error(
       'SUTRA.BPMN.DECISION_UNKNOWN',
       element,
-      `rules/ has no file ${shown(name)}${report.suggest(name, known)}`,
+      name.endsWith('.srl')
+        ? 'the rule language of the original format is not supported; write the rules in DMN'
+        : `rules/ has no file ${shown(name)}${report.suggest(name, known)}`,
     );
   return null;
 }

@@ -19,6 +19,7 @@ import { Q_NAMESPACE } from '../namespaces.ts';
 import { semanticExpression } from '../vendor-semantics.ts';
 import { label, placeOf, qChild, qChildren, requireBehaviour, type ReadContext } from './context.ts';
 import { readMessageRules, readTypePattern } from './message-rules.ts';
+import { readBody, readTarget } from './original-sends.ts';
 
 /** `q:source`, or null when there is none. */
 export function readSource(context: ReadContext, element: XmlElement): SourceDefinition | null {
@@ -94,11 +95,11 @@ export function requireSend(context: ReadContext, element: XmlElement): SendDefi
     const message = 'q:send needs the attribute channel or destination';
     context.report.error('SUTRA.Q.ATTRIBUTE_MISSING', send, message);
   }
+  if (findAttribute(send, 'mode') !== null) requireBehaviour(context, send, 'original-messages');
   return {
-    channel,
-    destination: context.expressions.attribute(send, 'destination'),
+    ...readTarget(context, send),
     contentType: attributeOf(send, 'contentType'),
-    body: context.expressions.attribute(send, 'body'),
+    ...readBody(context, element, send),
     headers: readHeaders(context, nestedHeaders(send)),
     place: placeOf(context, send),
   };
@@ -113,7 +114,7 @@ export function readReply(context: ReadContext, element: XmlElement): ReplyDefin
     ? null
     : {
         contentType: attributeOf(reply, 'contentType'),
-        body: context.expressions.attribute(reply, 'body'),
+        ...readBody(context, element, reply),
         headers: readHeaders(context, nestedHeaders(reply)),
         ...(findAttribute(reply, 'continue') !== null && { hasContinue: true as const }),
         place: placeOf(context, reply),

@@ -1,0 +1,45 @@
+/** Reads what `q:send` and `q:reply` mean in the original format: a destination is an address, and the body is a variable. */
+import { sha256 } from '../../../../base/sha256.ts';
+import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
+import { hasBehaviour } from '../../../edition.ts';
+import type { SendDefinition } from '../../../model/model.ts';
+import { replyBody, sendBody } from '../../../model/original-body.ts';
+import { urlFault } from '../../channels/bind.ts';
+import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
+import { hasOrKeeps, type ReadContext } from './context.ts';
+
+/** @param message the `q:send` or `q:reply` of the element `owner` */
+export function readBody(
+  context: ReadContext,
+  owner: XmlElement,
+  message: XmlElement,
+): Pick<SendDefinition, 'body' | 'isVerbatim'> {
+  const body = context.expressions.attribute(message, 'body');
+  const isRendered = TEMPLATE_NAME.test(attributeOf(owner, 'implementation') ?? '');
+  if (body !== null || isRendered || !context.isOriginalFormat) return { body };
+  const isSend = message.localName === 'send';
+  const effect = `the body is ${isSend ? 'all variables' : 'null'}, and not responseBody`;
+  if (!hasOrKeeps(context, message, 'original-messages', effect)) return { body };
+  return { body: isSend ? sendBody() : replyBody(), isVerbatim: true };
+}
+
+export function readTarget(
+  context: ReadContext,
+  send: XmlElement,
+): Pick<SendDefinition, 'channel' | 'destination' | 'url'> {
+  const url = attributeOf(send, 'destination')?.trim() ?? '';
+  if (!/^[a-z][\w+.-]*:\/\//i.test(url))
+    return {
+      channel: attributeOf(send, 'channel'),
+      destination: context.expressions.attribute(send, 'destination'),
+    };
+  const isPlainHttp = /^https?:/.test(url) && !url.includes('${') && urlFault(url) === null;
+  if (isPlainHttp && context.isOriginalFormat && hasBehaviour(context, 'original-messages')) {
+    // The name of a channel is logged, and the path of a webhook is often its secret.
+    return { channel: `url-${sha256(url).toString('hex', 0, 6)}`, destination: null, url };
+  }
+  const message =
+    'this address as a destination is not supported; declare an outbound channel for it, and name that channel';
+  context.report.error('SUTRA.Q.VALUE_INVALID', send, message);
+  return { channel: null, destination: null };
+}
