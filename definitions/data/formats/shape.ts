@@ -46,7 +46,7 @@ export class Shape {
   }
 
   get items(): Shape {
-    return (this.#items ??= this.#shapeOf(this.#under('items')));
+    return (this.#items ??= this.#shared(new Shape(this.root, this.#under('items'))));
   }
 
   property(name: string): Shape {
@@ -55,12 +55,11 @@ export class Shape {
       this.#under('properties')
         .filter(isSchema)
         .map((each) => each[name]);
-    return getOrAdd(this.#properties, name, () => this.#shapeOf(schemas()));
+    return getOrAdd(this.#properties, name, () => this.#shared(new Shape(this.root, schemas())));
   }
 
   /** Equal schemas share one shape. A recursive schema would otherwise keep one for each path that a sender chooses. */
-  #shapeOf(schemas: readonly unknown[]): Shape {
-    const shape = new Shape(this.root, schemas);
+  #shared(shape: Shape): Shape {
     const parts = [...shape.#parts];
     const similar = getOrAdd(this.#known, parts[0], () => []);
     const equal = similar.find(
