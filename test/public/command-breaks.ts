@@ -2,9 +2,12 @@
 import type { Command } from 'commander';
 import { readCommandLine } from '../../cli/command-loaders.ts';
 
-/** The command that `sutra <words> <an argument>` runs. */
-export async function todaysCommand(words: readonly string[]): Promise<Command | undefined> {
-  const line = await readCommandLine([...words, 'argument']);
+/** Finds the command that `sutra <words> <next>` runs. The next word decides between a noun's verbs and its older spelling. */
+export async function todaysCommand(
+  words: readonly string[],
+  next = 'argument',
+): Promise<Command | undefined> {
+  const line = await readCommandLine([...words, next]);
   let command = { commands: line.commands };
   for (const word of line.words.slice(0, -1))
     command = command?.commands.find((each) => [each.name(), ...each.aliases()].includes(word));
@@ -16,7 +19,8 @@ export async function commandBreaks(commands: readonly Command[], find = todaysC
   for (const old of commands) {
     for (const name of [old.name(), ...old.aliases()]) {
       const words = [...parents, name];
-      const now = await find(words);
+      const isGroup = old.commands.length > 0 && old.registeredArguments.length === 0;
+      const now = await find(words, isGroup ? '--help' : 'argument');
       const found =
         now === undefined ? ['is gone'] : [...argumentBreaks(old, now), ...optionBreaks(old, now)];
       breaks.push(...found.map((line) => `sutra ${words.join(' ')}: ${line}`));

@@ -137,7 +137,12 @@ for (const release of releases) {
           [],
         );
         assert.deepEqual((await client.get('/sutra/incidents')).incidents, []);
-        assert.deepEqual((await client.get('/sutra/external-tasks')).tasks, []);
+        // The job that the story `delayed` cancels is kept, so that it can be replayed.
+        const { tasks } = await client.get('/sutra/external-tasks');
+        assert.deepEqual(
+          tasks.map(({ channel, state }: Json) => [channel, state]),
+          'delayed' in notes ? [['delayed', 'failed']] : [],
+        );
         if (!otherBuild) assert.deepEqual((await client.get('/sutra/user-tasks')).userTasks, []);
         assert.deepEqual((await client.get('/sutra/deliveries')).deliveries, []);
         assert.deepEqual((await client.get('/admin/dead-letters')).deadLetters, []);
