@@ -354,6 +354,32 @@ export const behaviours = {
     now: "With the types of `sutra types`, a client that does not name the package's tenant and module is a compile error.",
     before: 'The compiler does not check them.',
   },
+  'camunda7-execution': {
+    since: 3.5,
+    now: 'A Camunda 7 process runs by that engine’s rules. A branch and its code run to the next wait before another begins. Interrupted elements run their end listeners and outputs, conditions are evaluated at each change of a variable, and an uncaught error of an end event or of code ends its path. Mappings, joins, loops and compensation follow that engine too.',
+    before: 'It runs by the rules of BPMN, and its branches take turns.',
+  },
+  'camunda7-ignored-marks': {
+    since: 3.5,
+    now: 'In a Camunda 7 file, a loop marker repeats nothing, and an exclusive gateway takes a flow without a condition in the order of the file.',
+    before: 'The marker repeats its activity, and such a flow is taken last.',
+  },
+  'exact-translation': {
+    since: 3.5,
+    now: 'Translated JUEL, Groovy and JavaScript have their own language’s methods, indexes, arithmetic and block scopes. The key of a map parameter may be an expression, and a data object’s name always means its variable.',
+    before:
+      'FEEL’s functions stand for them, and give null where the language throws. Such a key is fixed text.',
+  },
+  'uncaught-worker-errors': {
+    since: 4,
+    now: 'In a Camunda 7 process, the BPMN error of an external task ends its path if nothing catches it, as it does there.',
+    before: 'It is an incident.',
+  },
+  'camunda7-scope-listeners': {
+    since: 4,
+    now: 'With `listeners: ignore` or `ignore-unsupported`, Camunda 7’s listeners at the end of a process or event sub-process, and those among the mappings of a compensated activity, are treated like any other.',
+    before: 'With those settings they are left out.',
+  },
   'new-findings-count': {
     since: 4,
     now: 'Findings that release 0.3.0 did not report count for the exit code of `sutra lint`, and some are errors.',

@@ -15,6 +15,7 @@ import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
 import type { CoverageTask, Route } from './coverage.ts';
 import type { StoreReference, StoreTable } from './data-store.ts';
+import type { DepthFirstModel } from './depth-first.ts';
 import type { LoopDefinition } from './loop-definition.ts';
 import type {
   AliasDefinition,
@@ -76,6 +77,8 @@ export interface ProcessDefinition {
   readonly hasCamunda8Variables?: true;
   /** The condition of a flow, or a completion condition, fails if it gives null. Absent: null counts as false. */
   readonly hasStrictConditions?: true;
+  /** Absent: tokens take turns, by the rules of BPMN. */
+  readonly depthFirst?: DepthFirstModel;
 }
 
 /**

@@ -10,6 +10,8 @@ import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } f
 import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
+import { runLastWork } from './depth-first/cancelled-instance.ts';
+import { depthFirstOf } from './depth-first/elements.ts';
 import { attempt, runToQuiescence } from './execute.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
@@ -21,7 +23,7 @@ import { removeTokensOf } from './semantics/interrupt.ts';
 import { messageOccurs, timerOccurs } from './semantics/occurrences.ts';
 import { receiveSignal } from './semantics/signals.ts';
 import { takeListenerResult } from './semantics/task-changes.ts';
-import { endScope } from './semantics/token-flow.ts';
+import { endScope, closeScope } from './semantics/token-flow.ts';
 import { calledInstanceId } from './state/called-instance.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -259,15 +261,20 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
 
 export function signalInstance(step: Step, { name, payload }: StimulusOf<'signal'>): AdvanceResult {
   const { before } = step;
-  const isHeard = [...step.waits.values()].some((wait) => wait.kind === 'signal' && wait.name === name);
-  if (!isHeard) {
+  const waits = [...step.waits.values()].filter((wait) => wait.kind === 'signal' && wait.name === name);
+  if (waits.length === 0) {
     return refusal(
       'SUTRA.CORE.SIGNAL_UNHEARD',
       `instance ${before.instanceId} does not wait for the signal ${name}`,
     );
   }
   if (before.status === 'failed') return failedRefusal(before);
-  receiveSignal(step, name, payload);
+  if (waits.some((wait) => depthFirstOf(step.scopeOf(wait)) !== undefined)) {
+    // Each catcher runs to its next wait before the next one gets the signal.
+    const agenda = step.openAgenda();
+    agenda.postpone();
+    for (const { id } of waits) agenda.add({ id, action: 'signal', payload });
+  } else receiveSignal(step, name, payload);
   return run(step);
 }
 
@@ -378,12 +385,13 @@ export function retry(step: Step): AdvanceResult {
 }
 
 /** Ends the instance wherever it is. */
-export function cancel(step: Step, { reason }: StimulusOf<'cancel'>): AdvanceResult {
+export function cancel(step: Step, { reason, lastWork }: StimulusOf<'cancel'>): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
   step.history('cancelled', null, { reason });
+  if (lastWork !== undefined && depthFirstOf(step.root) !== undefined) runLastWork(step, step.root, lastWork);
   removeTokensOf(step, step.root);
-  endScope(step, step.root, 'terminated');
+  closeScope(step, step.root, 'terminated');
   return run(step);
 }
 

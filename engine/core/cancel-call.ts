@@ -5,6 +5,7 @@ import { interruptActivity } from './semantics/interrupt.ts';
 import { dropRun } from './semantics/loops.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { isRun, removeJoining, type LiveToken } from './state/live-state.ts';
+import { activeRunCount } from './state/loop-facts.ts';
 import type { Step } from './state/step.ts';
 
 /** @throws NeedsParts */
@@ -31,7 +32,7 @@ export function cancelToken(step: Step, token: LiveToken): void {
 /** Whether the activity or process around the token would be left empty without it. */
 export function isOnlyOne(token: LiveToken): boolean {
   const { tokens, owner } = token.scope;
-  return tokens.size === 1 && !(isRun(token) && (owner?.loop?.active ?? 1) > 1);
+  return tokens.size === 1 && !(isRun(token) && owner !== null && activeRunCount(owner) > 1);
 }
 
 /** The token of the largest activity that would be left empty without this one. Null: the root would be. */

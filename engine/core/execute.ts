@@ -2,11 +2,12 @@
  * Runs tokens until none can move by itself: the quiescent point.
  *
  * E1 Tokens run in the order in which they became ready; nothing else decides the order, so equal input
- *    gives equal output.
+ *    gives equal output. A depth-first process has its agenda instead (state/agenda.ts).
  * E2 A failure stops its own token only. What was done before stays, and the other tokens run on.
  * E3 A step ends: after `stepLimit` flow nodes, and when the turn's budget is spent, the rest is kept as failed, to be
  *    retried or cancelled.
- * E4 Conditions are looked at, and joins that wait for what can still come are asked, only at rest.
+ * E4 Conditions are looked at, and joins that wait for what can still come are asked, only at rest. A depth-first
+ *    process does both as its tokens move (depth-first/phases.ts).
  */
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
@@ -19,6 +20,16 @@ import { dropLocals, restoreLocals, saveLocals } from './data/camunda7-variables
 import { savePayload } from './data/camunda8-mappings.ts';
 import { giveOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
 import { withoutSensitiveValues } from './data/failure-message.ts';
+import { announceChanges } from './depth-first/changes.ts';
+import { depthFirstOf } from './depth-first/elements.ts';
+import { nextToken } from './depth-first/next-token.ts';
+import {
+  afterEventEntered,
+  afterWork,
+  beforeEntering,
+  beforeWork,
+  leaveAsPlanned,
+} from './depth-first/phases.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
 import { ConditionWatch } from './semantics/conditions.ts';
 import { armBoundaryEvents } from './semantics/event-waits.ts';
@@ -52,7 +63,7 @@ export function runToQuiescence(step: Step, isFresh = false): void {
   const conditions = new ConditionWatch(step, isFresh);
   let executedCount = 0;
   do {
-    for (let token = step.dequeue(); token !== undefined; token = step.dequeue()) {
+    for (let token = nextToken(step); token !== undefined; token = nextToken(step)) {
       if (executedCount >= stepLimit(step)) {
         const message = `the turn executed ${executedCount} flow nodes without coming to rest`;
         stopAtLimit(step, token, 'SUTRA.CORE.STEP_LIMIT', message);
@@ -72,7 +83,10 @@ export function runToQuiescence(step: Step, isFresh = false): void {
       runToken(step, token);
       step.payForCopies();
     }
-  } while (settleTransaction(step) || (!step.budget.isSpent && (conditions.fire() || fireJoin(step))));
+  } while (
+    settleTransaction(step) ||
+    (!step.budget.isSpent && (announceChanges(step) || conditions.fire() || fireJoin(step)))
+  );
   failStuckJoins(step);
 }
 
@@ -96,6 +110,7 @@ function runToken(step: Step, token: LiveToken): void {
     step.records?.beginPhase();
     if (token.phase === 'entering') {
       const entered = enter(step, token, node, behaviour);
+      if (entered === 'done' && hasMovedOn(token)) return;
       if (entered !== 'done') {
         rest(token, entered === 'waits' ? 'waiting' : 'joining');
         return;
@@ -124,6 +139,7 @@ function rest(token: LiveToken, state: 'waiting' | 'joining'): void {
 }
 
 function enter(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): Entered {
+  if (depthFirstOf(token.scope) !== undefined) return enterDepthFirst(step, token, node, behaviour);
   recordHistory(step, token, node, 'entered');
   if (!isActivity(node)) return behaviour.enter(step, token, node);
   const isOwnRun = isRun(token);
@@ -138,29 +154,52 @@ function enter(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviou
   return entered;
 }
 
+/** A conditional event may take the token away at each stage. */
+function enterDepthFirst(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): Entered {
+  beforeEntering(step, token);
+  if (hasMovedOn(token)) return 'waits';
+  recordHistory(step, token, node, 'entered');
+  if (!isActivity(node)) {
+    const entered = behaviour.enter(step, token, node);
+    afterEventEntered(step, token, node);
+    return entered;
+  }
+  const opensFrames = hasFrames(node) && !isRun(token);
+  if (!opensFrames) takeInputs(step, token, node);
+  beforeWork(step, token, node);
+  if (hasMovedOn(token)) return 'waits';
+  return opensFrames ? beginRuns(step, token, node) : behaviour.enter(step, token, node);
+}
+
 /** An activity that runs in frames has done its work in them. */
 function complete(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): void {
-  step.withdrawWaits(token);
+  const isDepthFirst = depthFirstOf(token.scope) !== undefined;
+  // An error that nothing caught has ended the work, so there is no result to collect and nothing to compensate.
+  const isAbandoned = token.chosenFlowIds?.length === 0;
+  const hasWorked = isActivity(node) && (!hasFrames(node) || isRun(token));
+  if (!isDepthFirst) step.withdrawWaits(token);
+  if (hasWorked) restoreLocals(token);
+  if (hasWorked && !isAbandoned) behaviour.collect?.(step, token, node);
+  if (isDepthFirst && !hasMovedOn(token)) afterWork(step, token, node);
+  if (hasMovedOn(token)) return;
+  if (isDepthFirst) step.withdrawWaits(token);
   if (!isActivity(node)) {
     if ('outputs' in node) setOutputs(step, token, node.outputs);
     behaviour.complete?.(step, token, node);
-  } else if (!hasFrames(node) || isRun(token)) {
-    restoreLocals(token);
-    behaviour.collect?.(step, token, node);
-    if (hasMovedOn(token)) return;
+  } else if (hasWorked) {
     giveOutputs(step, token, node);
     dropLocals(token);
     behaviour.complete?.(step, token, node);
   }
   if (hasMovedOn(token)) return;
-  if (isActivity(node) && !isRun(token)) keepActivity(step, token, node);
+  if (isActivity(node) && !isRun(token) && !isAbandoned) keepActivity(step, token, node);
   recordHistory(step, token, node, 'completed');
 }
 
 function leave(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): void {
   if (token.compensating?.isDetached === true) endToken(step, token);
   else if (isRun(token)) endRun(step, token);
-  else if (isActivity(node) && leavesAdHoc(step, token)) return;
+  else if ((isActivity(node) && leavesAdHoc(step, token)) || leaveAsPlanned(step, token)) return;
   else if (behaviour.leave !== undefined) behaviour.leave(step, token, node);
   else defaultLeave(step, token);
 }
@@ -180,6 +219,9 @@ function failToken(step: Step, token: LiveToken, code: Failure['code'], message:
   if (token.phase === 'entering') removeInside(step, token);
   savePayload(token);
   token.state = 'failed';
+  // The scope of an end listener is about to be removed, and the failure would vanish with it.
+  if (token.ending !== null) step.openAgenda().addUrgent({ id: token.id, action: 'holding' });
+  else step.agenda?.remove(token.id);
   step.failures.push({
     code,
     message: redactSecrets(message),

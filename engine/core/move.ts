@@ -107,7 +107,7 @@ function tokenOf(step: Step, { from, tokenId }: Move): LiveToken | Obstacle {
     const token = there.find(({ id }) => id === tokenId);
     if (token === undefined) return missing(`instance ${instanceId} has no token ${tokenId} at ${from}`);
     if (isMovable(token)) return token;
-    const message = `token ${tokenId} at ${from} stands for compensation that is under way, and not for a place in the flow`;
+    const message = `token ${tokenId} at ${from} stands for ${token.ending === null ? 'compensation' : 'the end of an element'} that is under way, and not for a place in the flow`;
     return { code: 'SUTRA.CORE.MOVE_TOKEN_COMPENSATES', message };
   }
   // The runs of an activity stand for themselves only when they are named.
@@ -126,7 +126,8 @@ function missing(message: string): Obstacle {
 }
 
 /** Tokens that run handlers beside the flow, and those at the handlers, have no way on. */
-export function isMovable({ scope, compensating }: LiveToken): boolean {
+export function isMovable({ scope, compensating, ending }: LiveToken): boolean {
+  if (ending !== null) return false;
   return compensating?.isDetached !== true && scope.kind !== 'handler' && scope.kind !== 'restored';
 }
 

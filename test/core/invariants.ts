@@ -28,8 +28,9 @@ export function contentsOf(snapshot: Snapshot): Contents {
 export function checkInvariants(snapshot: Snapshot): void {
   const all = contentsOf(snapshot);
   checkBelonging(all);
-  checkScopes(all);
-  checkTokens(all);
+  const scheduledIds = new Set(snapshot.agenda?.map(({ id }) => id));
+  checkScopes(all, scheduledIds);
+  checkTokens(all, scheduledIds);
   checkParts(snapshot);
   checkCompensations(snapshot, all);
   checkStatus(snapshot, all);
@@ -59,7 +60,7 @@ function checkBelonging({ scopes, tokens, waits }: Contents): void {
   }
 }
 
-function checkScopes({ scopes, tokens, waits }: Contents): void {
+function checkScopes({ scopes, tokens, waits }: Contents, scheduledIds: ReadonlySet<number>): void {
   const scopesById = new Map(scopes.map((scope) => [scope.id, scope]));
   const tokensById = new Map(tokens.map((token) => [token.id, token]));
   const withoutEnd = new Set(waits.flatMap(({ kind, tokenId }) => (kind === 'ad-hoc' ? [tokenId] : [])));
@@ -76,7 +77,7 @@ function checkScopes({ scopes, tokens, waits }: Contents): void {
     if (scope.kind === undefined || scope.kind === 'frame') {
       assert.equal(owner.elementId, scope.elementId, 'the inside of an activity belongs to a token there');
     }
-    if (withoutEnd.has(scope.ownerTokenId)) continue;
+    if (withoutEnd.has(scope.ownerTokenId) || scheduledIds.has(owner.id)) continue;
     // What a called process leaves is still wanted when its results could not be taken.
     if (scope.kind === 'called' && owner.state === 'failed') continue;
     if (scope.kind === 'restored') {
@@ -88,8 +89,9 @@ function checkScopes({ scopes, tokens, waits }: Contents): void {
 }
 
 /** Each token is there for a reason, and the counts of loops are right. */
-function checkTokens({ scopes, tokens, waits }: Contents): void {
+function checkTokens({ scopes, tokens, waits }: Contents, scheduledIds: ReadonlySet<number>): void {
   const reasons = new Set([
+    ...scheduledIds,
     ...waits.map(({ tokenId }) => tokenId),
     ...scopes.map(({ ownerTokenId }) => ownerTokenId),
   ]);

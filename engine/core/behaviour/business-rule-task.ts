@@ -23,7 +23,7 @@ export const businessRuleTask: Behaviour<ServiceTask> = {
     // Rows have no place but a variable: without one Camunda 7 keeps nothing.
     const isKept = node.outputVariable !== null;
     const result = decide(step, token, node, made, isKept ? form : null);
-    if (isKept || (result !== null && form === null)) takeAnswer(token, node, result);
+    if (isKept || (result !== null && form === null)) takeAnswer(step, token, node, result);
     return 'done';
   },
 };

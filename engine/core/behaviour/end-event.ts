@@ -1,5 +1,7 @@
 import type { EndEvent } from '../../../definitions/model/model.ts';
 import { evaluate } from '../data/evaluate.ts';
+import { depthFirstOf } from '../depth-first/elements.ts';
+import { unwindOthers } from '../depth-first/unwinding.ts';
 import { throwBpmnError } from '../semantics/bpmn-error.ts';
 import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
 import { sendReply } from '../semantics/send.ts';
@@ -22,7 +24,8 @@ export const endEvent: Behaviour<EndEvent> = {
   leave(step, token, node) {
     for (const result of node.results) {
       if (result.kind === 'terminate') {
-        terminateScope(step, result.isAll === true ? step.root : token.scope);
+        if (unwindOthers(step, token)) step.enqueue(token, 'leaving');
+        else terminateScope(step, result.isAll === true ? step.root : token.scope);
         return;
       }
       if (result.kind === 'cancel') {
@@ -31,9 +34,10 @@ export const endEvent: Behaviour<EndEvent> = {
       }
       if (result.kind === 'error') {
         const said = result.message === undefined ? null : evaluate(step, token, result.message);
+        const unsaid = depthFirstOf(token.scope) === undefined ? `thrown by the end event ${node.id}` : null;
         throwBpmnError(step, token, {
           code: computedCode(step, token, result) ?? result.errorCode,
-          message: typeof said === 'string' ? said : `thrown by the end event ${node.id}`,
+          message: typeof said === 'string' ? said : unsaid,
           // An author's message may quote variables, which the history must not show.
           ...(typeof said === 'string' ? { reported: 'withheld' } : {}),
           uncaughtAs: 'SUTRA.BPMN_ERROR.UNCAUGHT',

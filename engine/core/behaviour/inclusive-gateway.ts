@@ -1,4 +1,6 @@
 import type { ConditionalGateway } from '../../../definitions/model/model.ts';
+import { depthFirstOf } from '../depth-first/elements.ts';
+import { joinByCount } from '../depth-first/joins.ts';
 import { addJoining } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';
 
@@ -7,9 +9,9 @@ import type { Behaviour } from './behaviour.ts';
  * condition holds. BPMN 2.0.2 §13.4.3.
  */
 export const inclusiveGateway: Behaviour<ConditionalGateway> = {
-  enter(_step, token, node) {
+  enter(step, token, node) {
     if (node.incoming.length < 2) return 'done';
     addJoining(token);
-    return 'joins';
+    return depthFirstOf(token.scope) === undefined ? 'joins' : joinByCount(step, token);
   },
 };

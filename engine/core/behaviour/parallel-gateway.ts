@@ -1,4 +1,6 @@
 import type { ParallelGateway } from '../../../definitions/model/model.ts';
+import { depthFirstOf } from '../depth-first/elements.ts';
+import { joinByCount } from '../depth-first/joins.ts';
 import { takeFlows } from '../semantics/token-flow.ts';
 import { addJoining, takeJoining } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';
@@ -11,6 +13,7 @@ export const parallelGateway: Behaviour<ParallelGateway> = {
   enter(step, token, node) {
     if (node.incoming.length < 2) return 'done';
     addJoining(token);
+    if (depthFirstOf(token.scope) !== undefined) return joinByCount(step, token);
     if (token.scope.joining?.get(node.id)?.size !== node.incoming.length) return 'joins';
     // Only the arrival of a token on a flow that had none can complete the set: so this one is among them.
     for (const other of takeJoining(token.scope, node.id)) if (other !== token) step.removeToken(other);

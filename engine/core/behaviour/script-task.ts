@@ -2,6 +2,8 @@ import { isContext } from '../../../definitions/data/values/value.ts';
 import type { ScriptTask } from '../../../definitions/model/model.ts';
 import { evaluateCopy, evaluateVariables } from '../data/copied-values.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
+import { depthFirstOf } from '../depth-first/elements.ts';
+import { withoutNullResult } from '../depth-first/variables.ts';
 import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
 
@@ -12,11 +14,13 @@ import type { Behaviour } from './behaviour.ts';
 export const scriptTask: Behaviour<ScriptTask> = {
   enter(step, token, node) {
     if (node.outputVariable !== null) {
-      assign(token.scope, node.outputVariable, evaluateCopy(step, token, node.script));
+      const value = evaluateCopy(step, token, node.script);
+      if (value !== null || depthFirstOf(token.scope)?.scriptResults.has(node.id) !== true)
+        assign(token.scope, node.outputVariable, value);
       return 'done';
     }
     const result = evaluateVariables(step, token, node.script);
-    if (isContext(result)) assignAll(token.scope, result);
+    if (isContext(result)) assignAll(token.scope, withoutNullResult(token, result));
     return 'done';
   },
 

@@ -10,6 +10,8 @@
 import { mergeContext } from '../../../definitions/data/values/value.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
 import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
+import { withVisibleVariables } from '../depth-first/compensation.ts';
+import { depthFirstOf } from '../depth-first/elements.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import type { EventHandler } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -55,11 +57,18 @@ export function keepActivity(step: Step, token: LiveToken, node: Activity): void
     return;
   }
   const inside = step.compensations.takePending(token.id);
-  if (compensationHandlerId === null) {
+  if (keepsInside(token.scope, compensationHandlerId))
     for (const record of inside) step.compensations.add(activated(record));
-    return;
-  }
-  step.compensations.add(handlerRecord(step, token, compensationHandlerId));
+  if (compensationHandlerId !== null)
+    step.compensations.add(handlerRecord(step, token, compensationHandlerId));
+}
+
+/** In a depth-first process, a handler on a sub-process runs in addition to the handlers inside it. */
+function keepsInside(scope: LiveScope, handlerId: string | null): boolean {
+  return (
+    handlerId === null ||
+    (depthFirstOf(scope) !== undefined && scope.graph.node(handlerId).kind !== 'subProcess')
+  );
 }
 
 /** Makes the record by which the token's activity is undone by its own handler. */
@@ -85,17 +94,18 @@ export function keepRun(step: Step, run: LiveToken, owner: LiveToken): void {
   const handlerId = run.scope.graph.facts(run.elementId).compensationHandlerId;
   const inside = step.compensations.takePending(run.id);
   const common = { scopeId: owner.scope.id, elementId: run.elementId, pendingTokenId: owner.id };
-  if (handlerId === null) {
+  if (keepsInside(run.scope, handlerId))
     for (const record of inside) step.compensations.add({ ...record, ...common });
-    return;
-  }
+  if (handlerId === null) return;
   step.compensations.add({ id: step.allocate(), ...common, handlerId, variables: ownContext(run.scope) });
 }
 
 /** All runs are done: together they are one activity that can be compensated. */
-export function keepRuns(step: Step, owner: LiveToken, { id: elementId, loop }: Activity): void {
-  const records = step.compensations.takePending(owner.id);
-  if (records.length === 0) return;
+export function keepRuns(step: Step, owner: LiveToken, node: Activity): void {
+  const { id: elementId, loop } = node;
+  const runs = step.compensations.takePending(owner.id);
+  if (runs.length === 0) return;
+  const records = depthFirstOf(owner.scope) === undefined ? runs : withVisibleVariables(node, runs);
   if (loop === null) {
     for (const record of records) step.compensations.add(activated(record));
     return;

@@ -13,6 +13,8 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext } from '../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
+import { allTogether } from '../depth-first/compensation.ts';
+import { depthFirstOf } from '../depth-first/elements.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { triggerEventSubProcess } from '../semantics/interrupt.ts';
 import type { InterruptedCall } from '../state/interrupted-call.ts';
@@ -36,7 +38,9 @@ export function throwCompensation(
   if (records.length === 0) return 'done';
   const runner = waitsForCompletion ? token : step.newWaitingToken(token.scope, token.elementId);
   const groups = [...records].reverse().flatMap((record) => groupsOf(step, runner, record, record.scopeId));
-  runner.compensating = { groups: groups.reverse(), isDetached: !waitsForCompletion };
+  const ordered =
+    depthFirstOf(token.scope) === undefined ? groups.reverse() : [allTogether(token.scope, groups)];
+  runner.compensating = { groups: ordered, isDetached: !waitsForCompletion };
   continueCompensation(step, runner);
   return waitsForCompletion ? 'waits' : 'done';
 }
@@ -114,7 +118,8 @@ export function continueCompensation(step: Step, runner: LiveToken): void {
 /** Continues each compensation that may have waited for the outcome of an interrupted call. */
 export function resumeCompensations(step: Step): void {
   const waiting = [...step.tokens.values()].filter(
-    (token) => token.state === 'waiting' && token.compensating !== null,
+    (token) =>
+      token.state === 'waiting' && token.compensating !== null && step.agenda?.itemOf(token.id) === undefined,
   );
   for (const runner of waiting) continueCompensation(step, runner);
 }

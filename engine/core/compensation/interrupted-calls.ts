@@ -1,4 +1,3 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /**
  * Keeps track of a call that is interrupted while its work may be under way, so that compensation can undo that work.
  *
@@ -6,6 +5,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
  * I2 A call that nobody has begun is withdrawn and leaves nothing.
  * I3 A late result is visible to the handler alone, because the process has gone on without it.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext, type Context } from '../../../definitions/data/values/value.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
 import { giveOutputs } from '../data/data-mappings.ts';
@@ -185,7 +185,7 @@ export function variablesOfResult(
     arrivedByFlowId: null,
   });
   token.message = message;
-  takeAnswer(token, node, message.payload);
+  takeAnswer(step, token, node, message.payload);
   const written = new Set(Object.keys(scope.variables));
   scope.variables = mergeContext(mergeContext(process.variables, call.variables), scope.variables);
   if (node.throws.some(({ when }) => holds(step, token, when, elementId))) return null;

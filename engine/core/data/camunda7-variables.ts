@@ -9,6 +9,7 @@ import type { CallActivity } from '../../../definitions/model/model.ts';
 import { BUSINESS_KEY, isCalledInstance } from '../state/called-instance.ts';
 import type { InboundMessage } from '../state/inbound-message.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { activeRunCount } from '../state/loop-facts.ts';
 import { define, forget, lookUp, ownContext } from './scope-variables.ts';
 
 export function isCamunda7({ graph }: LiveScope): boolean {
@@ -53,13 +54,11 @@ export function restoreLocals(token: LiveToken): void {
   const local = ownProperty(token.scope.variables, savedName(token));
   if (!isContext(local)) return;
   forget(token.scope, [savedName(token)]);
-  token.message = {
-    payload: null,
-    headers: {},
-    event: {},
-    messageType: null,
-    scoped: { variables: {}, local },
-  };
+  token.message = messageWithLocals(local);
+}
+
+export function messageWithLocals(local: Context): InboundMessage {
+  return { payload: null, headers: {}, event: {}, messageType: null, scoped: { variables: {}, local } };
 }
 
 /** The conditions of the task's outgoing flows do not see them. */
@@ -75,10 +74,10 @@ function savedName({ elementId, id }: LiveToken): string {
 export function loopCounts(from: LiveScope): Context | null {
   for (let scope: LiveScope | null = from; scope !== null && scope.kind !== 'called'; scope = scope.parent) {
     const loop = scope.kind === 'frame' ? (scope.owner?.loop ?? null) : null;
-    if (loop === null || loop.total === null) continue;
+    if (scope.owner === null || loop === null || loop.total === null) continue;
     return {
       nrOfInstances: loop.total,
-      nrOfActiveInstances: loop.active,
+      nrOfActiveInstances: activeRunCount(scope.owner),
       nrOfCompletedInstances: loop.completed,
     };
   }

@@ -88,7 +88,7 @@ function partOf(node: Expression): { readonly source: Expression; readonly name:
   if (node.kind === 'path') return { source: node.source, name: node.property.name };
   if (node.kind === 'filter') return { source: node.source, name: null };
   if (node.kind !== 'invocation' || node.callee.kind !== 'name') return null;
-  const [source, key] = /^juel(?:Property|Element)$/.test(node.callee.name)
+  const [source, key] = /^(?:juelProperty|juelElement|juelIndex)$/.test(node.callee.name)
     ? argumentValues(node.arguments)
     : [];
   return source === undefined ? null : { source, name: key?.kind === 'string' ? key.value : null };

@@ -1,11 +1,18 @@
 /**
  * Data that an activity reads when it begins and writes when it is done. BPMN 2.0.2 §10.4.2.
- * Mappings run in document order; each sees what those before it wrote.
+ * Mappings run in document order; each sees what those before it wrote. In a depth-first process, inputs do not.
  */
 import type { Value } from '../../../definitions/data/values/value.ts';
-import type { Activity, DataMapping, LoopDefinition } from '../../../definitions/model/model.ts';
+import {
+  type Activity,
+  type DataMapping,
+  type LoopDefinition,
+  isActivity,
+} from '../../../definitions/model/model.ts';
 import { readStore, writeStore } from '../semantics/store-records.ts';
-import type { LiveToken } from '../state/live-state.ts';
+import { unlessItFails } from '../state/element-failure.ts';
+import { type LiveToken, isRun } from '../state/live-state.ts';
+import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { hasCamunda8Variables, mappedVariables, releasePayload } from './camunda8-mappings.ts';
 import { evaluateCopy } from './copied-values.ts';
@@ -23,10 +30,14 @@ export function takeInputs(step: Step, token: LiveToken, { data, loop }: Activit
   if (locals.length > 0)
     forget(scope, loop === null ? locals : locals.filter((name) => !isOfLoop(loop, name)));
   if (inputs.length > 0) {
-    runMappings(step, token, inputs, 'input', (path, value) => {
+    const write = (path: readonly string[], value: Value): void => {
       if (isOneOf(locals, path)) definePath(scope, path, value);
       else assignPath(scope, path, value);
-    });
+    };
+    const held: Parameters<typeof write>[] = [];
+    const isHeld = scope.graph.process.depthFirst?.independentInputIds.has(token.elementId) === true;
+    runMappings(step, token, inputs, 'input', isHeld ? (...input) => held.push(input) : write);
+    for (const input of held) write(...input);
   }
   const own = loop?.kind === 'multiInstance' ? [loop.itemVariable, loop.outputItemVariable] : [];
   for (const name of locals) {
@@ -51,6 +62,22 @@ export function giveOutputs(step: Step, token: LiveToken, { data, loop }: Activi
     const staysInside = name === item || (startsInside && Object.hasOwn(scope.variables, name));
     assignPath(staysInside ? scope : outer, path, value);
   });
+}
+
+/** Gives the outputs of an interrupted element. One that reads a result which never came is left unset. */
+export function giveFinalOutputs(step: Step, token: LiveToken): void {
+  const { graph } = token.scope;
+  const node = graph.node(token.elementId);
+  const names = graph.process.depthFirst?.finalOutputs.get(node.id);
+  if (names === undefined || (isActivity(node) && hasFrames(node) && !isRun(token))) return;
+  const outputs = isActivity(node) ? node.data.outputs : 'outputs' in node ? node.outputs : [];
+  for (const output of outputs) {
+    if (output.to.kind !== 'variable' || !names.includes(output.to.path.join('.'))) continue;
+    unlessItFails(() => {
+      if (isActivity(node)) giveOutputs(step, token, { ...node, data: { ...node.data, outputs: [output] } });
+      else setOutputs(step, token, [output]);
+    });
+  }
 }
 
 /** What an event that has occurred writes around it. @throws ElementFailure */

@@ -9,12 +9,13 @@ import type { Effect } from '../state/effect.ts';
 import type { Part, Snapshot, Token } from '../state/snapshot.ts';
 
 export function instanceSize(snapshot: Snapshot): number {
-  const { compensations, interruptedCalls, partsBytes = 0 } = snapshot;
+  const { compensations, interruptedCalls, agenda, partsBytes = 0 } = snapshot;
   const callsBytes = interruptedCalls === undefined ? 0 : memorySize(interruptedCalls);
   return (
     contentsSize(snapshot) +
     partsBytes +
     callsBytes +
+    (agenda === undefined ? 0 : memorySize(agenda)) +
     (compensations === undefined ? 0 : memorySize(compensations))
   );
 }

@@ -8,7 +8,7 @@
  *    activity with `q:local` keeps what no inner scope has.
  * V3 A context that was handed out is never written to: the first write after that copies it.
  */
-import { contentOf, isCamundaObject } from '../../../definitions/data/values/camunda-object.ts';
+import { contentOf, isCamundaObject, TYPE_TAG } from '../../../definitions/data/values/camunda-object.ts';
 import {
   isContext,
   mergeContext,
@@ -20,6 +20,7 @@ import {
 import { isActivity } from '../../../definitions/model/model.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
+import { isSequential } from '../state/loop-facts.ts';
 
 export function lookUp(from: LiveScope, name: string): Value | undefined {
   for (let scope: LiveScope | null = from; scope !== null; scope = outerScope(scope)) {
@@ -60,12 +61,33 @@ function outerScope(scope: LiveScope): LiveScope | null {
 }
 
 export function assign(from: LiveScope, name: string, value: Value): void {
+  if (from.graph.process.depthFirst !== undefined && setsLoopCount(from, name, value)) return;
   define(scopeFor(from, name), name, value);
+}
+
+/**
+ * In a depth-first process the counts of a loop are variables of that loop, so they never reach the process. A new
+ * `nrOfInstances` changes how many runs a sequential loop has.
+ */
+function setsLoopCount(from: LiveScope, name: string, value: Value): boolean {
+  if (!/^nrOf(?:Active|Completed)?Instances$/.test(name)) return false;
+  for (let scope: LiveScope | null = from; scope !== null; scope = outerScope(scope)) {
+    const { owner, kind } = scope;
+    if (kind !== 'frame' || !owner?.loop) continue;
+    const isCount = typeof value === 'number' && Number.isInteger(value) && value >= owner.loop.started;
+    if (name === 'nrOfInstances' && isCount && isSequential(owner)) owner.loop.total = value;
+    return true;
+  }
+  return false;
 }
 
 /** Writes a variable of this very scope, whether it has had it or not. */
 export function define(scope: LiveScope, name: string, value: Value): void {
   scope.writes.count += 1;
+  if ((scope.graph.process.depthFirst?.conditions.size ?? 0) > 0 && !name.endsWith(TYPE_TAG)) {
+    const kind = Object.hasOwn(scope.variables, name) ? 'update' : 'create';
+    (scope.writes.changes ??= []).push({ scope, name, kind });
+  }
   if (!scope.areVariablesOwned) {
     countCopy(scope, scope.variables);
     scope.variables = mergeContext(scope.variables, {});

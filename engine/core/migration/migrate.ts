@@ -72,11 +72,12 @@ function goOn(step: Step, next: Step): AdvanceResult {
   return run(next, hasOtherConditions(step, next));
 }
 
-/** A condition that is waited for says something else than in the old model. */
+/** A condition that is waited for is new, or says something else than in the old model. */
 function hasOtherConditions(step: Step, next: Step): boolean {
   for (const wait of next.waits.values()) {
-    const before = wait.kind === 'condition' ? step.waits.get(wait.id) : undefined;
-    if (before !== undefined && conditionText(step, before) !== conditionText(next, wait)) return true;
+    if (wait.kind !== 'condition') continue;
+    const before = step.waits.get(wait.id);
+    if (before === undefined || conditionText(step, before) !== conditionText(next, wait)) return true;
   }
   return false;
 }

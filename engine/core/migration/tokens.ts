@@ -5,6 +5,7 @@
  * entered its node begins there anew: for it the node must only be of the same kind.
  */
 import type { FlowNode } from '../../../definitions/model/model.ts';
+import { hasBegun } from '../depth-first/elements.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
@@ -14,18 +15,20 @@ import { kindTrait, workTraits, type Trait } from './traits.ts';
 export function checkTokens(step: Step, pairs: ProcessPairs, reasons: MigrationReasons): void {
   for (const token of step.tokens.values()) {
     const pair = pairs.of(token.scope);
-    if (pair !== null && !isRun(token)) checkToken(pair, token, reasons);
+    if (pair !== null && !isRun(token)) checkToken(pair, token, !hasBegun(step, token), reasons);
   }
 }
 
-function checkToken(pair: ProcessPair, token: LiveToken, reasons: MigrationReasons): void {
+function checkToken(
+  pair: ProcessPair,
+  token: LiveToken,
+  beginsAnew: boolean,
+  reasons: MigrationReasons,
+): void {
   const { id, elementId } = token;
-  const target = checkNode(pair, elementId, id, beginsAnew(token) ? [] : workTraits, reasons);
-  if (target !== null) checkArrival(pair, token, target, reasons);
-}
-
-function beginsAnew({ state, phase }: LiveToken): boolean {
-  return state === 'failed' && phase === 'entering';
+  const target = checkNode(pair, elementId, id, beginsAnew ? [] : workTraits, reasons);
+  if (target !== null && (token.state === 'joining' || (beginsAnew && isJoin(target))))
+    checkArrival(pair, token, target, reasons);
 }
 
 /**
@@ -66,8 +69,7 @@ function checkArrival(
   target: FlowNode,
   reasons: MigrationReasons,
 ): void {
-  const { id, elementId, state, arrivedByFlowId } = token;
-  if (state !== 'joining' && !(beginsAnew(token) && isJoin(target))) return;
+  const { id, elementId, arrivedByFlowId } = token;
   if (target.kind === 'complexGateway' && !isJoin(target)) {
     reasons.add(elementId, id, `${elementId} joins tokens, and in the new model ${target.id} does not`);
     return;

@@ -1,13 +1,16 @@
 /** Throwing BPMN errors and escalations: to the nearest event that catches the code. */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import { auditText } from '../data/audit.ts';
 import { holdPayload } from '../data/camunda8-mappings.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
+import { depthFirstOf, outermost } from '../depth-first/elements.ts';
 import type { CoreCode } from '../state/codes.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
+import { takeEarlyResults } from './call-process.ts';
 import { findCatcher, runCatcher, type Catcher, type Fit } from './catchers.ts';
 
 export interface BpmnError {
@@ -39,8 +42,10 @@ export function throwBpmnError(
   const said = shownMessage(step, thrower, error, catcher);
   const reported = error.reported === undefined || said === null ? {} : { message: cut(said) };
   step.history('errorThrown', thrower.elementId, { code: error.code, ...reported });
+  passResultsUp(step, thrower, catcher);
   if (catcher === null) {
     if (payload !== null) assignAll(thrower.scope, payload);
+    if (error.uncaughtAs === 'SUTRA.BPMN_ERROR.UNCAUGHT' && abandon(step, thrower)) return;
     const why = said === null ? '' : `: ${said}`;
     throw new ElementFailure(error.uncaughtAs, `nothing catches the BPMN error ${error.code}${why}`);
   }
@@ -50,6 +55,34 @@ export function throwBpmnError(
   const { codeVariable, messageVariable } = catcher.trigger;
   if (codeVariable !== null) assign(caught.scope, codeVariable, error.code);
   if (messageVariable !== null) assign(caught.scope, messageVariable, error.message);
+}
+
+/**
+ * In a depth-first process, an error that nothing catches ends its path as an end event would. That of a listener does not.
+ * Source: Camunda 7 manual, "Unhandled BPMN Error".
+ */
+function abandon(step: Step, thrower: LiveToken): boolean {
+  const node = thrower.scope.graph.node(thrower.elementId);
+  const code = 'job' in node ? node.job.code : undefined;
+  const isListener = node.kind === 'userTask' || code?.facts.event !== undefined;
+  if (depthFirstOf(thrower.scope) === undefined || isListener) return false;
+  const isExternal = node.kind !== 'endEvent' && code === undefined;
+  if (isExternal && !hasBehaviour(thrower.scope.graph.process, 'uncaught-worker-errors')) return false;
+  thrower.chosenFlowIds = [];
+  outermost(thrower).chosenFlowIds = [];
+  step.withdrawWaits(thrower);
+  step.enqueue(thrower, node.kind === 'endEvent' ? 'leaving' : 'completing');
+  return true;
+}
+
+/** A depth-first caller takes the results of each called process whose top level an error or escalation reaches. */
+function passResultsUp(step: Step, thrower: LiveToken, catcher: Catcher | null): void {
+  for (let { scope } = thrower; scope.owner !== null; scope = scope.owner.scope) {
+    if (catcher?.kind === 'boundary' && catcher.token.scope === scope) return;
+    if (scope.kind === 'called' && depthFirstOf(scope.owner.scope) !== undefined)
+      takeEarlyResults(step, scope.owner, scope);
+    if (catcher?.kind === 'eventSubProcess' && catcher.scope === scope) return;
+  }
 }
 
 export function errorCatcher(thrower: LiveToken, code: string): Catcher | null {
@@ -83,6 +116,7 @@ export function throwEscalation(step: Step, thrower: LiveToken, code: string | n
   const catcher = findCatcher(thrower, (trigger) =>
     trigger.kind === 'escalation' ? fit(trigger.escalationCode, code) : null,
   );
+  passResultsUp(step, thrower, catcher);
   if (catcher === null) return;
   const caught = runCatcher(step, catcher);
   if (catcher.trigger.kind !== 'escalation' || catcher.trigger.codeVariable === null) return;

@@ -4,7 +4,12 @@
  * The called process sees only what it is given, and what it works out comes back only as the call says.
  */
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import { firstNodesOf, type CallActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
+import {
+  firstNodesOf,
+  type CallActivity,
+  type ProcessDefinition,
+  type CallResultDefinition,
+} from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { aliasText } from '../data/aliases.ts';
 import { bindingAt, whichIsMissing } from '../data/call-binding.ts';
@@ -13,7 +18,7 @@ import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assignAll, ownContext, visibleContext } from '../data/scope-variables.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
-import { ElementFailure } from '../state/element-failure.ts';
+import { ElementFailure, unlessItFails } from '../state/element-failure.ts';
 import { graphOf } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -68,10 +73,10 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
 type Entry = readonly [name: string, value: Value];
 
 /** @param under how many of the named values `all` overrides. Undefined: there are only the named ones. */
-function withAll(named: readonly Entry[], under: number | undefined, all: () => Context): Context {
-  return Object.fromEntries(
-    under === undefined ? named : [...named.slice(0, under), ...Object.entries(all()), ...named.slice(under)],
-  );
+function withAll(named: readonly (Entry | null)[], under: number | undefined, all: () => Context): Context {
+  const entries =
+    under === undefined ? named : [...named.slice(0, under), ...Object.entries(all()), ...named.slice(under)];
+  return Object.fromEntries(entries.filter((entry) => entry !== null));
 }
 
 /** A call must name the key: one that only comes along with all variables is the caller's. A sensitive key is not listed. */
@@ -94,20 +99,44 @@ export function takeResults(step: Step, token: LiveToken, node: CallActivity): v
   const [called] = token.childScopes ?? [];
   // A dispatch that matched nothing has called nothing.
   if (called === undefined) return;
-  if (node.results === null) {
-    assignAll(token.scope, returnedVariables(token.scope, node, called));
-  } else {
-    const values = node.results.map(({ variable, expression }): Entry => {
-      const value =
-        expression === null ? ownContext(called) : evaluateCopy(step, siteOf(called, node.id), expression);
-      return [variable, value];
-    });
-    assignAll(
-      token.scope,
-      withAll(values, node.resultsUnderAll, () => returnedVariables(token.scope, node, called)),
-    );
-  }
+  const values = (node.results ?? []).map((result) => resultOf(step, node, called, result));
+  assignResults(token, node, called, values);
   step.removeScope(called, 'completed');
+}
+
+/** Takes the results of a called process that has not ended. One that cannot be evaluated yet is left unset. */
+export function takeEarlyResults(step: Step, token: LiveToken, called: LiveScope): void {
+  const node = token.scope.graph.node(token.elementId);
+  if (node.kind !== 'callActivity') return;
+  const values: (Entry | null)[] = (node.results ?? []).map(() => null);
+  for (const [index, result] of (node.results ?? []).entries()) {
+    unlessItFails(() => {
+      values[index] = resultOf(step, node, called, result);
+    });
+  }
+  assignResults(token, node, called, values);
+}
+
+function resultOf(
+  step: Step,
+  { id }: CallActivity,
+  called: LiveScope,
+  { variable, expression }: CallResultDefinition,
+): Entry {
+  return [
+    variable,
+    expression === null ? ownContext(called) : evaluateCopy(step, siteOf(called, id), expression),
+  ];
+}
+
+function assignResults(
+  { scope }: LiveToken,
+  node: CallActivity,
+  called: LiveScope,
+  values: readonly (Entry | null)[],
+): void {
+  const all = (): Context => returnedVariables(scope, node, called);
+  assignAll(scope, node.results === null ? all() : withAll(values, node.resultsUnderAll, all));
 }
 
 /** Null: nothing is called. */

@@ -20,6 +20,7 @@ import { outgoingMessage, verbatimOn } from '../data/outgoing-message.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
+import { holdForInlineWork } from '../depth-first/inline-work.ts';
 import type { SendEffect } from '../state/effect.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { CallAttempt } from '../state/snapshot.ts';
@@ -82,6 +83,7 @@ export function startCall(
     aliases,
     attempt: next?.attempt ?? 1,
   });
+  holdForInlineWork(step, token);
   if (deadlineMs !== null) {
     step.addWait(token, {
       kind: 'timer',

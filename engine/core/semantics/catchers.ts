@@ -4,6 +4,7 @@
  * BPMN 2.0.2 §10.5.6 (the innermost enclosing scope), §13.5.3, §13.5.4.
  */
 import type { BoundaryEvent, CatchDefinition } from '../../../definitions/model/model.ts';
+import { depthFirstOf } from '../depth-first/elements.ts';
 import type { EventHandler } from '../state/graph.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -20,6 +21,7 @@ export type Fit = 'exact' | 'any' | null;
 
 /** The innermost catcher. Where several are equally near, one for the very code wins over one for all. */
 export function findCatcher(thrower: LiveToken, fitOf: (trigger: CatchDefinition) => Fit): Catcher | null {
+  if (thrower.ending !== null) return null;
   for (let token: LiveToken | null = thrower; token !== null; token = token.scope.owner) {
     const catcher = best(boundariesAt(token), fitOf) ?? best(handlersAround(token), fitOf);
     if (catcher !== null) return catcher;
@@ -37,16 +39,22 @@ export function runCatcher(step: Step, catcher: Catcher): LiveToken {
 /** Of the activity as a whole: a run of a loop has none. */
 function* boundariesAt(token: LiveToken): Iterable<Catcher> {
   if (isRun(token)) return;
-  for (const boundary of token.scope.graph.facts(token.elementId).boundaries) {
+  // The task of a listener stands beside its element, whose boundary events cover it.
+  const ownerId = depthFirstOf(token.scope)?.listeners.get(token.elementId)?.elementId;
+  const isBeside = ownerId !== undefined && ownerId !== token.scope.graph.node(token.elementId).parentId;
+  const elementId = isBeside ? ownerId : token.elementId;
+  for (const boundary of token.scope.graph.facts(elementId).boundaries) {
     for (const trigger of boundary.triggers) yield { kind: 'boundary', token, boundary, trigger };
   }
 }
 
-/** What an event sub-process throws is not caught by itself nor by those beside it: it stands for its scope. */
+/** An event sub-process never catches what it throws itself. Those beside it do so only in a depth-first process. */
 function* handlersAround({ scope, elementId }: LiveToken): Iterable<Catcher> {
   const { handlers } = scopeFactsAt(scope);
-  if (scope.kind === 'restored' || handlers.some(({ subProcess }) => subProcess.id === elementId)) return;
-  for (const handler of handlers) {
+  const others = handlers.filter(({ subProcess }) => subProcess.id !== elementId);
+  if (scope.kind === 'restored' || (others.length < handlers.length && depthFirstOf(scope) === undefined))
+    return;
+  for (const handler of others) {
     for (const trigger of handler.start.triggers) yield { kind: 'eventSubProcess', scope, handler, trigger };
   }
 }

@@ -5,7 +5,9 @@
  */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import { holds, siteOf } from '../data/evaluate.ts';
+import { depthFirstOf } from '../depth-first/elements.ts';
 import { ElementFailure } from '../state/element-failure.ts';
+import type { LiveScope } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { staysOpen } from './event-waits.ts';
@@ -14,12 +16,14 @@ import { conditionOccurs } from './occurrences.ts';
 export class ConditionWatch {
   readonly #step: Step;
   #writeCount: number;
+  #isFresh: boolean;
   /** Waits from here on have never been looked at. */
   #firstUnseenId: number;
 
   /** @param isFresh look at all conditions, whatever has changed */
   constructor(step: Step, isFresh: boolean) {
     this.#step = step;
+    this.#isFresh = isFresh;
     this.#writeCount = isFresh ? -1 : 0;
     this.#firstUnseenId = step.before.nextSequence;
   }
@@ -35,51 +39,66 @@ export class ConditionWatch {
     const firstUnseenId = this.#firstUnseenId;
     const waits: WaitOf<'condition'>[] = [];
     for (const wait of step.waits.values()) {
-      if (wait.kind === 'condition' && (hasWrites || wait.id >= firstUnseenId)) waits.push(wait);
+      if (wait.kind === 'condition' && this.#isDue(wait, hasWrites, wait.id >= firstUnseenId))
+        waits.push(wait);
     }
     this.#writeCount = count;
+    this.#isFresh = false;
     this.#firstUnseenId = step.nextSequence;
     let hasFired = false;
     for (const wait of waits) if (step.waits.has(wait.id) && this.#look(wait)) hasFired = true;
     return hasFired;
   }
 
+  /** A depth-first process evaluates its conditions as it runs, so only a repair or a placed token leaves any to do here. */
+  #isDue(wait: WaitOf<'condition'>, hasWrites: boolean, isNew: boolean): boolean {
+    if (depthFirstOf(this.#step.scopeOf(wait)) === undefined) return hasWrites || isNew;
+    return this.#isFresh || (isNew && this.#step.placement !== null);
+  }
+
   #look(wait: WaitOf<'condition'>): boolean {
     const step = this.#step;
-    const isTrue = this.#evaluate(wait);
+    const isTrue = conditionHolds(step, wait) ?? wait.wasTrue;
     if (!isTrue || wait.wasTrue) {
       if (isTrue !== wait.wasTrue) step.replaceWait({ ...wait, wasTrue: isTrue });
       return false;
     }
-    step.history('conditionMet', wait.elementId);
-    const { graph } = step.scopeOf(wait);
-    if (staysOpen(graph.node(wait.elementId))) step.replaceWait({ ...wait, wasTrue: true });
-    conditionOccurs(step, wait);
+    meetCondition(step, wait);
     return true;
   }
+}
 
-  /** A condition that cannot be evaluated fails the instance; it is looked at again when that is retried. */
-  #evaluate(wait: WaitOf<'condition'>): boolean {
-    const step = this.#step;
-    const holder = step.holderOf(wait);
-    const site = 'tokens' in holder ? siteOf(holder, wait.elementId) : holder;
-    const node = site.scope.graph.node(wait.elementId);
-    const trigger = 'triggers' in node ? node.triggers[wait.trigger ?? 0] : undefined;
-    if (trigger?.kind !== 'conditional') return false;
-    try {
-      return holds(step, site, trigger.condition, wait.elementId);
-    } catch (error) {
-      if (!(error instanceof ElementFailure)) throw error;
-      const { code, message } = error;
-      step.history('failed', wait.elementId, { code });
-      step.failures.push({
-        code,
-        message: redactSecrets(message),
-        elementId: wait.elementId,
-        tokenId: null,
-        atMs: step.context.nowMs,
-      });
-      return wait.wasTrue;
-    }
+export function meetCondition(step: Step, wait: WaitOf<'condition'>): void {
+  step.history('conditionMet', wait.elementId);
+  const { graph } = step.scopeOf(wait);
+  if (staysOpen(graph.node(wait.elementId))) step.replaceWait({ ...wait, wasTrue: true });
+  conditionOccurs(step, wait);
+}
+
+/**
+ * A condition that cannot be evaluated gives null and fails the instance. It is evaluated again when that is retried.
+ * @param scope the scope whose variables it reads, if that is not the one in which it waits
+ */
+export function conditionHolds(step: Step, wait: WaitOf<'condition'>, scope?: LiveScope): boolean | null {
+  const { elementId } = wait;
+  const holder = scope ?? step.holderOf(wait);
+  const site = 'tokens' in holder ? siteOf(holder, elementId) : holder;
+  const node = site.scope.graph.node(elementId);
+  const trigger = 'triggers' in node ? node.triggers[wait.trigger ?? 0] : undefined;
+  if (trigger?.kind !== 'conditional') return false;
+  try {
+    return holds(step, site, trigger.condition, elementId);
+  } catch (error) {
+    if (!(error instanceof ElementFailure)) throw error;
+    const { code, message } = error;
+    step.history('failed', elementId, { code });
+    step.failures.push({
+      code,
+      message: redactSecrets(message),
+      elementId,
+      tokenId: null,
+      atMs: step.context.nowMs,
+    });
+    return null;
   }
 }

@@ -14,8 +14,8 @@ export function flowsThatHold(
   step: Step,
   token: LiveToken,
   defaultFlowId: string | null,
+  outgoing: readonly SequenceFlow[] = token.scope.graph.facts(token.elementId).outgoing,
 ): readonly SequenceFlow[] {
-  const { outgoing } = token.scope.graph.facts(token.elementId);
   if (outgoing.length === 0) return outgoing;
   const taken = outgoing.filter((flow) => flow.id !== defaultFlowId && flowHolds(step, token, flow));
   return taken.length > 0 ? taken : [defaultFlow(outgoing, token, defaultFlowId)];

@@ -1,6 +1,7 @@
 /** Ending what still runs, and letting an event that has occurred take over. */
 import type { BoundaryEvent } from '../../../definitions/model/model.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
+import { unwind } from '../depth-first/unwinding.ts';
 import type { EventHandler } from '../state/graph.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { collectsOutput } from '../state/loop-facts.ts';
@@ -14,7 +15,7 @@ import { sendCancelingJobs } from './task-listener-jobs.ts';
  * @returns the token at the boundary event
  */
 export function triggerBoundaryEvent(step: Step, token: LiveToken, boundary: BoundaryEvent): LiveToken {
-  if (!boundary.isInterrupting) {
+  if (!boundary.isInterrupting || unwind(step, token.scope, [token])) {
     step.historyIn(token.scope, 'entered', boundary.id);
     return step.newToken(token.scope, boundary.id, 'completing', null);
   }
@@ -36,7 +37,7 @@ export function triggerEventSubProcess(
 ): LiveToken {
   if (start.isInterrupting) {
     for (const token of scope.tokens) keepUnfinished(step, token);
-    removeTokensOf(step, scope);
+    if (!unwind(step, scope, scope.tokens)) removeTokensOf(step, scope);
     step.withdrawWaits(scope);
   }
   return step.newToken(openEventSubProcess(step, scope, subProcess), start.id, 'entering', null);

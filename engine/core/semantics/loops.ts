@@ -17,7 +17,9 @@ import { keepRun, keepRuns } from '../compensation/compensation-records.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { copiedItems } from '../data/copied-values.ts';
 import { decides, evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
-import { assign, lookUp } from '../data/scope-variables.ts';
+import { assign, lookUp, forget } from '../data/scope-variables.ts';
+import { depthFirstOf } from '../depth-first/elements.ts';
+import { unwind } from '../depth-first/unwinding.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
 import { activityAt } from '../state/loop-facts.ts';
@@ -87,9 +89,44 @@ function beginMultiInstance(
     openNextRun(step, token, node, loop, token.loop);
     return 'waits';
   }
+  if (depthFirstOf(token.scope) !== undefined) {
+    token.loop.items = items;
+    openParallelRun(step, token);
+    return 'waits';
+  }
   for (let index = 0; index < total; index += 1)
     openRun(step, token, node, loop, index, items?.[index] ?? null);
   return 'waits';
+}
+
+/** A depth-first process opens each run of a parallel loop when the run before it has come to a wait. */
+export function openParallelRun(step: Step, token: LiveToken): void {
+  const node = activityAt(token);
+  const state = token.loop;
+  if (state === null || node.loop?.kind !== 'multiInstance')
+    throw new InvariantError(`${node.id} has no run to open`);
+  const isLast = state.started + 1 === state.total;
+  if (!isLast) step.openAgenda().add({ id: token.id, action: 'opening' });
+  // The turn's limit of flow nodes grows with its runs, and the turn that began the loop has counted all of them.
+  if (token.id < step.before.nextSequence) step.begunInstanceCount += 1;
+  openNextRun(step, token, node, node.loop, state);
+  if (isLast) state.items = null;
+}
+
+/** A sequential loop of a depth-first process reads its collection again for each run, but keeps its number of runs. */
+function rereadItems(
+  step: Step,
+  owner: LiveToken,
+  node: Activity,
+  loop: MultiInstanceLoop,
+  state: LiveLoop,
+): void {
+  if (loop.collection === null || loop.itemVariable === null) return;
+  const items = itemsOf(step, owner, node, loop.collection);
+  if (items.length <= state.started)
+    invalid(node, `its collection has only ${items.length} items left for run ${state.started + 1}`);
+  state.items = items;
+  state.nextItem = state.started;
 }
 
 function newLoop(total: number | null, isParted = false, collects = false): LiveLoop {
@@ -116,12 +153,19 @@ function isList(value: Value): value is readonly Value[] {
 
 function cardinalityOf(step: Step, token: LiveToken, node: Activity, loop: MultiInstanceLoop): number {
   if (loop.cardinality === null) throw new InvariantError(`the loop of ${node.id} has no cardinality`);
-  const value = evaluate(step, token, loop.cardinality);
+  const given = evaluate(step, token, loop.cardinality);
+  const value = depthFirstOf(token.scope) === undefined ? given : asWholeNumber(given);
   if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > MAX_RUNS) {
     const found = isFeelNumber(value) ? numberLiteral(value) : `a ${kindOf(value)}`;
     invalid(node, `its cardinality is ${found}, not a whole number from 0 to ${MAX_RUNS}`);
   }
   return value;
+}
+
+/** A depth-first process takes digits in a string for a cardinality, and drops a fraction. */
+function asWholeNumber(value: Value): Value {
+  if (typeof value === 'string') return /^\+?\d+$/.test(value) ? Number(value) : value;
+  return isFeelNumber(value) ? Math.trunc(Number(numberLiteral(value))) : value;
 }
 
 function invalid({ id }: Activity, fault: string): never {
@@ -237,8 +281,16 @@ function endInstance(
   loop: MultiInstanceLoop,
   state: LiveLoop,
 ): void {
+  // In a depth-first process the run's inputs are gone before the completion condition is evaluated.
+  if (depthFirstOf(run.scope) !== undefined && loop.outputCollection === null)
+    forget(
+      run.scope,
+      node.data.locals.filter((name) => name !== loop.itemVariable && name !== 'loopCounter'),
+    );
   const isOver = isCompleteWith(step, run, node, loop, state);
   const output = outputOf(step, run, loop);
+  if (!isOver && loop.isSequential && depthFirstOf(owner.scope) !== undefined)
+    rereadItems(step, owner, node, loop, state);
   const { index = 0, id } = run.scope;
   keepRun(step, run, owner);
   removeRun(step, run);
@@ -255,7 +307,9 @@ function endInstance(
   }
   keepRuns(step, owner, node);
   keepUnfinished(step, owner);
-  removeInside(step, owner);
+  const others = [...(owner.childScopes ?? [])].flatMap(({ tokens }) => [...tokens]);
+  if (state.isParted && others.length < state.active) step.requireParts();
+  if (!unwind(step, owner.scope, others)) removeInside(step, owner);
   step.complete(owner);
 }
 
@@ -283,14 +337,18 @@ function isCompleteWith(
   step: Step,
   run: LiveToken,
   node: Activity,
-  { completionCondition }: MultiInstanceLoop,
+  { completionCondition, isSequential }: MultiInstanceLoop,
   { total, started, active, completed }: LiveLoop,
 ): boolean {
   if (completed + 1 === total) return true;
   if (completionCondition === null) return false;
+  // A sequential loop of a depth-first process counts one active run from its beginning to its end.
+  const othersActive = isSequential
+    ? Number(depthFirstOf(run.scope) !== undefined)
+    : active - 1 + (total ?? started) - started;
   const counters = {
     numberOfInstances: total ?? started,
-    numberOfActiveInstances: active - 1,
+    numberOfActiveInstances: othersActive,
     numberOfCompletedInstances: completed + 1,
     numberOfTerminatedInstances: 0,
   };

@@ -1,6 +1,6 @@
 /** What happens when something that a token or a scope waits for has come. */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import { isContext, type Value, type Context } from '../../../definitions/data/values/value.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
 import { nextTimesOf } from '../../../definitions/model/time/timer-times.ts';
 import { resultIn } from '../data/camunda7-variables.ts';
@@ -8,6 +8,8 @@ import { holdPayload } from '../data/camunda8-mappings.ts';
 import { sourceOf } from '../data/correlation.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
 import { takeAnswer } from '../data/take-answer.ts';
+import { assignOnArrival } from '../depth-first/inline-work.ts';
+import { afterSettingInputs } from '../depth-first/variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -34,13 +36,15 @@ export function messageOccurs(
     else step.satisfyWait(wait);
     step.complete(holder);
     holder.message = resultIn(holder.scope, message);
-    takeAnswer(holder, node, holder.message.scoped?.variables ?? message.payload);
+    takeAnswer(step, holder, node, holder.message.scoped?.variables ?? message.payload);
     return;
   }
   const source = requireSource(node, wait);
+  const payload = source.mergesPayload ? afterSettingInputs(holder, message.payload) : message.payload;
   const token = occur(step, wait, holder, node);
   const isHeld = token !== null && source.mergesPayload && holdPayload(token, message.payload);
-  if (!isHeld) takeMessage((token ?? holderScope(holder)).scope, source, message.payload);
+  if (token === null) assignAll(holderScope(holder).scope, variablesOf(source, payload));
+  else if (!isHeld) assignOnArrival(step, token, variablesOf(source, payload));
   if (token !== null) token.message = message;
 }
 
@@ -62,8 +66,9 @@ export function signalOccurs(step: Step, wait: WaitOf<'signal'>, payload: Value)
   const holder = step.holderOf(wait);
   const node = nodeOf(holder, wait);
   const trigger = 'triggers' in node ? node.triggers[wait.trigger ?? 0] : undefined;
+  const rest = afterSettingInputs(holder, payload);
   const token = occur(step, wait, holder, node);
-  if (trigger?.kind === 'signal') takePayload(token ?? holderScope(holder), trigger, payload);
+  if (trigger?.kind === 'signal') takePayload(token ?? holderScope(holder), trigger, rest);
 }
 
 /** Without a variable to go to, a context becomes variables, and another payload is dropped. */
@@ -159,7 +164,6 @@ function requireSource(node: FlowNode, wait: Wait): SourceDefinition {
   return source;
 }
 
-function takeMessage(scope: LiveScope, { variable, mergesPayload }: SourceDefinition, payload: Value): void {
-  if (mergesPayload && isContext(payload)) assignAll(scope, payload);
-  else assign(scope, variable, payload);
+function variablesOf({ variable, mergesPayload }: SourceDefinition, payload: Value): Context {
+  return mergesPayload && isContext(payload) ? payload : { [variable]: payload };
 }

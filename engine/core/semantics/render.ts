@@ -25,7 +25,7 @@ export function render(
   };
   const result = evaluateOver(step, template, find);
   if (gives === 'text') assign(token.scope, RENDERED_TEXT, result);
-  if (gives === 'variables' || node.outputVariable !== null) takeAnswer(token, node, result);
+  if (gives === 'variables' || node.outputVariable !== null) takeAnswer(step, token, node, result);
   if (send !== null) sendMessage(step, token, send);
   if (isReply) sendReply(step, token, node);
 }

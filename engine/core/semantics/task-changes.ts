@@ -17,6 +17,7 @@ import {
   type UserTaskFacts,
 } from '../../../definitions/model/user-task.ts';
 import { assignAll } from '../data/scope-variables.ts';
+import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { TaskChange } from '../state/snapshot.ts';
@@ -74,7 +75,7 @@ function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: Tas
     if (user !== undefined && change.index > 0) step.history('userTaskCompleted', wait.elementId, { user });
     step.satisfyWait(wait);
     step.complete(token);
-    assignAll(token.scope, variables);
+    assignOnArrival(step, token, variables);
   } else if (assignee !== undefined) {
     changeTask(step, token, wait, { event: 'assigning', index: 0, task: { ...task, assignee } });
   }

@@ -122,29 +122,37 @@ function listenerHeaders(
 export function sendCancelingJobs(step: Step, token: LiveToken): void {
   const wait = token.waits.find(({ kind }) => kind === 'user-task');
   if (wait?.kind !== 'user-task' || wait.taskId === undefined) return;
-  const { scope, elementId } = token;
-  for (const listener of listenersAt(token, 'canceling')) {
-    const { implementation, headers } = listener;
-    if (implementation.kind !== 'channel') continue;
-    const job = listenerJob(listener, wait, { event: 'canceling', task: wait.task ?? {} });
-    const ofCode = job.code && codeHeaders(step, token, job.code, true);
-    const own = headers.filter(({ name }) => name !== 'priority');
-    const effect = {
-      kind: 'send',
-      deploymentId: scope.deploymentId,
-      processId: scope.graph.process.id,
-      elementId,
-      channel: implementation.channel,
-      idempotencyKey: newIdempotencyKey(step, scope, 'canceling'),
-      headers: { ...evaluateHeaders(step, token, own), ...job.headers, ...ofCode },
-      contentType: 'application/json',
-      body: visibleContext(scope),
-      expectsAnswer: false,
-      priority: 0,
-      registeredName: null,
-      deadlineMs: null,
-      terminalWait: null,
-    } as const;
-    emitSend(step, effect, undefined);
-  }
+  for (const listener of listenersAt(token, 'canceling'))
+    sendLastJob(
+      step,
+      token,
+      listener,
+      listenerJob(listener, wait, { event: 'canceling', task: wait.task ?? {} }),
+    );
+}
+
+/** Hands out the job of a listener without waiting for it. */
+export function sendLastJob(step: Step, token: LiveToken, listener: ServiceTask, job: JobDefinition): void {
+  const { scope } = token;
+  const { id: elementId, implementation, headers } = listener;
+  if (implementation.kind !== 'channel') return;
+  const ofCode = job.code && codeHeaders(step, token, job.code, true);
+  const own = headers.filter(({ name }) => name !== 'priority');
+  const effect = {
+    kind: 'send',
+    deploymentId: scope.deploymentId,
+    processId: scope.graph.process.id,
+    elementId,
+    channel: implementation.channel,
+    idempotencyKey: newIdempotencyKey(step, scope, 'canceling'),
+    headers: { ...evaluateHeaders(step, token, own), ...job.headers, ...ofCode },
+    contentType: 'application/json',
+    body: visibleContext(scope),
+    expectsAnswer: false,
+    priority: 0,
+    registeredName: null,
+    deadlineMs: null,
+    terminalWait: null,
+  } as const;
+  emitSend(step, effect, undefined);
 }

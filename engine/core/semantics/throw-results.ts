@@ -3,6 +3,7 @@ import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 import type { CodeOptions } from '../../../definitions/model/vendor-model.ts';
 import { throwCompensation } from '../compensation/compensation.ts';
 import { evaluateName } from '../data/evaluate.ts';
+import { unwind } from '../depth-first/unwinding.ts';
 import { isGone, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { throwEscalation } from './bpmn-error.ts';
@@ -28,7 +29,7 @@ export function undo(step: Step, token: LiveToken, results: readonly ThrowDefini
 function endOthers(step: Step, token: LiveToken): void {
   const { scope } = token;
   scope.tokens.delete(token);
-  removeTokensOf(step, scope);
+  if (!unwind(step, scope, scope.tokens)) removeTokensOf(step, scope);
   scope.tokens.add(token);
   step.withdrawWaits(scope);
 }
@@ -36,7 +37,7 @@ function endOthers(step: Step, token: LiveToken): void {
 /** Messages, signals and escalations, in document order, until one of them ends the token itself. */
 export function throwResults(step: Step, token: LiveToken, results: readonly ThrowDefinition[]): void {
   for (const result of results) {
-    if (isGone(token)) return;
+    if (isGone(token) || token.ending !== null) return;
     if (result.kind === 'message') {
       sendMessage(step, token, result.send);
     } else if (result.kind === 'signal') {

@@ -3,6 +3,8 @@ import type { SequenceFlow } from '../../../definitions/model/model.ts';
 import { keepInside } from '../compensation/compensation-records.ts';
 import { continueCompensation } from '../compensation/compensation.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
+import { depthFirstOf, endListenersOfScope } from '../depth-first/elements.ts';
+import { startListeners } from '../depth-first/unwinding.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { noteFlow } from './coverage.ts';
@@ -24,6 +26,13 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
   }
   if (token.scope.graph.process.routes !== undefined)
     for (const { id } of flows) noteFlow(step, token.scope, id);
+  if (depthFirstOf(token.scope) !== undefined) {
+    // The agenda is a stack, so the first flow is added last.
+    for (const flow of flows.slice(1).reverse())
+      step.newToken(token.scope, flow.targetId, 'entering', flow.id);
+    step.moveToken(token, first.targetId, first.id);
+    return;
+  }
   step.moveToken(token, first.targetId, first.id);
   if (flows.length === 1) return;
   for (const flow of flows.slice(1)) step.newToken(token.scope, flow.targetId, 'entering', flow.id);
@@ -31,14 +40,16 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
 
 /**
  * The token is consumed; a scope without tokens has ended. With nothing left in it but event sub-processes, it
- * only waits for these to end: no more of them begin. BPMN 2.0.2 §13.5.6, §13.3.4, §13.5.4.
+ * only waits for these to end: no more of them begin, except in a depth-first process.
+ * BPMN 2.0.2 §13.5.6, §13.3.4, §13.5.4.
  */
 export function endToken(step: Step, token: LiveToken): void {
   const { scope } = token;
   step.removeToken(token);
   if (isAdHoc(scope) && !endsWhenIdle(scope)) return;
   if (scope.tokens.size === 0) endScope(step, scope, 'completed');
-  else if (scope.waits.length > 0 && hasOnlyEventSubProcesses(scope)) step.withdrawWaits(scope);
+  else if (scope.waits.length > 0 && depthFirstOf(scope) === undefined && hasOnlyEventSubProcesses(scope))
+    step.withdrawWaits(scope);
 }
 
 /** An ad hoc sub-process that launches its own activities and has no completion condition. */
@@ -70,8 +81,19 @@ export function isAdHoc({ owner, kind, graph, elementId }: LiveScope): boolean {
   return node?.kind === 'subProcess' && node.variant.kind === 'adHoc';
 }
 
-/** What waited for the scope goes on. The scope holds no token any more. */
+/** Ends a scope that holds no token any more, after its end listeners if it has any. */
 export function endScope(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): void {
+  const listenerIds = depthFirstOf(scope) && endListenersOfScope(scope);
+  if (listenerIds === undefined || listenerIds.length === 0) {
+    closeScope(step, scope, outcome);
+    return;
+  }
+  step.withdrawWaits(scope);
+  startListeners(step, scope, listenerIds, outcome);
+}
+
+/** Lets the token that waited for the scope go on, or ends the instance. */
+export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): void {
   const { owner, kind } = scope;
   if (owner === null) {
     step.withdrawWaits(scope);
@@ -87,7 +109,8 @@ export function endScope(step: Step, scope: LiveScope, outcome: 'completed' | 't
     step.complete(owner);
   } else {
     step.records?.end(scope, true);
-    if (outcome === 'completed' || scope.graph.hasNestedCompensation) keepInside(step, scope);
+    if (outcome === 'completed' || scope.graph.hasNestedCompensation || depthFirstOf(scope) !== undefined)
+      keepInside(step, scope);
     step.removeScope(scope);
     step.complete(owner);
   }

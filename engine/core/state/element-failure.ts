@@ -14,3 +14,12 @@ export class ElementFailure extends Error {
     this.code = code;
   }
 }
+
+/** Runs work that is left undone if its data does not allow it, because an interruption must not fail. */
+export function unlessItFails(work: () => void): void {
+  try {
+    work();
+  } catch (error) {
+    if (!(error instanceof ElementFailure)) throw error;
+  }
+}

@@ -9,7 +9,7 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Graph } from './graph.ts';
-import type { CompensationGroup, LoopState, Part, Scope, Snapshot, Token, Wait } from './snapshot.ts';
+import type { CompensationGroup, LoopState, Part, Scope, Snapshot, Token, Wait, Ending } from './snapshot.ts';
 import type { InboundMessage } from './stimulus.ts';
 
 /** What a token has to do next at its flow node. */
@@ -65,16 +65,26 @@ export interface LiveToken {
   message: InboundMessage | null;
   /** The payload that only the output mappings of the token's event see (data/camunda8-mappings.ts). */
   heldPayload: Context | null;
+  chosenFlowIds: readonly string[] | null;
+  ending: Ending | null;
 }
 
 export interface Writes {
   count: number;
   /** Units of the turn's budget for copies of contexts. */
   copyUnits: number;
+  /** The changes for which conditions have still to be evaluated. Only depth-first processes with conditional events note them. */
+  changes: VariableChange[] | null;
+}
+
+export interface VariableChange {
+  readonly scope: LiveScope;
+  readonly name: string;
+  readonly kind: 'create' | 'update';
 }
 
 export interface LiveLoop {
-  readonly total: number | null;
+  total: number | null;
   started: number;
   active: number;
   completed: number;
@@ -162,6 +172,8 @@ export function liveToken(
     compensating: null,
     message: null,
     heldPayload: null,
+    chosenFlowIds: null,
+    ending: null,
   };
 }
 
@@ -244,7 +256,7 @@ export function loadState(
   groundOf: (called: NonNullable<Scope['called']>) => Ground,
 ): LiveState {
   const state: LiveState = { tokens: new Map(), scopes: new Map(), waits: new Map(), parts: new Map() };
-  const writes: Writes = { count: 0, copyUnits: 0 };
+  const writes: Writes = { count: 0, copyUnits: 0, changes: null };
   const load = (
     { scopes, tokens, waits }: Omit<Part, 'id' | 'ownerTokenId' | 'index'>,
     partId: number | null,
@@ -320,6 +332,8 @@ function loadToken(state: LiveState, stored: Token): void {
     phase: stored.failedIn ?? 'entering',
     arrivedByFlowId: stored.arrivedByFlowId,
   });
+  token.chosenFlowIds = stored.chosenFlowIds ?? null;
+  token.ending = stored.ending ?? null;
   if (stored.loop !== undefined) token.loop = liveLoop(stored.loop);
   if (stored.compensating !== undefined) {
     const { groups, isDetached } = stored.compensating;
@@ -361,14 +375,23 @@ function found<Item>(item: Item | undefined, what: string, id: number): Item {
 // --- to the snapshot -----------------------------------------------------------------------------
 
 export function storedToken(token: LiveToken): Token {
-  const { id, elementId, state, phase, arrivedByFlowId, loop, compensating } = token;
+  const { id, elementId, state, phase, arrivedByFlowId, loop, compensating, chosenFlowIds, ending } = token;
   if (state === 'ready' || state === 'running' || state === 'gone') {
     throw new InvariantError(`token ${id} at ${elementId} is still ${state}`);
   }
   const stored: Token = { id, scopeId: token.scope.id, elementId, state, arrivedByFlowId };
-  if (state !== 'failed' && loop === null && compensating === null) return stored;
+  if (
+    state !== 'failed' &&
+    loop === null &&
+    compensating === null &&
+    chosenFlowIds === null &&
+    ending === null
+  )
+    return stored;
   return {
     ...stored,
+    ...(chosenFlowIds === null ? {} : { chosenFlowIds }),
+    ...(ending === null ? {} : { ending }),
     ...(state === 'failed' ? { failedIn: phase } : {}),
     ...(loop === null ? {} : { loop: storedLoop(loop) }),
     ...(compensating === null

@@ -19,3 +19,15 @@ export function collectsOutput(token: LiveToken): boolean {
 export function hasFrames(node: Activity): boolean {
   return node.loop !== null || node.data.locals.length > 0 || node.data.isClosed;
 }
+
+export function isSequential(token: LiveToken): boolean {
+  const { loop } = activityAt(token);
+  return loop?.kind !== 'multiInstance' || loop.isSequential;
+}
+
+/** The runs of the token's loop that have not ended. A depth-first process opens those of a parallel loop one by one. */
+export function activeRunCount(token: LiveToken): number {
+  const { loop } = token;
+  if (loop === null) return 1;
+  return loop.total === null || isSequential(token) ? loop.active : loop.active + loop.total - loop.started;
+}

@@ -70,6 +70,7 @@ function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     compensations: snapshot.compensations,
     interruptedCalls: snapshot.interruptedCalls,
     revisions: snapshot.revisions,
+    agenda: snapshot.agenda,
     aliases: snapshot.aliases,
     replyTo: snapshot.replyTo,
     failure: snapshot.failure,

@@ -41,6 +41,8 @@ export interface Snapshot {
   readonly interruptedCalls?: readonly InterruptedCall[];
   /** Of records, as they were last read (semantics/store-records.ts). Absent: none. */
   readonly revisions?: Readonly<Record<string, string>>;
+  /** The work of depth-first processes that is held back by inline work, the next item last (agenda.ts). */
+  readonly agenda?: readonly AgendaItem[];
   /** Aliases registered by this instance: they stay until it ends. */
   readonly aliases: readonly AliasValue[];
   /** Where a `q:reply` goes: the key of the message that started the instance, or null. */
@@ -98,6 +100,36 @@ export interface Token {
   readonly loop?: LoopState;
   /** Of a token that waits for compensation handlers. */
   readonly compensating?: CompensationState;
+  /** The flows that the element chose before its end listeners and output mappings ran (depth-first/phases.ts). */
+  readonly chosenFlowIds?: readonly string[];
+  /** Set on a token that has left the sequence flow, and only runs what its element or scope does at this kind of end. */
+  readonly ending?: Ending;
+}
+
+export type Ending = 'interrupted' | 'completed' | 'terminated';
+
+export interface AgendaItem {
+  /** The id of a token, or for a `signal` that of a wait. */
+  readonly id: number;
+  /**
+   * The first three actions are the phases of a token. A `holding` token waits for inline work, and an `opening` one begins
+   * the next run of its parallel loop. An interrupted token is `unwinding` if it has outputs to give, and else `dropping`.
+   */
+  readonly action:
+    | 'entering'
+    | 'completing'
+    | 'leaving'
+    | 'holding'
+    | 'opening'
+    | 'unwinding'
+    | 'dropping'
+    | 'signal';
+  /** The token is at an asynchronous element, and has already let the other work go first. */
+  readonly hasYielded?: true;
+  /** What a postponed result or message sets when its turn comes. */
+  readonly variables?: Context;
+  readonly local?: Context;
+  readonly payload?: Value;
 }
 
 /** How far the loop of an activity has come. BPMN 2.0.2 §10.3.8, the instance attributes. */

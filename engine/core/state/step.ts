@@ -13,6 +13,7 @@ import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
+import { Agenda } from './agenda.ts';
 import { calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
 import type { AdvanceResult, Effect, HistoryEffect, RecordKey } from './effect.ts';
@@ -102,6 +103,10 @@ export class Step {
   covered: { readonly record: RecordKey; readonly path: string }[] | null = null;
   /** Set when tokens begin at elements that somebody has named. */
   placement: Placement | null = null;
+  /** Null until a token of a depth-first process has work to do. */
+  agenda: Agenda | null = null;
+  /** The token that has been taken from the agenda, and has not yet entered its node. */
+  arriving: LiveToken | null = null;
 
   #nextSequence: number;
   #queue: LiveToken[] = [];
@@ -118,6 +123,7 @@ export class Step {
     this.before = snapshot;
     this.#nextSequence = snapshot.nextSequence;
     this.aliases = [...snapshot.aliases];
+    if (snapshot.agenda !== undefined) this.agenda = new Agenda(snapshot.agenda);
     this.compensations = new CompensationBook(snapshot.compensations ?? []);
     this.interruptedCalls =
       snapshot.interruptedCalls === undefined ? null : new InterruptedCallBook(snapshot);
@@ -215,11 +221,13 @@ export class Step {
     phase: Phase = 'entering',
   ): void {
     this.tokens.delete(token.id);
+    this.agenda?.remove(token.id);
     token.id = this.allocate();
     this.tokens.set(token.id, token);
     token.elementId = elementId;
     token.arrivedByFlowId = arrivedByFlowId;
     token.message = null;
+    token.chosenFlowIds = null;
     this.enqueue(token, phase);
   }
 
@@ -257,6 +265,7 @@ export class Step {
   removeToken(token: LiveToken): void {
     this.withdrawWaits(token);
     token.state = 'gone';
+    this.agenda?.remove(token.id);
     this.tokens.delete(token.id);
     token.scope.tokens.delete(token);
     this.changedScopes.add(token.scope);
@@ -286,12 +295,25 @@ export class Step {
     token.phase = phase;
     this.changedScopes.add(token.scope);
     this.budget.spend(TOKEN_UNITS);
-    (this.#records?.queueOf(token) ?? this.#queue).push(token);
+    if (token.scope.graph.process.depthFirst === undefined) {
+      (this.#records?.queueOf(token) ?? this.#queue).push(token);
+      return;
+    }
+    token.state = 'waiting';
+    this.openAgenda().add({ id: token.id, action: phase });
+  }
+
+  openAgenda(): Agenda {
+    return (this.agenda ??= new Agenda());
   }
 
   /** The node's work is done: what else the token waited for is no longer wanted. */
   complete(token: LiveToken): void {
-    this.withdrawWaits(token);
+    const { graph } = token.scope;
+    // In a depth-first process, the variables of the result can still trigger a conditional boundary event.
+    const isGuarded =
+      graph.process.depthFirst !== undefined && graph.facts(token.elementId).boundaries.length > 0;
+    for (const wait of token.waits) if (!isGuarded || wait.kind !== 'condition') this.withdrawWait(wait);
     this.enqueue(token, 'completing');
   }
 
@@ -371,6 +393,7 @@ export class Step {
     const holder = this.holderOf(wait);
     if (!this.waits.delete(wait.id)) throw new InvariantError(`there is no wait ${wait.id}`);
     holder.waits = holder.waits.filter((other) => other.id !== wait.id);
+    if (wait.kind === 'call') this.agenda?.release(holder.id);
     this.changedScopes.add('tokens' in holder ? holder : holder.scope);
   }
 
@@ -452,6 +475,8 @@ export class Step {
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
     if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
     snapshot = this.interruptedCalls?.finish(snapshot, this.effects) ?? snapshot;
+    const agenda = this.endedAs === null ? this.agenda?.stored() : undefined;
+    if (agenda !== undefined && agenda.length > 0) snapshot = { agenda, ...snapshot };
     return { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) };
   }
 

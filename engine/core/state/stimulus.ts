@@ -123,7 +123,13 @@ export type Stimulus =
   | { readonly kind: 'block'; readonly reason: string; readonly actor: string | null }
   /** Ends a called instance, and with it its call activity. */
   | { readonly kind: 'cancelCall'; readonly callId: number; readonly reason: string }
-  | { readonly kind: 'cancel'; readonly reason: string };
+  | { readonly kind: 'cancel'; readonly reason: string; readonly lastWork?: LastWork };
+
+/** What the elements of a depth-first process still run when their instance is cancelled. By default they run neither. */
+export interface LastWork {
+  readonly listeners: boolean;
+  readonly outputs: boolean;
+}
 
 /** About the user task at which `tokenId` waits. */
 export interface UserTaskCommand {

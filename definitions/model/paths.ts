@@ -1,0 +1,26 @@
+/** Finds where a token can go along sequence flows and links, without the help of a boundary event. */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import type { FlowNode, ProcessDefinition } from './model.ts';
+
+export function successorsOf({ flows }: ProcessDefinition, node: FlowNode): readonly string[] {
+  const results = node.kind === 'intermediateThrowEvent' ? node.results : [];
+  return [
+    ...node.outgoing.flatMap((id) => flows.get(id)?.targetId ?? []),
+    ...results.flatMap((result) => (result.kind === 'link' ? result.targetId : [])),
+  ];
+}
+
+const predecessors = new WeakMap<ProcessDefinition, ReadonlyMap<string, readonly string[]>>();
+
+/** The ids of the nodes from which a token can reach the node, with its own. */
+export function upstreamOf(process: ProcessDefinition, nodeId: string): ReadonlySet<string> {
+  const sources = getOrAdd(predecessors, process, () => {
+    const byTarget = new Map<string, string[]>();
+    for (const node of process.nodes.values())
+      for (const id of successorsOf(process, node)) getOrAdd(byTarget, id, () => []).push(node.id);
+    return byTarget;
+  });
+  const found = new Set([nodeId]);
+  for (const id of found) for (const sourceId of sources.get(id) ?? []) found.add(sourceId);
+  return found;
+}

@@ -1,0 +1,59 @@
+/**
+ * Conditional events of a depth-first process. A condition is evaluated when its element begins, and then once for each
+ * change of a variable that it can see. The event occurs each time that the condition holds.
+ * Source: Camunda 7 manual, "Conditional Events".
+ */
+import type { ChangeFilter } from '../../../definitions/model/depth-first.ts';
+import { processScopeOf } from '../data/scope-variables.ts';
+import { conditionHolds, meetCondition } from '../semantics/conditions.ts';
+import { isWithin, type LiveScope, type LiveToken, type VariableChange } from '../state/live-state.ts';
+import type { WaitOf } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
+import { depthFirstOf, workingToken } from './elements.ts';
+
+/** Evaluates the conditions for the changes since the last call, outer scopes first. @returns whether there were any */
+export function announceChanges(step: Step): boolean {
+  const { writes } = step.root;
+  const { changes } = writes;
+  if (changes === null) return false;
+  writes.changes = null;
+  step.budget.spend(step.waits.size);
+  const waits = [...step.waits.values()]
+    .filter((wait) => wait.kind === 'condition')
+    .sort((one, other) => depthOf(step, one) - depthOf(step, other));
+  for (const change of changes) {
+    if (step.budget.isSpent) break;
+    step.budget.spend(waits.length);
+    for (const wait of waits) evaluateFor(step, wait, change);
+  }
+  return true;
+}
+
+/** Evaluates the conditions of an element or scope that has just begun. */
+export function evaluateConditionsOf(step: Step, holder: LiveToken | LiveScope): void {
+  for (const wait of holder.waits) if (wait.kind === 'condition') evaluateFor(step, wait, null);
+}
+
+function evaluateFor(step: Step, wait: WaitOf<'condition'>, change: VariableChange | null): void {
+  if (!step.waits.has(wait.id)) return;
+  const holder = step.holderOf(wait);
+  const scope = 'tokens' in holder ? holder : workingToken(step, holder)?.scope;
+  const filter = scope && depthFirstOf(scope)?.conditions.get(wait.elementId);
+  if (scope === undefined || filter === undefined) return;
+  if (change !== null && !(passes(filter, change) && isVisible(change, scope))) return;
+  if (conditionHolds(step, wait, scope) === true) meetCondition(step, wait);
+}
+
+function passes({ names, kinds }: ChangeFilter, change: VariableChange): boolean {
+  return (names?.includes(change.name) ?? true) && (kinds?.includes(change.kind) ?? true);
+}
+
+function isVisible(change: VariableChange, from: LiveScope): boolean {
+  return isWithin(from, change.scope) && processScopeOf(from) === processScopeOf(change.scope);
+}
+
+function depthOf(step: Step, wait: WaitOf<'condition'>): number {
+  let depth = wait.tokenId === null ? 0 : 1;
+  for (let scope = step.scopeOf(wait).parent; scope !== null; scope = scope.parent) depth += 1;
+  return depth;
+}

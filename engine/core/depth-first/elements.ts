@@ -1,0 +1,58 @@
+/**
+ * One element of the author's model can be several tokens here: one that owns a frame for its inputs, one at a sub-process
+ * that wraps its listeners, and one that does its work. These functions lead from one to the others.
+ */
+import type { DepthFirstModel } from '../../../definitions/model/depth-first.ts';
+import { isActivity, type FlowNode } from '../../../definitions/model/model.ts';
+import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { hasFrames } from '../state/loop-facts.ts';
+import type { Step } from '../state/step.ts';
+
+/** Undefined for a process that follows the ordinary rules. */
+export function depthFirstOf({ graph }: LiveScope): DepthFirstModel | undefined {
+  return graph.process.depthFirst;
+}
+
+export function isWrapper(scope: LiveScope): boolean {
+  return scope.kind === undefined && depthFirstOf(scope)?.wrappedIds.has(scope.elementId) === true;
+}
+
+/** The token that has the element's boundary events and outgoing flows. In a loop, it is the token of the one run. */
+export function outermost(token: LiveToken): LiveToken {
+  const { scope } = token;
+  const isInner = isRun(token) ? scope.index === undefined : isWrapper(scope);
+  return isInner && scope.owner !== null ? outermost(scope.owner) : token;
+}
+
+/** Whether the token only surrounds the one that does the element's work. */
+export function isShell(token: LiveToken, node: FlowNode): boolean {
+  if (isActivity(node) && hasFrames(node) && !isRun(token)) return node.loop === null;
+  return depthFirstOf(token.scope)?.wrappedIds.has(node.id) === true;
+}
+
+/** The token that does the element's work. There is none before the work has begun, or after it has ended. */
+export function workingToken(step: Step, token: LiveToken): LiveToken | undefined {
+  if (!hasBegun(step, token) || depthFirstOf(token.scope)?.listeners.has(token.elementId) === true)
+    return undefined;
+  const node = token.scope.graph.node(token.elementId);
+  if (node.kind === 'startEvent' || node.kind === 'endEvent') return undefined;
+  if (!isShell(token, node)) return token;
+  const [scope] = token.childScopes ?? [];
+  const [inner] = scope?.tokens ?? [];
+  return inner && workingToken(step, inner);
+}
+
+export function hasBegun(step: Step, token: LiveToken): boolean {
+  if (token.state === 'failed') return token.phase !== 'entering';
+  return step.arriving !== token && step.agenda?.itemOf(token.id)?.action !== 'entering';
+}
+
+/** The tasks for the end listeners of a process or an event sub-process. No flow leads to them. */
+export function endListenersOfScope(scope: LiveScope): readonly string[] {
+  const { graph, kind, parent } = scope;
+  if (kind !== undefined && kind !== 'called') return [];
+  const id = parent === null || kind === 'called' ? graph.process.id : scope.elementId;
+  return (depthFirstOf(scope)?.endListenerIds.get(id) ?? []).filter(
+    (each) => graph.node(each).parentId === id,
+  );
+}

@@ -1,0 +1,30 @@
+/**
+ * The joins of a depth-first process count tokens, over whichever flows they came, and consume all of them.
+ * Source: Camunda 7, ParallelGatewayActivityBehavior and InclusiveGatewayActivityBehavior.
+ */
+import { upstreamOf } from '../../../definitions/model/paths.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
+
+/** An inclusive join does not wait for a token that could only come over a boundary event. */
+export function isJoinComplete(scope: LiveScope, joinId: string): boolean {
+  const { kind, incoming } = scope.graph.node(joinId);
+  const arrived = new Set(tokensAt(scope, joinId));
+  if (arrived.size >= incoming.length) return true;
+  if (kind !== 'inclusiveGateway') return false;
+  const upstream = upstreamOf(scope.graph.process, joinId);
+  return [...scope.tokens].every((token) => arrived.has(token) || !upstream.has(token.elementId));
+}
+
+/** @param token a token that has just been added to those at its join */
+export function joinByCount(step: Step, token: LiveToken): 'done' | 'joins' {
+  const { scope, elementId } = token;
+  if (!isJoinComplete(scope, elementId)) return 'joins';
+  for (const other of tokensAt(scope, elementId)) if (other !== token) step.removeToken(other);
+  scope.joining?.delete(elementId);
+  return 'done';
+}
+
+function tokensAt({ joining }: LiveScope, joinId: string): readonly LiveToken[] {
+  return [...(joining?.get(joinId)?.values() ?? [])].flat();
+}

@@ -1,0 +1,79 @@
+/** Works through the agenda of a depth-first process (state/agenda.ts) until a token has a flow node to execute. */
+import { messageWithLocals } from '../data/camunda7-variables.ts';
+import { giveFinalOutputs } from '../data/data-mappings.ts';
+import { assignAll } from '../data/scope-variables.ts';
+import { removeInside } from '../semantics/interrupt.ts';
+import { dropRun, openParallelRun } from '../semantics/loops.ts';
+import { signalOccurs } from '../semantics/occurrences.ts';
+import type { Agenda } from '../state/agenda.ts';
+import { isRun, type LiveToken } from '../state/live-state.ts';
+import type { AgendaItem } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
+import { depthFirstOf } from './elements.ts';
+
+/** The ordinary queue comes first, because a depth-first process may call one that is not. @throws NeedsParts */
+export function nextToken(step: Step): LiveToken | undefined {
+  for (;;) {
+    const queued = step.dequeue();
+    const { agenda } = step;
+    if (queued !== undefined || agenda === null) return queued;
+    const item = agenda.take();
+    if (item === undefined) return undefined;
+    const token = carryOut(step, agenda, item);
+    if (token !== undefined) return token;
+  }
+}
+
+/** @returns the item's token, if that has a phase to run */
+function carryOut(step: Step, agenda: Agenda, item: AgendaItem): LiveToken | undefined {
+  const { id, action } = item;
+  const token = step.tokens.get(id);
+  if (action === 'signal') deliverSignal(step, agenda, item);
+  else if (token === undefined) step.requireParts();
+  else if (action === 'unwinding' || action === 'dropping')
+    endInterrupted(step, token, action === 'unwinding');
+  else if (action === 'opening') {
+    agenda.isUnderWay = true;
+    openParallelRun(step, token);
+  } else if (action === 'entering' && item.hasYielded !== true && isAsync(step, token)) {
+    agenda.addLast({ hasYielded: true, ...item });
+  } else if (action !== 'holding') {
+    token.state = 'running';
+    token.phase = action;
+    takePostponed(agenda, token, item);
+    if (action === 'entering' || token.scope.graph.node(token.elementId).kind === 'boundaryEvent')
+      agenda.isUnderWay = true;
+    return token;
+  }
+  return undefined;
+}
+
+function takePostponed(agenda: Agenda, token: LiveToken, { variables, local }: AgendaItem): void {
+  if (variables === undefined) return;
+  agenda.isUnderWay = false;
+  assignAll(token.scope, variables);
+  if (local !== undefined) token.message = messageWithLocals(local);
+}
+
+/** The positions that an operator has named are known only in this turn, so no token may yield in it. */
+function isAsync(step: Step, token: LiveToken): boolean {
+  const id = isRun(token) && token.scope.index !== undefined ? token.elementId : token.arrivedByFlowId;
+  return step.placement === null && id !== null && depthFirstOf(token.scope)?.asyncIds.has(id) === true;
+}
+
+function deliverSignal(step: Step, agenda: Agenda, { id, payload = null }: AgendaItem): void {
+  const wait = step.waits.get(id);
+  if (wait?.kind !== 'signal') return;
+  agenda.isUnderWay = false;
+  step.history('signalReceived', wait.elementId, { signal: wait.name });
+  signalOccurs(step, wait, payload);
+}
+
+function endInterrupted(step: Step, token: LiveToken, hasBegun: boolean): void {
+  const { scope } = token;
+  if (hasBegun) giveFinalOutputs(step, token);
+  if (hasBegun && !isRun(token)) step.historyIn(scope, 'interrupted', token.elementId);
+  removeInside(step, token);
+  if (isRun(token) && scope.index !== undefined) dropRun(step, token);
+  else step.removeToken(token);
+}

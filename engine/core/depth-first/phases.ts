@@ -1,0 +1,95 @@
+/**
+ * What a depth-first process adds to the phases of a token. An element takes its inputs, runs its start listeners, does its
+ * work, chooses its outgoing flows, runs its end listeners, and only then gives its outputs.
+ */
+import { isActivity, type FlowNode } from '../../../definitions/model/model.ts';
+import { define } from '../data/scope-variables.ts';
+import { armBoundaryEvents } from '../semantics/event-waits.ts';
+import { flowsThatHold } from '../semantics/flow-choice.ts';
+import { removeInside } from '../semantics/interrupt.ts';
+import { closeScope, takeFlows } from '../semantics/token-flow.ts';
+import { isRun, type LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
+import { announceChanges, evaluateConditionsOf } from './changes.ts';
+import { depthFirstOf, isShell, isWrapper, outermost } from './elements.ts';
+
+/** A conditional event may interrupt the token on its way to a node, but not between the listeners of an interrupted one. */
+export function beforeEntering(step: Step, token: LiveToken): void {
+  if (token.ending !== null) return;
+  step.arriving = token;
+  announceChanges(step);
+  step.arriving = null;
+}
+
+/** Boundary events wait even on work that ends at once, because their conditions may hold already. */
+export function beforeWork(step: Step, token: LiveToken, node: FlowNode): void {
+  if (token.ending !== null) return;
+  if (!isRun(token)) armBoundaryEvents(step, token);
+  // An activity's own inputs are no change to it, since its conditions are evaluated for the first time here.
+  step.root.writes.changes = null;
+  if (!isShell(token, node)) evaluateConditionsOf(step, outermost(token));
+}
+
+/** The conditions of a catch event, of an event-based gateway and of a scope's event sub-processes may hold from the start. */
+export function afterEventEntered(step: Step, token: LiveToken, node: FlowNode): void {
+  evaluateConditionsOf(step, node.kind === 'startEvent' ? token.scope : token);
+}
+
+/** The element's work is done and its variables are set, so its own conditional boundary events may still interrupt it. */
+export function afterWork(step: Step, token: LiveToken, node: FlowNode): void {
+  if (token.ending !== null || isShell(token, node)) return;
+  // A loop whose completion condition held has kept its state while its other runs were unwound.
+  if (token.loop !== null) removeInside(step, token);
+  if (isWrapper(token.scope)) {
+    const locals = Object.entries(token.message?.scoped?.local ?? {});
+    for (const [name, value] of locals)
+      define(token.scope.parent?.kind === 'frame' ? token.scope.parent : token.scope, name, value);
+  }
+  announceChanges(step);
+  if (token.state === 'running') chooseFlows(step, token, node);
+}
+
+function chooseFlows(step: Step, token: LiveToken, node: FlowNode): void {
+  const { scope } = token;
+  const model = depthFirstOf(scope);
+  const isAdded = isWrapper(scope)
+    ? model?.wrappedIds.get(scope.elementId) !== node.id
+    : model?.listeners.has(node.id);
+  if (isAdded === true || !(isActivity(node) || 'outputs' in node)) return;
+  const outer = outermost(token);
+  if (isRun(outer) || outer.chosenFlowIds?.length === 0) return;
+  let exitId = outer.elementId;
+  for (let id = listenerAfter(token, exitId); id !== null; id = listenerAfter(token, id)) exitId = id;
+  const { node: exit, outgoing } = scope.graph.facts(exitId);
+  if (outgoing.every(({ condition }) => condition === null)) return;
+  const defaultFlowId = 'defaultFlowId' in exit ? exit.defaultFlowId : null;
+  outer.chosenFlowIds = flowsThatHold(step, token, defaultFlowId, outgoing).map(({ id }) => id);
+}
+
+/** The task for the next end listener of the same element, or null. */
+function listenerAfter({ scope }: LiveToken, nodeId: string): string | null {
+  const [flow] = scope.graph.facts(nodeId).outgoing;
+  return flow && depthFirstOf(scope)?.listeners.get(flow.targetId)?.event === 'end' ? flow.targetId : null;
+}
+
+/** @returns false if the token takes the usual way out of its node */
+export function leaveAsPlanned(step: Step, token: LiveToken): boolean {
+  const { scope, elementId, ending, chosenFlowIds } = token;
+  if (ending !== null) {
+    step.removeToken(token);
+    if (ending !== 'interrupted' && scope.tokens.size === 0) closeScope(step, scope, ending);
+    return true;
+  }
+  if (chosenFlowIds === null) return false;
+  const { outgoing } = scope.graph.facts(elementId);
+  if (listenerAfter(token, elementId) !== null) {
+    takeFlows(step, token, outgoing);
+    token.chosenFlowIds = chosenFlowIds;
+    return true;
+  }
+  const flows = outgoing.filter(({ id }) => chosenFlowIds.includes(id));
+  // After a migration the chosen flows may be gone. The new model then chooses again.
+  if (flows.length < chosenFlowIds.length) return false;
+  takeFlows(step, token, flows);
+  return true;
+}

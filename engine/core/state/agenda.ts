@@ -1,0 +1,105 @@
+/**
+ * The order of work in a depth-first process. The agenda is a stack, so a branch runs to its next wait before another begins.
+ *
+ * G1 A token that waits for inline work stays on the stack, and nothing below it runs. The snapshot keeps the stack meanwhile.
+ * G2 A token has at most one item. The token is `waiting` until that item is taken, so anything may still interrupt it.
+ * G3 Until a stimulus has led to the first new element, the items that it causes run in the order in which they were added.
+ * G4 A result or message that arrives during inline work goes to the bottom, together with its variables. Otherwise it would
+ *    change what that work has read. Timers and an operator's repairs go to the top, so that stuck work cannot block them.
+ *
+ * Source: Camunda 7, CommandInvocationContext.
+ */
+import type { AgendaItem } from './snapshot.ts';
+
+export class Agenda {
+  /** The next item is the last. Items that `#current` no longer lists are skipped. */
+  #stack: AgendaItem[];
+  readonly #current = new Map<number, AgendaItem>();
+  #added: AgendaItem[] = [];
+  #urgent: AgendaItem[] = [];
+  #isPostponing = false;
+  /** Whether this turn has ended inline work, and so continues the branch that held the others back. */
+  #hasResumed = false;
+  /** False while G3 applies. */
+  isUnderWay = false;
+
+  constructor(stored: readonly AgendaItem[] = []) {
+    this.#stack = [...stored];
+    for (const item of stored) this.#current.set(item.id, item);
+  }
+
+  itemOf(id: number): AgendaItem | undefined {
+    return this.#current.get(id);
+  }
+
+  add(item: AgendaItem): void {
+    this.#current.set(item.id, item);
+    this.#added.push(item);
+  }
+
+  /** Urgent items run in the order in which they were added, and before anything else that the same element causes. */
+  addUrgent(item: AgendaItem): void {
+    this.#current.set(item.id, item);
+    this.#urgent.push(item);
+  }
+
+  addLast(item: AgendaItem): void {
+    this.#current.set(item.id, item);
+    this.#stack.unshift(item);
+  }
+
+  remove(id: number): void {
+    this.#current.delete(id);
+  }
+
+  /** Lets the stack move again, if the token's call was inline work. */
+  release(tokenId: number): void {
+    if (this.#current.get(tokenId)?.action !== 'holding') return;
+    this.remove(tokenId);
+    this.#hasResumed = true;
+    this.isUnderWay = true;
+  }
+
+  /** Applies G4 to what the present stimulus adds. @returns false if no inline work is in its way */
+  postpone(): boolean {
+    this.#isPostponing = !this.#hasResumed && this.#top()?.action === 'holding';
+    return this.#isPostponing;
+  }
+
+  /** Takes the next item. There is none while inline work holds the stack. */
+  take(): AgendaItem | undefined {
+    this.#settle();
+    const item = this.#top();
+    if (item === undefined || item.action === 'holding') return undefined;
+    this.#stack.pop();
+    this.remove(item.id);
+    return item;
+  }
+
+  stored(): readonly AgendaItem[] {
+    this.#settle();
+    return this.#stack.filter((item) => this.#isCurrent(item));
+  }
+
+  #top(): AgendaItem | undefined {
+    for (let item = this.#stack.at(-1); item !== undefined; item = this.#stack.at(-1)) {
+      if (this.#isCurrent(item)) return item;
+      this.#stack.pop();
+    }
+    return undefined;
+  }
+
+  /** One wait may have several signals to come. */
+  #isCurrent(item: AgendaItem): boolean {
+    return item.action === 'signal' || this.#current.get(item.id) === item;
+  }
+
+  #settle(): void {
+    const items = (this.isUnderWay ? this.#added : this.#added.reverse()).concat(this.#urgent.reverse());
+    if (this.#isPostponing) this.#stack = items.concat(this.#stack);
+    else for (const item of items) this.#stack.push(item);
+    this.#added = [];
+    this.#urgent = [];
+    this.#isPostponing = false;
+  }
+}
