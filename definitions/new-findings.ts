@@ -11,6 +11,7 @@ type EditionHolder = { readonly edition?: Edition | undefined } | null | undefin
 export const NEW_CODES: readonly string[] = [
   'SUTRA.PACKAGE.ORIGINAL_UNSUPPORTED',
   'SUTRA.TEMPLATE.ESCAPING_UNKNOWN',
+  'SUTRA.DIALECT.LOOP_IGNORED',
   'SUTRA.PACKAGE.MEANING_CHANGED',
   // Release 0.3.0 reported this one, but did not count it.
   'SUTRA.LINT.FAILURE_NOT_RETRIED',

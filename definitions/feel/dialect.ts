@@ -3,9 +3,11 @@ import { builtins } from './builtins/index.ts';
 import { addedFunctions } from './camunda/added-functions.ts';
 import { changedFunctions } from './camunda/changed-functions.ts';
 import { withExactLists } from './camunda/exact-lists.ts';
+import { javaMethods } from './camunda/java-methods.ts';
 import { lenientConversions, strictConversions } from './camunda/juel-conversions.ts';
 import { juelMembers } from './camunda/juel-members.ts';
 import { randomFunctions } from './camunda/random-functions.ts';
+import { scriptArithmetic } from './camunda/script-arithmetic.ts';
 import { scriptOperators } from './camunda/script-operators.ts';
 import type { FeelFunction } from './runtime.ts';
 
@@ -19,5 +21,7 @@ export const builtinsOf: Readonly<Record<FeelDialect, ReadonlyMap<string, FeelFu
     ...strictConversions,
     ...juelMembers,
     ...scriptOperators,
+    ...scriptArithmetic,
+    ...javaMethods,
   ]),
 };

@@ -46,6 +46,10 @@ export const dialectCodes = {
     'An element runs here, but not exactly as in the engine that the file was made for (a warning).',
     'Read the difference in the finding, and check that the process does not depend on it.',
   ),
+  'SUTRA.DIALECT.LOOP_IGNORED': warning(
+    'An activity of a Camunda 7 file has a loop marker with a condition or a maximum, and runs once, as it does there (a warning).',
+    'Draw the loop with a gateway, or remove the marker.',
+  ),
   'SUTRA.DIALECT.DEFAULT_FLOW_ASSUMED': warning(
     'An exclusive gateway of a Camunda 7 file has no default flow and one flow without a condition, which counts as the default (a warning).',
     'Mark the flow as the default of the gateway.',

@@ -1,10 +1,13 @@
 /** What every translator of one file shares. */
+import type { Finding, Place } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { madeFor, type Written } from '../data/xml/source-text.ts';
 import { type Edition, type Behaviour, hasBehaviour, keptMeaning } from '../edition.ts';
+import type { ListenerTask } from '../model/depth-first.ts';
 import type { CodeFacts, ChannelRequest } from '../model/vendor-model.ts';
+import { newFinding } from '../new-findings.ts';
 import type { ElementMaker } from '../notations/bpmn/element-maker.ts';
 import { channelNameFault } from '../notations/bpmn/q-values.ts';
 import { Report } from '../notations/bpmn/report.ts';
@@ -48,6 +51,8 @@ export interface DialectContext {
   /** As the author wrote it: the source of all places. */
   readonly document: XmlDocument;
   readonly report: Report<DialectCode>;
+  /** Findings that do not count against a package unless it names the newest edition. */
+  readonly advice: Finding[];
   readonly make: ElementMaker;
   readonly unboundTasks: UnboundTasks;
   readonly listeners: Listeners;
@@ -74,6 +79,10 @@ export interface DialectContext {
   readonly required: RequiredVariables;
   /** Whether the file was made for Camunda 7 or one of its forks: then it has their defaults. */
   readonly isCamunda7: boolean;
+  /** Whether it was made for Camunda 7 itself or for Operaton, and so expects their rules of execution. */
+  readonly isCamunda7Proper: boolean;
+  /** The tasks that stand directly before or after the elements whose listeners they run, or at the end of a scope. */
+  readonly listenerTasks: Map<string, ListenerTask>;
   /** Whether its JUEL has Java's properties, methods and texts (juel/exact.ts). */
   readonly isExactJuel: boolean;
   /** Whether it was made for Camunda 8, or uses its extensions. */
@@ -83,6 +92,13 @@ export interface DialectContext {
   /** The process around the element that is translated, and its id. */
   process: XmlElement | null;
   processId: string;
+  /** The id of the innermost element with an id that is being translated. */
+  elementId: string;
+}
+
+/** Adds the element's id to a message about an expression, because the answer to an upload shows no places. */
+export function inElement({ activityId, elementId }: DialectContext, message: string): string {
+  return `${message} (in ${shown(activityId ?? elementId)})`;
 }
 
 export function labelOf(element: XmlElement): string {
@@ -97,7 +113,7 @@ const unreadReports = new WeakMap<XmlDocument, Report<DialectCode>>();
 /** For trying a translation: nothing is reported, and nothing is left to a worker. */
 export function quietly(context: DialectContext): DialectContext {
   const report = getOrAdd(unreadReports, context.document, () => new Report<DialectCode>(context.document));
-  return { ...context, report, site: null, unboundTasks: 'refuse', channelRequests: [] };
+  return { ...context, report, advice: [], site: null, unboundTasks: 'refuse', channelRequests: [] };
 }
 
 /** For a setting of the node, which a task before it may compute. */
@@ -130,6 +146,11 @@ export function readsAsCamunda7(context: DialectContext): boolean {
   return context.isCamunda7 && hasBehaviour(context, 'camunda7-readings');
 }
 
+/** Whether the file's processes get Camunda 7's rules of execution (camunda7/execution). */
+export function runsAsCamunda7(context: DialectContext): boolean {
+  return context.isCamunda7Proper && hasBehaviour(context, 'camunda7-execution');
+}
+
 /** A text that stands for `element`. */
 export function made({ document }: DialectContext, element: XmlElement, text: string): Written {
   return madeFor(document, element, text);
@@ -143,6 +164,13 @@ export function refuse({ report }: DialectContext, code: DialectCode, at: Writte
 
 export function warnOfDifference({ report }: DialectContext, at: Written, message: string): void {
   report.warningAt('SUTRA.DIALECT.BEHAVIOUR_DIFFERS', at.place(), message);
+}
+
+/** As `warnOfDifference`, for a warning that release 0.3.0 did not give. */
+export function adviseOfDifference(context: DialectContext, place: Place, message: string): void {
+  context.advice.push(
+    newFinding(context, { code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place }),
+  );
 }
 
 /**

@@ -5,7 +5,14 @@ import { filled, joined, type Written, writtenAttribute } from '../data/xml/sour
 import { compileExpression } from '../feel.ts';
 import { contextParts } from '../feel/camunda/juel/feel-text.ts';
 import { callMapping } from './camunda7/activities.ts';
-import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
+import {
+  type DialectContext,
+  isCorrected,
+  labelOf,
+  made,
+  refuse,
+  runsAsCamunda7,
+} from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { feelOfJuel, feelOfValue, isJuel } from './juel/written.ts';
 import { camundaAttribute, camundaElements, ownAttribute, zeebeElement } from './vendor-settings.ts';
@@ -116,6 +123,12 @@ export function checkConditionFilter(context: DialectContext, draft: ElementDraf
         : ownAttribute(context, filter, zeebeName),
     );
   const [names, events] = [read('variableNames', 'variableName'), read('variableEvents', 'variableEvents')];
+  // Camunda 7's rules of execution apply the filter, but no variable is ever deleted here.
+  if (
+    runsAsCamunda7(context) &&
+    (events?.text.split(',') ?? []).every((kind) => /^\s*(?:create|update)\s*$/.test(kind))
+  )
+    return;
   const leavesOut = (list: Written | null, needed: readonly string[]): Written | null => {
     const listed = list?.text.split(',').map((item) => item.trim());
     return listed !== undefined && needed.some((item) => !listed.includes(item)) ? list : null;

@@ -20,6 +20,7 @@ import {
   otherPlaceOf,
   runsAllListeners,
   type Side,
+  runsScopeListeners,
 } from './camunda7/listener-places.ts';
 import { camunda7 } from './camunda7/registry.ts';
 import { bindScript } from './camunda7/scripts.ts';
@@ -32,6 +33,7 @@ import {
   quietly,
   readsAsCamunda7,
   warnOfDifference,
+  runsAsCamunda7,
 } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
 import { silence } from './task-drafts.ts';
@@ -106,11 +108,12 @@ export function addListenerTasks(context: DialectContext, scope: ElementDraft): 
   const children = scope.children.filter(({ namespace }) => namespace === BPMN_NAMESPACE);
   const isProcess = scope.localName === 'process';
   const own = listenersOf(context, scope.base, (each) => isProcess || runsInside(context, scope.base, each));
-  const atStart = own.filter((listener) => {
-    const isStart = eventTypeOf(context, listener) === 'start';
-    if (!isStart) refuseListener(context, scope.base, listener, 'a process has only start listeners here');
-    return isStart;
-  });
+  const atStart = own.filter((listener) => eventTypeOf(context, listener) === 'start');
+  addEndTasks(
+    context,
+    scope,
+    own.filter((listener) => !atStart.includes(listener)),
+  );
   const onFlows: OnFlows = { incoming: new Map(), outgoing: new Map() };
   const isFlow = ({ localName }: XmlElement): boolean => localName === 'sequenceFlow';
   for (const node of children.filter((child) => !isFlow(child)))
@@ -118,13 +121,30 @@ export function addListenerTasks(context: DialectContext, scope: ElementDraft): 
   for (const flow of children.filter(isFlow)) addTasksOnFlow(context, scope, flow, onFlows);
 }
 
-/** No flow leads to an event sub-process, so its start listeners follow its start event. */
+/** No flow leads to the tasks for the end listeners of a scope. The core starts them when the scope's last token has ended. */
+function addEndTasks(context: DialectContext, scope: ElementDraft, listeners: readonly XmlElement[]): void {
+  const canRun = runsScopeListeners(context) && scope.bpmn('startEvent').length > 0;
+  for (const [index, listener] of listeners.entries()) {
+    if (!canRun || eventTypeOf(context, listener) !== 'end') {
+      refuseListener(context, scope.base, listener, 'a process has only start listeners here');
+      continue;
+    }
+    const at = made(context, listener, `${scope.id}.after.${index + 1}`);
+    const element = taskOf(context, scope.base, listener, at.text, false);
+    const task = new ElementDraft(element, element.children);
+    task.addExtension(context.make.semantics('atScopeEnd', at));
+    scope.addChildren({ ...task.build(context.make, at), offset: listener.offset });
+    context.listenerTasks.set(at.text, { elementId: scope.id, event: 'end' });
+  }
+}
+
+/** No flow leads to an event sub-process or leaves it, so its listeners run inside it. */
 function runsInside(context: DialectContext, node: XmlElement, listener: XmlElement): boolean {
   return (
     attributeOf(node, 'triggeredByEvent') === 'true' &&
     runsAllListeners(context) &&
     isOfCamunda7(listener) &&
-    eventTypeOf(context, listener) === 'start'
+    (eventTypeOf(context, listener) === 'start' || runsScopeListeners(context))
   );
 }
 
@@ -184,6 +204,9 @@ function addTasksOf(
     for (const side of ['before', 'after'] as const) {
       const tasks = sides[side].map((listener, index) => {
         const id = `${attributeOf(at, 'id') ?? ''}.${side}.${index + 1}`;
+        const event = side === 'before' ? 'start' : 'end';
+        if (eventTypeOf(context, listener) === event && node.localName !== 'startEvent')
+          context.listenerTasks.set(id, { elementId: attributeOf(at, 'id') ?? '', event });
         const isOfEventScope = scope.localName !== 'process' && ofScope.includes(listener);
         return taskOf(
           context,
@@ -409,9 +432,8 @@ function taskOf(
     const told = { event: eventTypeOf(context, listener) || 'take', element: attributeOf(node, 'id') ?? '' };
     const activityId = attributeOf(node, 'sourceRef') ?? told.element;
     bindListener({ ...context, listener: told, activityId: writtenIdOf(activityId) }, task, listener);
-    // It was refused, as code.
-    if (task.localName === 'serviceTask' && context.unboundTasks === 'refuse')
-      return task.build(context.make, at);
+    const isRefused = task.localName === 'serviceTask' && context.unboundTasks === 'refuse';
+    if (isRefused || runsAsCamunda7(context)) return task.build(context.make, at);
     const uncovered = isEnclosed ? '' : ", and the element's boundary events do not cover it";
     const message = `this listener of ${labelOf(node)} runs as the task ${shown(id)}; it does not run when the element is cancelled${uncovered}`;
     warnOfDifference(context, at, message);

@@ -37,6 +37,19 @@ export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
   return !declares(root, zeebe.namespaces) && (saysSo || hasJuel(root));
 }
 
+/** Activiti and Flowable share Camunda 7's vocabulary, but not its rules of execution. */
+export function isOfActivitiOrFlowable(root: XmlElement): boolean {
+  const isTheirs = (namespace: string): boolean => /activiti|flowable/.test(namespace);
+  if (
+    declares(
+      root,
+      camunda7.namespaces.filter((each) => !isTheirs(each)),
+    )
+  )
+    return false;
+  return declares(root, camunda7.namespaces) || isTheirs(attributeOf(root, 'targetNamespace') ?? '');
+}
+
 /** The file says so itself, with or without a namespace. */
 export function isOfCamunda7Modeler(root: XmlElement): boolean {
   const saysSo =

@@ -2,7 +2,7 @@
  * Conditions and default flows, as BPMN and the engine of the file read them.
  *
  * F1 The condition of a default flow is ignored. BPMN 2.0.2, attribute `default` of gateways and activities.
- * F2 Camunda 7 takes the one flow without a condition for the default of an exclusive gateway that names none
+ * F2 Camunda 7 accepts one flow without a condition out of an exclusive gateway that names no default
  *    (BpmnParse, validateExclusiveGateway), and always takes such a flow out of an inclusive gateway.
  * F3 Camunda 7 and 8 ignore conditions after parallel and event-based gateways.
  */
@@ -10,7 +10,7 @@ import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { hasBehaviour } from '../edition.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../notations/bpmn/read/context.ts';
-import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
+import { type DialectContext, labelOf, made, warnOfDifference, isCorrected } from './dialect-context.ts';
 
 const SCOPES: ReadonlySet<string> = new Set(['process', 'subProcess', 'transaction', 'adHocSubProcess']);
 
@@ -30,7 +30,10 @@ export function withFlowRules(context: DialectContext, scope: XmlElement): reado
     const flows = id === null ? undefined : outgoing.get(id);
     if (flows === undefined) continue;
     for (const flow of flows) changed.set(flow, flowAsRead(context, node, flow, flows.length));
-    changed.set(node, withImplicitDefault(context, node, flows));
+    const open = flowWithoutCondition(context, node, flows);
+    if (open === undefined) continue;
+    if (hidesLaterFlows(context, node, open, flows)) changed.set(open, alwaysTaken(context, open));
+    else changed.set(node, withImplicitDefault(context, node, open, flows));
   }
   return scope.children.map((child) => changed.get(child) ?? child);
 }
@@ -47,9 +50,7 @@ function flowAsRead(
   if (condition === undefined) {
     const isAlwaysTaken =
       context.isCamunda7 && source.localName === 'inclusiveGateway' && !isDefault && flowCount > 1;
-    if (!isAlwaysTaken) return flow;
-    const always = context.make.bpmnText('conditionExpression', made(context, flow, 'true'));
-    return { ...flow, children: [...flow.children, always] };
+    return isAlwaysTaken ? alwaysTaken(context, flow) : flow;
   }
   const isAfterFork = /^(?:parallel|eventBased)Gateway$/.test(source.localName);
   if (isDefault || (isAfterFork && (context.isCamunda7 || context.isCamunda8))) {
@@ -80,17 +81,52 @@ function flowAsRead(
   return flow;
 }
 
-function withImplicitDefault(
+function alwaysTaken(context: DialectContext, flow: XmlElement): XmlElement {
+  const always = context.make.bpmnText('conditionExpression', made(context, flow, 'true'));
+  return { ...flow, children: [...flow.children, always] };
+}
+
+/** The only flow without a condition out of an exclusive gateway of Camunda 7 that names no default. */
+function flowWithoutCondition(
   context: DialectContext,
   node: XmlElement,
   flows: readonly XmlElement[],
-): XmlElement {
-  if (!context.isCamunda7 || node.localName !== 'exclusiveGateway' || flows.length < 2) return node;
+): XmlElement | undefined {
+  if (!context.isCamunda7 || node.localName !== 'exclusiveGateway' || flows.length < 2) return undefined;
   const [flow, second] = flows.filter((each) => bpmnChildren(each, 'conditionExpression').length === 0);
-  const id = flow === undefined ? null : attributeOf(flow, 'id');
-  if (flow === undefined || id === null || second !== undefined || attributeOf(node, 'default') !== null)
-    return node;
-  // Camunda 7 announces a default flow at deployment, but its ExclusiveGatewayActivityBehavior goes by the file's order.
+  if (flow === undefined || second !== undefined || attributeOf(node, 'default') !== null) return undefined;
+  return attributeOf(flow, 'id') === null ? undefined : flow;
+}
+
+/** Camunda 7 announces a default flow at deployment, but its ExclusiveGatewayActivityBehavior goes by the file's order. */
+function hidesLaterFlows(
+  context: DialectContext,
+  node: XmlElement,
+  flow: XmlElement,
+  flows: readonly XmlElement[],
+): boolean {
+  if (!context.isCamunda7Proper || flow === flows.at(-1)) return false;
+  if (
+    !isCorrected(
+      context,
+      'camunda7-ignored-marks',
+      made(context, flow, ''),
+      'this flow is taken only when no condition holds',
+    )
+  )
+    return false;
+  const message = `${labelOf(flow)} leaves ${labelOf(node)} without a condition, so the flows that follow it in the file are never taken, as in Camunda 7`;
+  context.report.warning('SUTRA.DIALECT.DEFAULT_FLOW_ASSUMED', flow, message);
+  return true;
+}
+
+function withImplicitDefault(
+  context: DialectContext,
+  node: XmlElement,
+  flow: XmlElement,
+  flows: readonly XmlElement[],
+): XmlElement {
+  const id = attributeOf(flow, 'id') ?? '';
   const order =
     flow === flows.at(-1)
       ? ''

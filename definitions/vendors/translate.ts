@@ -8,6 +8,7 @@ import type { Finding } from '../../base/engine-error.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
 import { Origins, TranslatedDocument } from '../data/xml/translated-document.ts';
 import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
+import type { ListenerTask } from '../model/depth-first.ts';
 import type { ChannelRequest } from '../model/vendor-model.ts';
 import { isDocumentation } from '../notations/bpmn/check/structure.ts';
 import { ElementMaker } from '../notations/bpmn/element-maker.ts';
@@ -30,7 +31,7 @@ import {
 } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
 import { feelDialectOf } from './feel-dialect.ts';
-import { isMadeForCamunda7, isMadeForCamunda8, isMadeForJbpm } from './made-for.ts';
+import { isMadeForCamunda7, isMadeForCamunda8, isMadeForJbpm, isOfActivitiOrFlowable } from './made-for.ts';
 import { withFlowRules } from './sequence-flows.ts';
 import { translateExpression } from './translate-expression.ts';
 import { translateNode } from './translate-node.ts';
@@ -42,6 +43,8 @@ export interface Translation {
   readonly channelRequests: readonly ChannelRequest[];
   readonly isCamunda7: boolean;
   readonly required: RequiredVariables;
+  /** Present if the file expects Camunda 7's rules of execution. */
+  readonly listenerTasks?: ReadonlyMap<string, ListenerTask>;
 }
 
 /** What the author of a package allows. Default: nothing. */
@@ -73,6 +76,7 @@ function contextOf(base: XmlDocument, origins: Origins, options: TranslateOption
   return {
     document: base,
     report: new Report<DialectCode>(base),
+    advice: [],
     make: new ElementMaker(origins),
     unboundTasks,
     listeners,
@@ -87,11 +91,18 @@ function contextOf(base: XmlDocument, origins: Origins, options: TranslateOption
     channelRequests: [],
     required: new RequiredVariables(hasBehaviour({ edition }, 'variable-names')),
     isCamunda7,
+    isCamunda7Proper:
+      isCamunda7 &&
+      !isOfActivitiOrFlowable(base.root) &&
+      !isMadeForCamunda8(base.root) &&
+      !isMadeForJbpm(base.root),
+    listenerTasks: new Map(),
     isExactJuel,
     isCamunda8: isMadeForCamunda8(base.root),
     isJbpm: isMadeForJbpm(base.root),
     process: null,
     processId: '',
+    elementId: '',
   };
 }
 
@@ -125,9 +136,10 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
   const document = root === base.root ? base : new TranslatedDocument(base, root, origins);
   return {
     document,
-    findings: report.findings,
+    findings: [...report.findings, ...context.advice],
     channelRequests: context.channelRequests,
     isCamunda7: context.isCamunda7,
+    ...(context.isCamunda7Proper && { listenerTasks: context.listenerTasks }),
     required: context.required,
   };
 }
@@ -190,6 +202,9 @@ function translateRoot(context: DialectContext, root: XmlElement): XmlElement {
 
 function translated(context: DialectContext, element: XmlElement, around: readonly XmlElement[]): XmlElement {
   if (element.namespace !== BPMN_NAMESPACE || element.localName === 'extensionElements') return element;
+  const elementId =
+    [...around, element].map((each) => attributeOf(each, 'id')).findLast((id) => id !== null) ?? '';
+  context.elementId = elementId;
   const expression = translateExpression(context, element, () => siteOfExpression(element, around));
   if (expression !== null) return expression;
   const base = withListenerScopes(context, element);
@@ -197,6 +212,7 @@ function translated(context: DialectContext, element: XmlElement, around: readon
     base,
     withFlowRules(context, base).map((child) => translated(context, child, [...around, base])),
   );
+  context.elementId = elementId;
   translateNode(context, draft, around);
   return draft.build(context.make, made(context, base, ''));
 }

@@ -1,5 +1,5 @@
 /** Reads the settings of a vendor at an element. */
-import type { XmlElement } from '../data/xml/document.ts';
+import type { XmlElement, XmlAttribute } from '../data/xml/document.ts';
 import { type Written, writtenAttribute } from '../data/xml/source-text.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { camunda7 } from './camunda7/registry.ts';
@@ -12,10 +12,20 @@ export function camundaAttribute(
   element: XmlElement,
   localName: string,
 ): Written | null {
-  const found = element.attributes.find(
-    (attribute) => attribute.localName === localName && camunda7.namespaces.includes(attribute.namespace),
-  );
+  const found = findCamundaAttribute(element, localName);
   return found === undefined ? null : writtenAttribute(document, element, found);
+}
+
+/** The trimmed text of such an attribute, for a reader that needs no place. It is null if the attribute is missing or blank. */
+export function camundaValue(element: XmlElement | undefined, localName: string): string | null {
+  const value = (element && findCamundaAttribute(element, localName))?.value.trim() ?? '';
+  return value === '' ? null : value;
+}
+
+function findCamundaAttribute({ attributes }: XmlElement, name: string): XmlAttribute | undefined {
+  return attributes.find(
+    ({ localName, namespace }) => localName === name && camunda7.namespaces.includes(namespace),
+  );
 }
 
 /** The attribute of a vendor's own element: without a prefix, or with the vendor's. */

@@ -8,6 +8,8 @@ export const evidenceParts = [
   'embedded',
   'postgresql',
   'corpus',
+  'traces',
+  'groovy',
   'programs',
   'python',
   'orms',

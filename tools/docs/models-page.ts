@@ -93,7 +93,8 @@ The code is refused where no task can stand, as before a join, at a start event,
 
 ### Scripts
 
-Simple Groovy and JavaScript is translated into FEEL, with that language's rules for truth, comparison and \`+\`. Numbers are exact decimals.
+Simple Groovy and JavaScript is translated into FEEL, with that language's rules for truth, comparison, operators and methods.
+JavaScript calculates in binary. Groovy calculates in exact decimals, even with a variable that was a \`Double\` in Camunda.
 
 - Values: literals, lists, maps, variables, properties, indexes, and Groovy's \`"\${order.id}"\`.
 - Operators: arithmetic, comparisons, \`&&\`, \`||\`, \`!\`, \`? :\`, \`?:\` and \`?.\`.
@@ -115,7 +116,8 @@ computed content type or a parameter without a translation is code for a worker.
 
 An execution listener runs as a task beside its element, with the id \`<element>.before.1\`, \`<element>.after.1\` or \`<flow>.take.1\`. The
 variables that it sets are not local. An activity with mappings or a loop runs with its listeners in a sub-process \`<element>.scope\`.
-A listener cannot run at the end of a process, or where no task can stand ([camunda8.md](camunda8.md#differences-in-models) lists the cases).
+In Camunda 7, end listeners also run [when their element is interrupted](execution.md#camunda-7-files), and at the end of a process or event sub-process.
+A listener cannot run where no task can stand ([camunda8.md](camunda8.md#differences-in-models) lists the cases).
 In Camunda 7, those of a join or an exclusive gateway run on its flows.
 
 A task listener of Camunda 7 is always a worker's task, and \`timeout\` is refused. It runs [like one of Camunda 8](camunda8.md#task-listeners), so its user task takes no
@@ -123,6 +125,7 @@ request meanwhile. It may set variables, except on \`delete\`. To change the use
 \`{"corrections": {"assignee": "ada"}}\`. A denied completion keeps its variables.
 
 \`ignore-unsupported\` without a \`code-channel\` leaves out these task listeners, and Camunda 7's listeners in a \`.scope\` or on a gateway's flows.
+Without \`edition: 4\`, it also leaves out those at the end of a process or event sub-process, and those of a compensated activity with mappings or a loop.
 
 ## Messages
 
@@ -141,11 +144,11 @@ A name may be an expression, except where a message is sent or starts a process.
 ## Events and gateways
 
 - In Camunda 7, an \`errorRef\` that matches no \`bpmn:error\` is the error code itself. Of two handlers for the same error, the first in the file
-  takes it. An event sub-process may have boundary events, which wait while it runs. An activity whose loop marker has no condition runs once.
+  takes it. An event sub-process may have boundary events, which wait while it runs. An activity with a loop marker runs once.
   So does a timer whose duration is written as a cycle. A compensation boundary event without a handler is left out.
 - The code of a thrown error or escalation in Camunda 8, and the name of a signal that starts no process, may be an expression.
 - The condition of a default flow is ignored, with a warning. So is one after a parallel or event-based gateway in a Camunda file.
-- In Camunda 7, a flow without a condition is always taken out of an inclusive gateway. Out of an exclusive one without a default flow, it is taken last.
+- In Camunda 7, a flow without a condition is always taken out of an inclusive gateway. Out of an exclusive one without a default flow, it is taken in the order of the file.
 - In a Camunda file, a condition that gives null is an incident.
 
 ## Expressions

@@ -87,7 +87,7 @@ function compared(left: FeelValue, sign: string, right: FeelValue, run: Run): bo
 }
 
 /** `base[key]`. Undefined: JUEL throws. */
-function elementOf(base: FeelValue, key: FeelValue, isStrict: boolean): FeelValue | undefined {
+export function elementOf(base: FeelValue, key: FeelValue, isStrict: boolean): FeelValue | undefined {
   if (base === null || key === null) return null;
   if (isList(base)) {
     // Java cuts the fraction off a number, and parses a string as a whole number.

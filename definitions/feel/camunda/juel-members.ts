@@ -99,8 +99,8 @@ function trimmed(base: string): string {
   return base.slice(start, end);
 }
 
-/** A method of null gives null, as in JUEL. */
-function method(base: FeelValue, name: string, args: readonly FeelValue[], run: Run): FeelValue {
+/** A method of null gives null. */
+export function juelMethod(base: FeelValue, name: string, args: readonly FeelValue[], run: Run): FeelValue {
   if (base === null) return null;
   if (isCamundaObject(base)) throw unreadableObject();
   const [first = null] = args;
@@ -137,7 +137,7 @@ const name: Parameter<string> = ['name', text];
 export const juelMembers: readonly Builtin[] = [
   binary('juelProperty', value, name, (base, key, run) => property(base, key, false, run)),
   binary('juelProp', value, name, (base, key, run) => property(base, key, true, run)),
-  ternary('juelMethod', value, name, ['arguments', list], method),
+  ternary('juelMethod', value, name, ['arguments', list], juelMethod),
   unary('juelJson', value, json),
   // `type` is the variable that records a client's type, as `Double 5`.
   binary('juelText', value, ['type', data], (given, type, run) => {

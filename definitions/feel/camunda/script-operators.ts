@@ -16,11 +16,11 @@ import { data, juelNumber, kindOf } from './juel-conversions.ts';
 import { fail, textOf } from './juel-members.ts';
 import { unreadableObject } from './object-values.ts';
 
-function isScalar(value: FeelValue): value is null | boolean | string | FeelNumber {
+export function isScalar(value: FeelValue): value is null | boolean | string | FeelNumber {
   return value === null || typeof value !== 'object' || isFeelNumber(value);
 }
 
-function cannot(what: string, ...operands: readonly FeelValue[]): never {
+export function cannot(what: string, ...operands: readonly FeelValue[]): never {
   if (operands.some(isCamundaObject)) throw unreadableObject();
   return fail(
     `the script cannot ${what} ${operands.map((each) => (each === null ? 'null' : kindOf(each))).join(' and ')}`,
@@ -79,7 +79,7 @@ function orderOf(left: FeelValue, right: FeelValue, language: string, run: Run):
 }
 
 /** @param operator the language and the sign, as `groovy <=` */
-function operate(left: FeelValue, operator: string, right: FeelValue, run: Run): FeelValue {
+export function operate(left: FeelValue, operator: string, right: FeelValue, run: Run): FeelValue {
   const [language = '', sign = ''] = operator.split(' ');
   if (sign === '+') return sum(left, right, language, run);
   if (/^[=!]/.test(sign)) {

@@ -34,6 +34,8 @@ export interface VendorSemantics {
   readonly signalWithAllVariables: never;
   /** On a compensation boundary event: it is left out if it has no handler. */
   readonly optionalHandler: never;
+  /** On a task without flows: it runs when its process or event sub-process ends. */
+  readonly atScopeEnd: never;
   /** On a terminate definition. */
   readonly terminateAll: never;
   /** On a throwing event: holds output associations, which BPMN does not allow there. */

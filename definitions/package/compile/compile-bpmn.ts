@@ -46,6 +46,7 @@ import { withSharedParts } from '../../notations/bpmn/shared-parts.ts';
 import { semanticsOf } from '../../notations/bpmn/vendor-semantics.ts';
 import { TemplateDirectory } from '../../notations/templates/template-directory.ts';
 import { processSetting, versionTagOf } from '../../vendors/called-versions.ts';
+import { withCamunda7Execution } from '../../vendors/camunda7/execution/with-execution.ts';
 import { withCamunda7Facts } from '../../vendors/camunda7/facts.ts';
 import { feelDialectOf } from '../../vendors/feel-dialect.ts';
 import { timerDialectOf } from '../../vendors/made-for.ts';
@@ -92,7 +93,7 @@ export function* bpmnSteps(
     return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
   yield;
-  const { document, channelRequests, findings, isCamunda7, required } = translateDialects(
+  const { document, channelRequests, findings, isCamunda7, required, listenerTasks } = translateDialects(
     xml.document,
     allowed,
   );
@@ -112,7 +113,11 @@ export function* bpmnSteps(
     isOriginalFormat,
   });
   const processes = withCamunda7Facts(result.processes, xml.document.root, isCamunda7);
-  return { ...result, processes, channelRequests };
+  const compiled = { ...result, processes, channelRequests };
+  return {
+    ...compiled,
+    ...(listenerTasks && withCamunda7Execution(compiled, xml.document.root, listenerTasks)),
+  };
 }
 
 /** Compiles a document, whatever notation it was made from; `found` is what was found in the file so far. */

@@ -348,12 +348,24 @@ export function mapLoop(context: DialectContext, draft: ElementDraft, node: XmlE
 export function dropLoopMarker(context: DialectContext, draft: ElementDraft): void {
   const [marker] = draft.bpmn('standardLoopCharacteristics');
   if (marker === undefined || !readsAsCamunda7(context)) return;
-  if (bpmnChildren(marker, 'loopCondition').length > 0 || attributeOf(marker, 'loopMaximum') !== null) return;
-  warnOfDifference(
-    context,
-    made(context, marker, ''),
-    `${labelOf(draft.base)} has a loop marker without a condition, and runs once, as in Camunda 7`,
-  );
+  const at = made(context, marker, '');
+  const label = labelOf(draft.base);
+  if (bpmnChildren(marker, 'loopCondition').length === 0 && attributeOf(marker, 'loopMaximum') === null)
+    warnOfDifference(
+      context,
+      at,
+      `${label} has a loop marker without a condition, and runs once, as in Camunda 7`,
+    );
+  else if (
+    context.isCamunda7Proper &&
+    isCorrected(context, 'camunda7-ignored-marks', at, 'this loop marker repeats its activity')
+  )
+    context.report.warningAt(
+      'SUTRA.DIALECT.LOOP_IGNORED',
+      at.place(),
+      `${label} runs once, because Camunda 7 does not execute a loop marker`,
+    );
+  else return;
   draft.dropChildren((child) => child === marker);
 }
 

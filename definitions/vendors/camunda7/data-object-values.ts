@@ -3,6 +3,7 @@ import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { joined, stringLiteral, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
+import { builtinsOf } from '../../feel/dialect.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
@@ -47,6 +48,13 @@ export function mapDataObjects(context: DialectContext, draft: ElementDraft): vo
 export function setInitialValues(context: DialectContext, draft: ElementDraft, process: XmlElement): void {
   if (!hasBehaviour(context, 'data-object-values')) return;
   const values = initialValues(context, process).filter(({ source }) => source.text !== '');
+  for (const { target } of values) {
+    if (
+      builtinsOf.camunda.has(target.text) &&
+      isCorrected(context, 'exact-translation', target, `${target.text} stands for a function of FEEL`)
+    )
+      context.required.add(target.inside(0), 'null');
+  }
   addOutputs(
     context,
     draft,

@@ -1,7 +1,8 @@
 /** Where an execution listener of Camunda 7 can run when no task can stand directly beside its element. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import { hasBehaviour } from '../../edition.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, readsAsCamunda7 } from '../dialect-context.ts';
+import { type DialectContext, readsAsCamunda7, runsAsCamunda7 } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 
 export type Side = 'before' | 'after';
@@ -17,6 +18,15 @@ export function runsAllListeners(context: DialectContext): boolean {
   const { listeners, unboundTasks, codeChannel } = context;
   const isAsBefore = listeners !== 'refuse' && unboundTasks === 'external-task' && codeChannel === null;
   return readsAsCamunda7(context) && !isAsBefore;
+}
+
+/**
+ * Whether listeners run at the end of a scope, and among the mappings of a compensated activity. Release 0.3.0 left them out
+ * where the package allowed that, so the workers of such a package may not know their code.
+ */
+export function runsScopeListeners(context: DialectContext): boolean {
+  const isWanted = context.listeners === 'refuse' || hasBehaviour(context, 'camunda7-scope-listeners');
+  return isWanted && runsAsCamunda7(context) && runsAllListeners(context);
 }
 
 export function flowsAt(

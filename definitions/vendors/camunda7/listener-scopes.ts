@@ -9,13 +9,20 @@ import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { ACTIVITIES } from '../../notations/bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, labelOf, made, quietly, warnOfDifference } from '../dialect-context.ts';
+import {
+  type DialectContext,
+  labelOf,
+  made,
+  quietly,
+  warnOfDifference,
+  runsAsCamunda7,
+} from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
 import { isApartFromMappings, listenersOf, obstacleOf } from '../listener-tasks.ts';
 import { camundaElements, ownChildren } from '../vendor-settings.ts';
-import { enclose, isScopeOf, scopeObstacleOf } from '../zeebe/listener-scope.ts';
+import { enclose, isScopeOf, scopeObstacleOf, SCOPE_SUFFIX } from '../zeebe/listener-scope.ts';
 import { readsBean } from './beans.ts';
-import { runsAllListeners } from './listener-places.ts';
+import { runsAllListeners, runsScopeListeners } from './listener-places.ts';
 import { feelOfHolder } from './values.ts';
 import { mentions, textOf } from './worker-values.ts';
 
@@ -51,9 +58,11 @@ function encloseIfNeeded(context: DialectContext, scope: ElementDraft, node: Xml
   );
   const atEnd = listeners.filter((listener) => attributeOf(listener, 'event') === 'end');
   const hasOutputCode = outputs.some((output) => isCodeOver(context, output, inputs));
-  const kept = hasOutputCode || HAS_LOCAL_RESULT.test(node.localName) ? outputs : [];
+  const kept = hasOutputCode || hasLocalResult(context, node) ? outputs : [];
   const isNeeded = hasOutputCode || (needsInside ? listeners : atEnd).length > 0;
-  if (!isNeeded || !canEnclose(scope, node, inputs, kept)) return;
+  // An output that hides an input kept release 0.3.0 from running these listeners.
+  const checked = !runsScopeListeners(context) && HAS_LOCAL_RESULT.test(node.localName) ? outputs : kept;
+  if (!isNeeded || !canEnclose(context, scope, node, inputs, checked)) return;
   for (const listener of kept.length > 0 ? atEnd : []) {
     const message = `this listener runs after the output parameters of ${labelOf(node)}, and does not see its local results; in Camunda 7 it runs before them`;
     warnOfDifference(context, made(context, listener, ''), message);
@@ -70,7 +79,10 @@ function encloseIfNeeded(context: DialectContext, scope: ElementDraft, node: Xml
     for (const moved of withParameters(kept.length > 0 ? inputs : [...inputs, ...outputs]))
       inside.addExtension(moved);
   };
+  const isCompensated = node.localName === 'subProcess' || scopeObstacleOf(scope, node) !== null;
   enclose(context, scope, inner.build(context.make, made(context, node, '')), fill, [LOOP]);
+  if (isCompensated && runsAsCamunda7(context))
+    scope.changeChildren((child) => withCompensatedScope(context, child, inner.id));
 }
 
 /** Whether the output is code for a worker that may read one of the inputs. */
@@ -83,7 +95,25 @@ function isCodeOver(context: DialectContext, output: XmlElement, inputs: readonl
   );
 }
 
+/** Under Camunda 7's rules of execution a worker's local variables reach the sub-process, so only these results stay inside. */
+function hasLocalResult(context: DialectContext, node: XmlElement): boolean {
+  if (!runsAsCamunda7(context)) return HAS_LOCAL_RESULT.test(node.localName);
+  return camundaElements(node, 'connector').length > 0 || mentions(textOf(node), 'decisionResult');
+}
+
+/** A compensation event that names an enclosed activity must name its sub-process, which has the handler. */
+function withCompensatedScope(context: DialectContext, element: XmlElement, id: string): XmlElement {
+  const draft = new ElementDraft(
+    element,
+    element.children.map((child) => withCompensatedScope(context, child, id)),
+  );
+  const scopeId = made(context, element, id + SCOPE_SUFFIX);
+  if (attributeOf(element, 'activityRef') === id) draft.set(context.make.attribute('activityRef', scopeId));
+  return draft.build(context.make, scopeId);
+}
+
 function canEnclose(
+  context: DialectContext,
   scope: ElementDraft,
   node: XmlElement,
   inputs: readonly XmlElement[],
@@ -97,6 +127,9 @@ function canEnclose(
   );
   const isLink = bpmnChildren(node, 'linkEventDefinition').length > 0;
   const compensates = bpmnChildren(node, 'compensateEventDefinition').length > 0;
-  const obstacle = obstacleOf(scope, node, 'start', 'before') ?? scopeObstacleOf(scope, node);
+  // A cancel boundary event must stay on its transaction.
+  const canMoveEvents = runsScopeListeners(context) && node.localName !== 'transaction';
+  const obstacle =
+    obstacleOf(scope, node, 'start', 'before') ?? (canMoveEvents ? null : scopeObstacleOf(scope, node));
   return obstacle === null && !isHidden && !hasLocalMapping && !isLink && !compensates;
 }

@@ -147,7 +147,7 @@ export const camunda7: DialectRegistry = {
       'accepted',
       `${NODES} multiInstanceLoopCharacteristics timerEventDefinition signalEventDefinition`,
       'async asyncBefore asyncAfter exclusive asyncLeave',
-      DURABLE,
+      `${DURABLE}; the marks change only [the order of work](execution.md#camunda-7-files)`,
     ),
     ...rows(
       'attribute',
@@ -200,7 +200,7 @@ export const camunda7: DialectRegistry = {
       'mapped',
       'conditionalEventDefinition',
       'variableName variableEvents',
-      'accepted when the filter lets every change of the variables in the condition through; else refused',
+      'limit the changes for which the condition is evaluated; a filter that Sutra cannot apply, as for `delete`, is refused',
     ),
     ...rows(
       'attribute',

@@ -1,7 +1,14 @@
 /** Values of Camunda 7's mappings as FEEL: texts, expressions, lists and maps. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
-import { filled, joined, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
+import {
+  filled,
+  joined,
+  trimmed,
+  type Written,
+  writtenText,
+  stringLiteral,
+} from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
 import { contextParts, hidesName, quoted } from '../../feel/camunda/juel/feel-text.ts';
 import { isFeelLanguage } from '../../notations/bpmn/expressions.ts';
@@ -12,8 +19,10 @@ import {
   leaveToWorker,
   made,
   refuse,
+  adviseOfDifference,
+  inElement,
 } from '../dialect-context.ts';
-import { feelOfValue } from '../juel/written.ts';
+import { feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
 import { tryScript } from '../script/translate.ts';
 import { ownAttribute } from '../vendor-settings.ts';
 
@@ -92,6 +101,17 @@ function feelOfMap(context: DialectContext, map: XmlElement): Written | null {
     return key === null || value === null ? [] : [[key.text, value] as const];
   });
   if (entries.length < map.children.length) return null;
+  const keys = computedKeys(context, map);
+  if (keys !== null) {
+    const puts = entries.flatMap(([, value], index) => [
+      ', juelText(',
+      keys[index] ?? '',
+      ', null), ',
+      value,
+      ')',
+    ]);
+    return joined(at, ['context put('.repeat(entries.length), '{}', ...puts]);
+  }
   const textOf = ({ text }: Written): string => text;
   const byKey = new Map(entries);
   const isPlain = byKey.size === entries.length && !hidesName(entries, textOf);
@@ -106,4 +126,26 @@ function feelOfMap(context: DialectContext, map: XmlElement): Written | null {
     value,
   ]);
   return joined(at, ['{', ...listed, '}']);
+}
+
+/** The keys of a map as FEEL, if any of them is an expression. A key that only a worker could compute stays text. */
+function computedKeys(context: DialectContext, map: XmlElement): readonly Written[] | null {
+  const keys = map.children.flatMap((entry) => ownAttribute(context, entry, 'key') ?? []);
+  const computed = keys.find(({ text }) => isJuel(text));
+  if (
+    computed === undefined ||
+    !context.isExactJuel ||
+    !isCorrected(context, 'exact-translation', computed, 'this key is fixed text')
+  )
+    return null;
+  return keys.map((key) => {
+    const feel = isJuel(key.text) ? tryJuel(context, key) : stringLiteral(key);
+    if (typeof feel !== 'string') return feel;
+    adviseOfDifference(
+      context,
+      key.place(),
+      inElement(context, `this key stays the text of its expression, because ${feel}`),
+    );
+    return stringLiteral(key);
+  });
 }

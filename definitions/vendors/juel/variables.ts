@@ -17,7 +17,7 @@ import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
 import { builtinsOf } from '../../feel/dialect.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import type { WhenMissing } from '../../notations/bpmn/required-variables.ts';
-import { type DialectContext, isCorrected } from '../dialect-context.ts';
+import { type DialectContext, isCorrected, adviseOfDifference, inElement } from '../dialect-context.ts';
 import { camundaAttribute } from '../vendor-settings.ts';
 
 /** `task` is not among them: outside of task listeners it is an ordinary variable. */
@@ -52,13 +52,19 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
   const tell = (offset: number, message: string | null): void => {
     if (message === null || told.has(message)) return;
     told.add(message);
-    context.report.warningAt('SUTRA.DIALECT.BEHAVIOUR_DIFFERS', juel.inside(offset), message);
+    context.report.warningAt(
+      'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
+      juel.inside(offset),
+      inElement(context, message),
+    );
   };
   const warn = (offset: number, name: string): void => {
     tell(offset, `${name} is null here; Camunda 7 provides it. Pass the value in a variable`);
   };
   const visit = (node: JuelNode): void => {
     tell(node.offset, differenceOf(node));
+    const ofTypes = context.isExactJuel ? typeDifferenceOf(node) : null;
+    if (ofTypes !== null) adviseOfDifference(context, juel.inside(node.offset), inElement(context, ofTypes));
     const member = node.kind === 'property' ? node.name : node.kind === 'method' ? node.method : null;
     if (member !== null && 'base' in node && node.base.kind === 'name' && node.base.name === 'execution') {
       if (!isOfExecution(member)) warn(node.offset, `execution.${member}`);
@@ -123,6 +129,20 @@ function differenceOf(node: JuelNode): string | null {
   return isStep || isShare || isWhole(node)
     ? null
     : 'this is calculated in exact decimals; Camunda 7 calculates fractions in binary, where 0.1 + 0.2 is not 0.3 and 10 / 2 is written as 5.0';
+}
+
+/** JSON does not keep the Java class of a number, and these methods compare the classes too. */
+function typeDifferenceOf(node: JuelNode): string | null {
+  if (node.kind !== 'method' || !['equals', 'contains', 'containsKey', 'indexOf'].includes(node.method))
+    return null;
+  if (
+    !node.args.some(
+      (argument) =>
+        argument.kind === 'number' || (argument.kind === 'binary' && '+-*%'.includes(argument.operator)),
+    )
+  )
+    return null;
+  return `${node.method}() compares numbers by their value; in Camunda 7 a whole number in JUEL is a Long, which equals no Integer`;
 }
 
 function isWhole(node: JuelNode): boolean {

@@ -9,7 +9,7 @@ import { type JuelOptions, translateJuel } from '../../feel/camunda/juel/transla
 import { ALL_VARIABLES } from '../../feel/camunda/names.ts';
 import type { WhenMissing } from '../../notations/bpmn/required-variables.ts';
 import { readsBean } from '../camunda7/beans.ts';
-import { type DialectContext, leaveToWorker } from '../dialect-context.ts';
+import { type DialectContext, leaveToWorker, isCorrected } from '../dialect-context.ts';
 import { noteVariables } from './variables.ts';
 
 const JUEL = /[$#]\{/;
@@ -74,7 +74,18 @@ export function tryJuel(
   const translation = translateJuel(juel.text, optionsOf(context));
   if (translation.kind === 'refused') return translation.message;
   noteVariables(context, juel, whenMissing);
-  return rewritten(juel, translation.text, translation.offsets);
+  // The first translation decides what is refused or left to a worker, so that this stays the same in every edition.
+  const mayDiffer = context.isExactJuel && /[([]/.test(juel.text);
+  const exact = mayDiffer
+    ? translateJuel(juel.text, { hasJavaCalls: true, ...optionsOf(context) })
+    : translation;
+  const effect = 'a method or index in this expression gives a value where JUEL fails, as for null';
+  const isExact =
+    exact.kind === 'feel' &&
+    exact.text !== translation.text &&
+    isCorrected(context, 'exact-translation', juel, effect);
+  const { text, offsets } = isExact ? exact : translation;
+  return rewritten(juel, text, offsets);
 }
 
 /** A value that may be JUEL and else is a text. */

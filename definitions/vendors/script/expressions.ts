@@ -12,6 +12,7 @@ import {
   quoted,
   written,
 } from '../../feel/camunda/juel/feel-text.ts';
+import { javaCall } from '../../feel/camunda/juel/java-calls.ts';
 import { binaryOperators, conditional, unaryOperators } from '../../feel/camunda/juel/operators.ts';
 import type { Replacements } from '../../feel/camunda/juel/paths.ts';
 import { translateExactly } from '../../feel/camunda/juel/translate.ts';
@@ -31,11 +32,18 @@ export interface ScriptState {
 export interface ScriptSetting {
   readonly language: ScriptLanguage;
   readonly replacements: Replacements;
+  /** Whether the translation has the behaviour `exact-translation`. */
+  readonly isExact: boolean;
+  /** Is told why a result can still differ from the language's. */
+  readonly differs: (why: string) => void;
   /** Is told each node that reads a variable of the process. */
   readonly reads: (node: JuelNode) => void;
   /** Counts work, and throws when there is too much: each use of a local variable copies its text. */
   readonly spend: (units: number, offset: number) => void;
 }
+
+/** The texts whose value, if it is a collection, the script has built itself. A local variable keeps its very text. */
+const builtTexts = new WeakSet<FeelText>();
 
 const BOOLEAN = { kind: 'boolean', isTotal: true } as const;
 /** Classes, packages and objects of the script engine. */
@@ -60,6 +68,8 @@ export class ScriptExpressions {
   readonly of = (node: JuelNode): FeelText => {
     const text = this.#translated(node);
     this.#setting.spend(text.pieces.length, node.offset);
+    if (node.kind === 'function' && /^@(?:list|map|[-+*])$/.test(node.name) && text.kind === 'unknown')
+      builtTexts.add(text);
     return text;
   };
 
@@ -88,7 +98,13 @@ export class ScriptExpressions {
   }
 
   #asInJuel(node: JuelNode, of = this.of): FeelText {
-    return translateExactly(node, of, this.#setting.replacements);
+    const { isExact, replacements, language } = this.#setting;
+    const operand = (inner: JuelNode): FeelText =>
+      node.kind === 'method' ? asOperand(of(inner)) : of(inner);
+    return (
+      (isExact ? javaCall(node, operand, replacements, language) : null) ??
+      translateExactly(node, of, replacements)
+    );
   }
 
   #name(node: NodeOf<'name'>): FeelText {
@@ -141,7 +157,18 @@ export class ScriptExpressions {
     const [guarded] = base.kind === 'function' && base.name === '@?.' ? base.args : [];
     const given = this.of(guarded ?? base);
     // JUEL gives null for a member of null, where a script throws.
-    const value = guarded === undefined ? called(offset, 'scriptPresent', [asValue(given)]) : given;
+    const checksItself =
+      this.#setting.isExact && node.kind === 'method' && /^(?:toString|equals)$/.test(node.method);
+    if (
+      node.kind === 'method' &&
+      node.args.some(isInterpolated) &&
+      /^(?:equals|contains|containsKey|indexOf|get)$/.test(node.method)
+    )
+      this.#setting.differs(
+        'a string with $ in it equals the same text here; in Groovy it is a GString, which a list, a map or equals() tells from a String',
+      );
+    const value =
+      guarded === undefined && !checksItself ? called(offset, 'scriptPresent', [asValue(given)]) : given;
     const isJavaScript = this.#setting.language === 'javascript';
     const own =
       isJavaScript && node.kind === 'method' && node.method === 'includes'
@@ -178,6 +205,37 @@ export class ScriptExpressions {
       const [whenTrue, whenFalse] = sign === '&&' ? [right, left] : [left, right];
       return conditional(this.truth(left), [this.of(whenTrue), this.of(whenFalse)], offset);
     }
+    return this.#setting.isExact && '+-*/%'.includes(sign)
+      ? this.#arithmetic(sign, left, right, offset)
+      : this.#binary(sign, left, right, offset);
+  }
+
+  #arithmetic(sign: string, left: JuelNode, right: JuelNode, offset: number): FeelText {
+    const { language, differs } = this.#setting;
+    const [one, other] = [this.of(left), this.of(right)];
+    const isText = sign === '+' && one.kind === 'string';
+    // Groovy keeps the zeros at the end of a decimal literal.
+    const added =
+      isText && language === 'groovy' && other.kind === 'number' && other.literal !== null
+        ? quoted(other.literal)
+        : asOperand(other);
+    const hasFraction = [one, other].some(
+      ({ kind, literal }) => kind === 'number' && literal?.includes('.') === true,
+    );
+    const isProduct = sign === '*' && one.literal === null && other.literal === null;
+    if (language === 'groovy' && !isText && (hasFraction || isProduct || sign === '/'))
+      differs(
+        'this script calculates in exact decimals; Groovy calculates with a Double in binary, lets an Integer overflow, and writes 2.5 * 2 as 5.0',
+      );
+    return called(
+      offset,
+      'scriptArithmetic',
+      [asOperand(one), quoted(`${language} ${sign}`), added],
+      isText ? { kind: 'string' } : {},
+    );
+  }
+
+  #binary(sign: string, left: JuelNode, right: JuelNode, offset: number): FeelText {
     if (sign === '-' || sign === '*')
       return binaryOperators[sign](this.#number(left), this.#number(right), offset);
     if (sign === '/' || sign === '%') {
@@ -186,7 +244,14 @@ export class ScriptExpressions {
     }
     const operator = quoted(`${this.#setting.language} ${sign}`);
     const operands = [asValue(this.of(left)), operator, asValue(this.of(right))];
-    return called(offset, 'scriptOperation', operands, sign === '+' ? {} : BOOLEAN);
+    const { isExact, language } = this.#setting;
+    const mayBeCharacter = isExact && language === 'groovy' && [left, right].every(mayBeNumberOrCharacter);
+    return called(
+      offset,
+      mayBeCharacter ? 'scriptComparison' : 'scriptOperation',
+      operands,
+      sign === '+' ? {} : BOOLEAN,
+    );
   }
 
   #map({ args, offset }: NodeOf<'function'>): FeelText {
@@ -209,6 +274,19 @@ export class ScriptExpressions {
   #called(name: string, [value]: readonly [FeelText], said: Parameters<typeof called>[3]): FeelText {
     return called(value.offset, name, [value, quoted(this.#setting.language)], said);
   }
+}
+
+function asOperand(text: FeelText): FeelText {
+  return builtTexts.has(text) ? called(text.offset, 'scriptCollection', [text]) : asValue(text);
+}
+
+function mayBeNumberOrCharacter(node: JuelNode): boolean {
+  return node.kind === 'string' ? node.value.length === 1 : node.kind !== 'null' && node.kind !== 'boolean';
+}
+
+/** The parser makes a sum of a string with variables in it, and gives its text parts the place of the whole. */
+function isInterpolated(node: JuelNode): boolean {
+  return node.kind === 'function' && node.name === '@+' && node.args[1]?.offset === node.offset;
 }
 
 export function contextOf(entries: ReadonlyMap<string, FeelText>, offset: number): FeelText {

@@ -10,7 +10,13 @@ import { asValue, called, type FeelText, written } from '../../feel/camunda/juel
 import { conditional } from '../../feel/camunda/juel/operators.ts';
 import { compiled } from '../../feel/camunda/juel/translate.ts';
 import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
-import { type DialectContext, warnOfDifference } from '../dialect-context.ts';
+import {
+  type DialectContext,
+  warnOfDifference,
+  adviseOfDifference,
+  inElement,
+  isCorrected,
+} from '../dialect-context.ts';
 import { noteRead } from '../juel/variables.ts';
 import { replacementsOf } from '../juel/written.ts';
 import {
@@ -40,34 +46,84 @@ export function tryScript(
   const language = scriptLanguageOf(format);
   if (language === null || !context.isExactJuel)
     return 'only simple Groovy and JavaScript of Camunda 7 is translated';
-  const read: JuelNode[] = [];
-  let spent = 0;
-  const setting: ScriptSetting = {
+  // The plain translation decides what is refused or left to a worker, so that this stays the same in every edition.
+  const plain = translated(script.text, use, {
     language,
     replacements: replacementsOf(context),
+    isExact: false,
+  });
+  if (typeof plain === 'string') return plain;
+  const exact = translated(script.text, use, {
+    language,
+    replacements: replacementsOf(context),
+    isExact: true,
+  });
+  const effect =
+    'the methods, indexes, operators or blocks of this script can give another result than in its language';
+  const isExact =
+    typeof exact !== 'string' &&
+    (exact.text === plain.text || isCorrected(context, 'exact-translation', script, effect));
+  const { text, offsets, read, differences } = isExact ? exact : plain;
+  for (const node of read) noteRead(context, script, node, use === 'event' ? 'false' : 'fails');
+  if (typeof exact === 'string') differences.add(`${effect}, because ${exact}`);
+  for (const why of differences) adviseOfDifference(context, script.place(), inElement(context, why));
+  if (!isExact && language === 'javascript' && /juelDivisor|\d\.\d| \* /.test(text))
+    warnOfDifference(
+      context,
+      script,
+      'this script calculates in exact decimals; JavaScript calculates in binary',
+    );
+  return rewritten(script, text, offsets);
+}
+
+interface Translation {
+  readonly text: string;
+  readonly offsets: readonly number[];
+  readonly read: readonly JuelNode[];
+  readonly differences: Set<string>;
+}
+
+function translated(
+  script: string,
+  use: ScriptUse,
+  options: Pick<ScriptSetting, 'language' | 'replacements' | 'isExact'>,
+): Translation | string {
+  const read: JuelNode[] = [];
+  const differences = new Set<string>();
+  let spent = 0;
+  const setting: ScriptSetting = {
     reads: (node) => read.push(node),
+    differs: (why) => differences.add(why),
     spend(units, offset) {
       spent += units;
       if (spent > MAX_UNITS) throw unsupported('a script of this size', offset);
     },
+    ...options,
   };
   try {
-    const { statements } = parseScript(script.text, language);
+    const { statements } = parseScript(script, options.language);
     const start = { locals: new Map(), variables: new Map(), computed: null };
     const { pieces } = new ScriptPaths(setting, use).follow(statements, start, null, 0);
-    const { text, offsets } = compiled(pieces, 'camunda');
-    for (const node of read) noteRead(context, script, node, use === 'event' ? 'false' : 'fails');
-    if (language === 'javascript' && /juelDivisor|\d\.\d| \* /.test(text))
-      warnOfDifference(
-        context,
-        script,
-        'this script calculates in exact decimals; JavaScript calculates in binary',
-      );
-    return rewritten(script, text, offsets);
+    return { read, differences, ...compiled(pieces, 'camunda') };
   } catch (error) {
     if (error instanceof JuelFault) return error.message;
     throw error;
   }
+}
+
+/** Marks where a block ends, with the outer values of the local variables that the block has declared. */
+interface BlockEnd {
+  readonly kind: 'blockEnd';
+  readonly hidden: readonly (readonly [name: string, outer: FeelText | undefined])[];
+}
+
+function afterBlock(state: ScriptState, { hidden }: BlockEnd): ScriptState {
+  const locals = new Map(state.locals);
+  for (const [name, outer] of hidden) {
+    if (outer === undefined) locals.delete(name);
+    else locals.set(name, outer);
+  }
+  return { ...state, locals };
 }
 
 class ScriptPaths {
@@ -81,7 +137,7 @@ class ScriptPaths {
 
   /** @param last the value of the script if it ends here @throws JuelFault */
   follow(
-    statements: readonly Statement[],
+    statements: readonly (Statement | BlockEnd)[],
     state: ScriptState,
     last: FeelText | null,
     depth: number,
@@ -89,13 +145,19 @@ class ScriptPaths {
     const [statement, ...rest] = statements;
     if (statement === undefined) return this.#result(state, last);
     if (statement.kind === 'import') return this.follow(rest, state, last, depth);
+    if (statement.kind === 'blockEnd') return this.follow(rest, afterBlock(state, statement), last, depth);
     const { node } = statement;
     if (depth > MAX_STATEMENTS) throw unsupported('a script of this length', node.offset);
     this.#setting.spend(statements.length, node.offset);
     const expressions = new ScriptExpressions(this.#setting, state);
     if (statement.kind === 'if') {
       const after = (branch: readonly Statement[]): FeelText =>
-        this.follow([...branch, ...rest], state, null, depth + 1);
+        this.follow(
+          [...branch, ...(rest.length === 0 ? [] : this.#endOf(branch, state)), ...rest],
+          state,
+          null,
+          depth + 1,
+        );
       const [whenTrue, whenFalse] = statement.branches;
       const choice = conditional(expressions.truth(node), [after(whenTrue), after(whenFalse)], node.offset);
       // Each further `if` doubles the text, and each enclosing one copies it.
@@ -115,6 +177,19 @@ class ScriptPaths {
       remaining.length === 0 && (typeof this.#use === 'string' || this.#use.resultVariable !== null);
     if (!isUsed && node.kind === 'method') throw unsupported('a call for its effect', node.offset);
     return this.follow(remaining, state, expressions.of(node), depth + 1);
+  }
+
+  /** JavaScript's `var` belongs to the whole script. Any other declaration ends with its block. */
+  #endOf(block: readonly Statement[], { locals }: ScriptState): readonly BlockEnd[] {
+    const { isExact, language } = this.#setting;
+    const names = block.flatMap((each) =>
+      each.kind === 'local' && each.type !== null && (each.type !== 'var' || language === 'groovy')
+        ? each.name
+        : [],
+    );
+    return isExact && names.length > 0
+      ? [{ kind: 'blockEnd', hidden: names.map((name) => [name, locals.get(name)]) }]
+      : [];
   }
 
   /** Null: the node does not set a variable. */

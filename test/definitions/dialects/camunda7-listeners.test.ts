@@ -121,10 +121,16 @@ describe('the order of execution listeners', () => {
     assert.equal(instance.fire('b').status, 'completed');
   });
 
-  test('has the end listener of a worker’s task after its outputs, with a warning', () => {
+  test('has the end listener of a worker’s task before its outputs', () => {
+    const task = external('n', log('end', 'got') + io(input('a', 'x') + output('b', '${a}${log}')));
+    assert.equal(started(task, { log: '' }).answer('n', { got: 'y' }).variables.b, 'xy');
+    assert.equal(messagesOf(task), '');
+  });
+
+  test('has it after them in edition 3, with a warning', () => {
     const task = external('n', log('end', 'b') + io(input('a', 'x') + output('b', '${a}${got}')));
-    assert.equal(started(task, { log: '' }).answer('n', { got: 'y' }).variables.log, 'xy');
-    assert.match(messagesOf(task), /runs after the output parameters/);
+    assert.equal(started(task, { log: '' }, { edition: 3 }).answer('n', { got: 'y' }).variables.log, 'xy');
+    assert.match(messagesOf(task, { edition: 3 }), /runs after the output parameters/);
   });
 
   test('has those of a call around its mappings', () => {

@@ -234,9 +234,10 @@ describe('a worker computes', () => {
     const [collection] = instance.active;
     assert.equal(workOf(instance).method, 'open');
     const [forItem] = instance.answer(collection, ['a', 'b']).active.filter((id) => id.includes('.value.'));
+    assert.equal(workOf(instance).arguments[0].value, 'a');
+    assert.equal(instance.answer(forItem, 'cheap').sends.at(-2).body.price, 'cheap');
     assert.equal(workOf(instance).arguments[0].value, 'b');
-    assert.equal(instance.answer(forItem, 'dear', 1).sends.at(-1).body.price, 'dear');
-    assert.equal(instance.answer(forItem, 'cheap').sends.at(-1).body.price, 'cheap');
+    assert.equal(instance.answer(forItem, 'dear').sends.at(-1).body.price, 'dear');
     assert.equal(workOf(instance.answer('n').answer('n')).method, 'has');
     assert.deepEqual(instance.answer('n.after.value.1', true).active, ['yes']);
     assert.deepEqual(

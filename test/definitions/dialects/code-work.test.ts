@@ -140,8 +140,8 @@ describe('a value that only code can compute', () => {
     const instance = started(node('subProcess', '', '', inside), {}, UNBOUND);
     instance
       .answer('t.before.value.1', 1)
-      .answer('t.before.value.1', 2)
       .answer('t.before.value.2', 0)
+      .answer('t.before.value.1', 2)
       .answer('t.before.value.2', 0);
     assert.deepEqual(
       instance.variablesIn('t').map(({ a }) => a),

@@ -78,7 +78,7 @@ describe('a known difference', () => {
     '<bpmn:conditionalEventDefinition': vendorFile(
       node('userTask', '') +
         element('boundaryEvent', 'b', 'attachedToRef="n" cancelActivity="false"', '', conditional),
-    ),
+    ).replace(/xmlns:(?:camunda|zeebe)="[^"]*"/g, ''),
     '<bpmn:messageEventDefinition': vendorFile(
       node('endEvent', '', '', '<bpmn:messageEventDefinition messageRef="m"/>'),
       '<bpmn:message id="m" name="done"/>',

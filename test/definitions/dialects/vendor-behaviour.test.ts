@@ -202,8 +202,7 @@ describe('an extension that is not executed', () => {
     ['flowable:triggerable', (a: string) => node('serviceTask', `${external} ${a}`), 'true', 'false'],
     ['flowable:skipExpression', (a: string) => node('userTask', a), '${skip}', ''],
     ['flowable:idVariableName', (a: string) => node('callActivity', `calledElement="p" ${a}`), 'id', ''],
-    ['camunda:variableName', conditional, 'a', 'a,b'],
-    ['camunda:variableEvents', conditional, 'update', 'create, update'],
+    ['camunda:variableEvents', conditional, 'delete', 'create, update'],
     [
       'drools:waitForCompletion',
       (a: string) =>
@@ -254,14 +253,14 @@ describe('sequence flows', () => {
   const waysOf = (file: string) =>
     [30, 2].map((weight) => instanceOf(file).start({ variables: { weight } }).active.join());
 
-  test('the one without a condition is the default in Camunda 7, with a warning that says when its order matters', () => {
+  test('the one without a condition is taken in the order of the file in Camunda 7, with a warning that says when its order matters', () => {
     const [small, large] = [flow('small'), flow('large', '${weight > 20}')];
     for (const [flows, isFirst] of [
       [small + large, true],
       [large + small, false],
     ] as const) {
       const file = vendorFile(node('exclusiveGateway', '') + flows);
-      assert.deepEqual(waysOf(file), ['large', 'small']);
+      assert.deepEqual(waysOf(file), [isFirst ? 'small' : 'large', 'small']);
       assert.deepEqual(codesOf(file), ['SUTRA.DIALECT.DEFAULT_FLOW_ASSUMED']);
       assert.equal(compileVendor(file).findings[0]?.message.includes('follow it in the file'), isFirst);
     }

@@ -15,6 +15,7 @@ import { exactly, exactText } from './exact.ts';
 import { JuelFault, type JuelRefusalReason } from './fault.ts';
 import { asValue, called, type FeelPiece, type FeelText, quoted, written } from './feel-text.ts';
 import { functionCall } from './functions.ts';
+import { javaCall } from './java-calls.ts';
 import { methodCall } from './methods.ts';
 import { binaryOperators, conditional, unaryOperators } from './operators.ts';
 import { parseJuel } from './parse.ts';
@@ -47,6 +48,8 @@ export interface JuelOptions {
   readonly edition?: Edition;
   /** The text is of a Camunda 7 file, and is evaluated as Camunda's FEEL. Default: false. */
   readonly isExact?: boolean;
+  /** Methods and indexes of such a text fail where Java throws (java-calls.ts). Default: false. */
+  readonly hasJavaCalls?: boolean;
 }
 
 /** A longer text is refused. */
@@ -59,11 +62,20 @@ const MAX_LENGTH = 10_000;
  */
 export function translateJuel(
   text: string,
-  { replacements = new Map(), edition = CURRENT_EDITION, isExact = false }: JuelOptions = {},
+  {
+    replacements = new Map(),
+    edition = CURRENT_EDITION,
+    isExact = false,
+    hasJavaCalls = false,
+  }: JuelOptions = {},
 ): JuelTranslation {
   try {
     const isLong = isExact && hasBehaviour({ edition }, 'long-expressions');
-    const { pieces } = translation(text, replacements, isExact, MAX_LENGTH * (isLong ? LONG_FACTOR : 1));
+    const { pieces } = translation(
+      text,
+      { replacements, isExact, hasJavaCalls },
+      MAX_LENGTH * (isLong ? LONG_FACTOR : 1),
+    );
     const tooLong = isExact && !isLong ? shortLimitFault(pieces.map((piece) => piece.text).join('')) : null;
     if (tooLong !== null) throw new JuelFault('size', `in FEEL ${tooLong}`, 0);
     return hasBehaviour({ edition }, 'exact-juel')
@@ -78,8 +90,7 @@ export function translateJuel(
 
 function translation(
   text: string,
-  replacements: Replacements,
-  isExact: boolean,
+  { replacements, isExact, hasJavaCalls }: Required<Omit<JuelOptions, 'edition'>>,
   maxLength: number,
 ): FeelText {
   if (text.length > maxLength) {
@@ -89,6 +100,7 @@ function translation(
   const start = Math.min(end, text.length - text.trimStart().length);
   const parts = parseJuel(text, start, end);
   const translate = (node: JuelNode): FeelText =>
+    (hasJavaCalls ? javaCall(node, translate, replacements, 'juel') : null) ??
     (isExact ? translateExactly : translated)(node, translate, replacements);
   const [first, second] = parts;
   return first?.kind === 'expression' && second === undefined

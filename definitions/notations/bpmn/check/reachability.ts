@@ -2,6 +2,7 @@
 import type { NodeDraft } from '../graph.ts';
 import { label } from '../read/context.ts';
 import { childrenOf, launchableOf, scopeStartOf } from '../scope-start.ts';
+import { semanticsOf } from '../vendor-semantics.ts';
 import type { CheckContext } from './context.ts';
 
 interface Scope {
@@ -25,7 +26,11 @@ export function warnUnreachable(check: CheckContext): void {
     for (const id of scope.children) {
       const draft = graph.nodes.get(id);
       // Without a start nothing is reachable, and the missing start was reported.
-      if (reached?.has(id) === false && draft?.isExecuted === true) {
+      if (
+        reached?.has(id) === false &&
+        draft?.isExecuted === true &&
+        semanticsOf(draft.element, 'atScopeEnd') === null
+      ) {
         const message = `${label(draft.element)} can never be reached; connect or remove it`;
         context.report.warning('SUTRA.BPMN.NODE_UNREACHABLE', draft.element, message);
       }

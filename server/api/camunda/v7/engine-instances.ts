@@ -228,12 +228,16 @@ async function remove(
     const { summary, ref } = await requireLive(services, id, 'Process instance', known);
     requirePlace(scope, summary);
     const reason = 'deleted by a client of Camunda 7';
+    const lastWork = {
+      listeners: fields.flag('skipCustomListeners') !== true,
+      outputs: fields.flag('skipIoMappings') !== true,
+    };
     const { instanceId, callId } = ref;
     await services.instances
       .by(caller.principal)
       .run(
         instanceId,
-        callId === 0 ? { kind: 'cancel', reason } : { kind: 'cancelCall', callId, reason },
+        callId === 0 ? { kind: 'cancel', reason, lastWork } : { kind: 'cancelCall', callId, reason },
         reason,
       );
   } catch (error) {

@@ -1,0 +1,136 @@
+/** Warns of the places where Camunda 7 fails, gets stuck or acts by chance, and this engine does not follow it. */
+import type { Finding } from '../../../../base/engine-error.ts';
+import { shown } from '../../../data/xml/shown.ts';
+import type { DepthFirstModel } from '../../../model/depth-first.ts';
+import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
+import { successorsOf, upstreamOf } from '../../../model/paths.ts';
+import { newFinding } from '../../../new-findings.ts';
+import { writtenIdOf } from '../../zeebe/listener-scope.ts';
+import {
+  boundariesOf,
+  branchesOf,
+  interrupts,
+  isFork,
+  isJoin,
+  nodesOf,
+  throws,
+  catches,
+  withDescendants,
+} from './surroundings.ts';
+
+/** Gives the rest of a sentence that begins with the node's id, or null. */
+type Quirk = (node: FlowNode, process: ProcessDefinition, model: DepthFirstModel) => string | null;
+
+const QUIRKS: readonly Quirk[] = [
+  abandonedJoin,
+  missingResult,
+  unorderedHandler,
+  repeatedOutputs,
+  joinListeners,
+  missingCallResult,
+];
+
+export function quirkFindings(process: ProcessDefinition, model: DepthFirstModel): readonly Finding[] {
+  return [...process.nodes.values()].flatMap((node) =>
+    QUIRKS.flatMap((quirk) => quirk(node, process, model) ?? []).map((text) =>
+      newFinding(process, {
+        code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
+        severity: 'warning',
+        message: `${shown(writtenIdOf(node.id))} ${text}`,
+        place: node.place,
+      }),
+    ),
+  );
+}
+
+/** Camunda 7 asks an inclusive join only when a token arrives. */
+function abandonedJoin(node: FlowNode, process: ProcessDefinition): string | null {
+  if (node.kind !== 'inclusiveGateway' || !isJoin(node)) return null;
+  const upstream = upstreamOf(process, node.id);
+  const leadsAway = (next: FlowNode): boolean =>
+    !upstream.has(next.id) &&
+    ![next, ...branchesOf(process, next).flat()].some((each) => throws(each, 'terminate', 'error'));
+  const canLeave = (each: FlowNode): boolean =>
+    boundariesOf(process, each).filter(interrupts).some(leadsAway) ||
+    (each.kind !== 'parallelGateway' && nodesOf(process, successorsOf(process, each)).some(leadsAway));
+  const exit = nodesOf(process, [...upstream])
+    .filter(isFork)
+    .flatMap((fork) => branchesOf(process, fork))
+    .filter((branch) => branch.some((each) => successorsOf(process, each).includes(node.id)))
+    .flat()
+    .find((each) => each !== node && upstream.has(each.id) && canLeave(each));
+  if (exit === undefined) return null;
+  return `goes on when the last token that it waits for takes another way at ${shown(writtenIdOf(exit.id))}; in Camunda 7 the join then waits for ever`;
+}
+
+function missingResult(
+  node: FlowNode,
+  process: ProcessDefinition,
+  { finalOutputs }: DepthFirstModel,
+): string | null {
+  const names = finalOutputs.get(node.id);
+  if (names === undefined || !isActivity(node) || !boundariesOf(process, node).some(interrupts)) return null;
+  const known = [...names, ...node.data.locals, 'execution'];
+  const name = node.data.outputs
+    .flatMap(({ from }) => (from.kind === 'expression' ? from.expression.names : []))
+    .find((each) => !known.includes(each));
+  if (name === undefined) return null;
+  return `leaves an output unset if a boundary event interrupts it before ${shown(name)} exists; Camunda 7 then fails to take the event`;
+}
+
+function handlerIdOf(process: ProcessDefinition, node: FlowNode): string | null {
+  const triggers = boundariesOf(process, node).flatMap((event) =>
+    'triggers' in event ? event.triggers : [],
+  );
+  return triggers.find((trigger) => trigger.kind === 'compensation')?.handlerId ?? null;
+}
+
+function hasHandlersInside(process: ProcessDefinition, node: FlowNode): boolean {
+  return withDescendants(process, node)
+    .slice(1)
+    .some((each) => catches(each, 'compensation'));
+}
+
+/** Camunda 7 orders the handlers by the millisecond in which their activities completed. */
+function unorderedHandler(node: FlowNode, process: ProcessDefinition): string | null {
+  const handlerId = handlerIdOf(process, node);
+  if (handlerId === null) return null;
+  const isInstant = process.nodes.get(writtenIdOf(node.id))?.kind === 'scriptTask';
+  const isRival = (other: FlowNode): boolean =>
+    other !== node &&
+    other.parentId === node.parentId &&
+    (handlerIdOf(process, other) !== null || hasHandlersInside(process, other));
+  if (!hasHandlersInside(process, node) && !(isInstant && [...process.nodes.values()].some(isRival)))
+    return null;
+  return `can complete in the same millisecond as another compensated activity; Camunda 7 then runs ${shown(handlerId)} and the other handler in any order, and here the later activity is undone first`;
+}
+
+/** Camunda 7 keeps a copy of such a sub-process for its handlers, and runs the mappings of that copy too. */
+function repeatedOutputs(node: FlowNode, process: ProcessDefinition, model: DepthFirstModel): string | null {
+  if (!model.finalOutputs.has(node.id) || model.wrappedIds.has(node.id) || !hasHandlersInside(process, node))
+    return null;
+  return 'sets its outputs once; if it is never compensated, Camunda 7 sets them again when the scope around it ends';
+}
+
+function joinListeners(
+  node: FlowNode,
+  _: ProcessDefinition,
+  { endListenerIds }: DepthFirstModel,
+): string | null {
+  return isJoin(node) && endListenerIds.has(node.id)
+    ? 'runs its end listeners once; Camunda 7 runs them for each token that it joins'
+    : null;
+}
+
+function missingCallResult(node: FlowNode, process: ProcessDefinition): string | null {
+  if (
+    node.kind !== 'callActivity' ||
+    !boundariesOf(process, node).some((event) => catches(event, 'error', 'escalation'))
+  )
+    return null;
+  const result = node.results?.find(
+    ({ expression }) => expression !== null && expression.tree.kind !== 'name' && expression.names.length > 0,
+  );
+  if (result === undefined) return null;
+  return `leaves ${shown(result.variable)} unset if an error or escalation comes before it can be computed; Camunda 7 then fails to throw the event`;
+}

@@ -1,0 +1,79 @@
+/** Answers what lies around a flow node, for the warnings about Camunda 7's rules. */
+import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
+import { successorsOf } from '../../../model/paths.ts';
+
+export function nodesOf({ nodes }: ProcessDefinition, ids: readonly string[]): readonly FlowNode[] {
+  return ids.flatMap((id) => nodes.get(id) ?? []);
+}
+
+/** The node and the sub-processes around it, innermost first. */
+export function withAncestors(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+  const parent = process.nodes.get(node.parentId);
+  return parent === undefined ? [node] : [node, ...withAncestors(process, parent)];
+}
+
+export function withDescendants(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+  const children = node.kind === 'subProcess' ? nodesOf(process, node.children) : [];
+  return [node, ...children.flatMap((child) => withDescendants(process, child))];
+}
+
+export function boundariesOf(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+  return isActivity(node) ? nodesOf(process, node.boundaryEventIds) : [];
+}
+
+/** The start events of the event sub-processes in the node's scope, apart from the node's own. */
+export function handlersBeside(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+  const parent = process.nodes.get(node.parentId);
+  const { eventSubProcessIds } = parent?.kind === 'subProcess' ? parent : process;
+  const startIds = nodesOf(process, eventSubProcessIds).flatMap((handler) =>
+    handler !== node && handler.kind === 'subProcess' && handler.variant.kind === 'event'
+      ? handler.variant.startEventId
+      : [],
+  );
+  return nodesOf(process, startIds);
+}
+
+/** The boundary events and the start events of event sub-processes that can occur while a token is at the node. */
+export function eventsAround(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+  return withAncestors(process, node).flatMap((each) => [
+    ...boundariesOf(process, each),
+    ...handlersBeside(process, each),
+  ]);
+}
+
+export function catches(node: FlowNode, ...kinds: readonly string[]): boolean {
+  return 'triggers' in node && node.triggers.some(({ kind }) => kinds.includes(kind));
+}
+
+export function throws(node: FlowNode, ...kinds: readonly string[]): boolean {
+  const isThrow = node.kind === 'endEvent' || node.kind === 'intermediateThrowEvent';
+  return isThrow && node.results.some(({ kind }) => kinds.includes(kind));
+}
+
+export function interrupts(event: FlowNode): boolean {
+  return 'isInterrupting' in event && event.isInterrupting && !catches(event, 'compensation');
+}
+
+export function isFork({ kind, outgoing }: FlowNode): boolean {
+  return outgoing.length > 1 && kind !== 'exclusiveGateway' && kind !== 'eventBasedGateway';
+}
+
+export function isJoin({ kind, incoming }: FlowNode): boolean {
+  return incoming.length > 1 && (kind === 'parallelGateway' || kind === 'inclusiveGateway');
+}
+
+/** For each outgoing flow of the node, the nodes that follow it up to the join that closes the branch. */
+export function branchesOf(process: ProcessDefinition, fork: FlowNode): readonly (readonly FlowNode[])[] {
+  return nodesOf(process, successorsOf(process, fork)).map((first) => {
+    const branch: FlowNode[] = [];
+    const openForks = new Map([[first, 1]]);
+    for (const [node, before] of openForks) {
+      const open = before - Number(isJoin(node));
+      if (open === 0 || node === fork) continue;
+      branch.push(node);
+      for (const next of [...nodesOf(process, successorsOf(process, node)), ...boundariesOf(process, node)])
+        if (!openForks.has(next)) openForks.set(next, open + Number(isFork(node)));
+    }
+    return branch;
+  });
+}
