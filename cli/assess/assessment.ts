@@ -86,7 +86,21 @@ export interface Assessment {
 }
 
 const MODEL = 'bpmn/model.bpmn';
-const SAID_ELSEWHERE = /\.(?:CHANNEL_ADDED|TASK_UNBOUND|LISTENER_IGNORED)$/;
+/** The report has sections of its own for these warnings. Each file is compiled alone, so `missingIn` judges the calls. */
+const SAID_ELSEWHERE =
+  /\.(?:CHANNEL_ADDED|TASK_UNBOUND|LISTENER_IGNORED|CALLED_PROCESS_ELSEWHERE|DECISION_ELSEWHERE)$/;
+/** These warnings are about the model itself or about an earlier release. The element does the same in Camunda. */
+const NO_DIFFERENCE: ReadonlySet<string> = new Set([
+  'SUTRA.PACKAGE.MEANING_CHANGED',
+  'SUTRA.BPMN.NODE_UNREACHABLE',
+  'SUTRA.BPMN.PROCESS_NOT_EXECUTABLE',
+  'SUTRA.BPMN.DEFAULT_FLOW_CONDITION',
+  'SUTRA.BPMN.ERROR_CATCH_DUPLICATE',
+  'SUTRA.DIALECT.CONDITION_IGNORED',
+  'SUTRA.DIALECT.LOOP_IGNORED',
+  'SUTRA.DIALECT.NOTHING_SENT',
+]);
+const SAME_AS_THERE = /(?:, as in Camunda 7|counts as its default flow)$/;
 
 export function assess(files: readonly PackageFile[]): Assessment {
   const decisions = files.filter(({ path }) => isDecisionFile(path));
@@ -210,8 +224,17 @@ function assessed(
     status: errors.length > 0 ? 'refused' : status,
     errors,
     dropped: notes(({ code }) => code === 'SUTRA.DIALECT.LISTENER_IGNORED'),
-    differences: notes(({ code, severity }) => severity === 'warning' && !SAID_ELSEWHERE.test(code)),
+    differences: notes(isDifference),
   };
+}
+
+function isDifference({ code, severity, message }: Finding): boolean {
+  return (
+    severity === 'warning' &&
+    !SAID_ELSEWHERE.test(code) &&
+    !NO_DIFFERENCE.has(code) &&
+    !SAME_AS_THERE.test(message)
+  );
 }
 
 /** The code of a task, or that of a user task's listeners. */

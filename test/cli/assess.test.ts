@@ -70,6 +70,24 @@ describe('an assessment', () => {
     );
   });
 
+  test('lists as differences only the places that can run otherwise than in Camunda', () => {
+    const { models, missing } = of({
+      'caller.bpmn': file(node('callActivity', 'calledElement="q"')),
+      'called.bpmn': file(node('userTask', '', '', '<bpmn:standardLoopCharacteristics/>')).replace(
+        'id="p"',
+        'id="q"',
+      ),
+      'decides.bpmn': file(node('businessRuleTask', 'camunda:decisionRef="fee"')),
+      'fee.dmn': decisionModel(literal('fee', '1')),
+      'divides.bpmn': file(external('n', io(input('share', '${total / 3}')))),
+    });
+    assert.deepEqual(missing, []);
+    assert.deepEqual(
+      models.map(({ differences }) => differences.length),
+      [0, 0, 0, 0, 1],
+    );
+  });
+
   test('names only the settings that are needed', () => {
     assert.deepEqual(Object.keys(assessment.settings.package), [
       'unbound-tasks',
