@@ -144,7 +144,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     maxOpen: isSingle(workers) ? 1 : workers * 4,
     partitions: 4,
     kind: 'service',
-    client: 'sdk',
+    client: 'http',
     fiveCallBytes: 0,
   }),
 
