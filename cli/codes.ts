@@ -81,6 +81,12 @@ export const cliCodes = {
       'The folder given to `sutra dev` or `sutra deploy --watch` has no package, or has several where --types needs one.',
     remedy: 'Name the folder that has package.yaml.',
   },
+  'SUTRA.CLI.LATEST_UNCLEAR': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: '`--to latest` fits no active deployment, or those of several modules; nothing was migrated.',
+    remedy: 'Add --tenant and --module, or give an id from `sutra deployment list`.',
+  },
   'SUTRA.CLI.PACK_FAILED': {
     httpStatus: 500,
     retry: 'after-change',

@@ -75,6 +75,14 @@ export const scheduleColumns: Columns = () => [
   { title: 'MODULE', value: (row) => `${shown(row, 'tenant')}/${shown(row, 'module')}` },
 ];
 
+export const deploymentColumns: Columns = () => [
+  whole('DEPLOYMENT', 'id'),
+  { title: 'MODULE', value: (row) => `${shown(row, 'tenant')}/${shown(row, 'module')}` },
+  field('VERSION', 'version'),
+  whole('STATE', 'state'),
+  whole('DEPLOYED', 'deployedAt'),
+];
+
 export const stepColumns: Columns = (nowMs) => [
   whole('STEP', 'id'),
   whole('STATUS', 'status'),

@@ -16,6 +16,7 @@ import { principalCommands } from './principal-commands.ts';
 import { releaseCommands } from './release-commands.ts';
 import { runCommands } from './run-commands.ts';
 import { serviceCommands } from './service-commands.ts';
+import { setCommand } from './set-command.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
 import { fireTimerCommand } from './timer-command.ts';
 import { timingsCommand } from './timings-command.ts';
@@ -30,6 +31,7 @@ export function operateCommands(): readonly Command[] {
     explainCommand(),
     taskCommand(),
     deadLetterCommand(),
+    setCommand(),
     moveCommand(),
     fireTimerCommand(),
     migrateCommand(),

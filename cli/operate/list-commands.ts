@@ -9,6 +9,7 @@ import {
   contractColumns,
   deadLetterColumns,
   deliveryColumns,
+  deploymentColumns,
   incidentColumns,
   incidentGroupColumns,
   instanceColumns,
@@ -159,6 +160,13 @@ const commands: readonly ListCommand[] = [
     route: { path: '/sutra/contracts', field: 'contracts' },
     filters: filtersOf(lists.contracts),
     columns: contractColumns,
+  },
+  {
+    name: 'deployment list',
+    description: 'List deployments, newest first.',
+    route: { path: '/sutra/deployments', field: 'deployments' },
+    filters: filtersOf(lists.deployments),
+    columns: deploymentColumns,
   },
   principals,
   {

@@ -1,8 +1,10 @@
 /** `sutra instance migrate`: lets instances go on with another deployment, or says for each whether it can. */
 import { InvalidArgumentError, type Command } from 'commander';
+import { EngineError } from '../../base/engine-error.ts';
 import type { EngineClient } from '../client/engine-client.ts';
-import { textOf, type Row } from '../client/row.ts';
+import { rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import { changeCommand, openInstances } from './change-commands.ts';
+import { readRows } from './pages.ts';
 import type { ChangeCommand, ChangeOptions } from './run-change.ts';
 import { formatMigrations } from './views/migrate-view.ts';
 
@@ -12,6 +14,8 @@ const migrate: ChangeCommand = {
   noun: 'instance',
   idField: 'instanceId',
   done: 'migrated',
+  prepare: (client, ids, options) =>
+    options['to'] === 'latest' ? withLatest(client, ids, options) : Promise.resolve(options),
   send: (client, id, options) => ask(client, id, options, {}),
   operation: ({ to, map }) => ({
     action: 'migrate',
@@ -32,9 +36,57 @@ const migrate: ChangeCommand = {
 
 export function migrateCommand(): Command {
   return changeCommand(migrate)
-    .requiredOption('--to <deployment>', 'the deployment, of the same module, as the engine lists it')
+    .requiredOption(
+      '--to <deployment>',
+      'the id of a deployment of the same module, or latest for its active one',
+    )
     .option('--map <old=new>', 'an element that has another id there; may be repeated', mapping)
     .option('--reason <text>', 'why, for the history');
+}
+
+/** Replaces `latest` by the active deployment of the one module that the ids or filters mean. */
+async function withLatest(
+  client: EngineClient,
+  ids: readonly string[],
+  options: ChangeOptions,
+): Promise<ChangeOptions> {
+  const meant = await modulesMeant(client, ids, options);
+  const query = {
+    state: 'active',
+    tenant: textOf(options, 'tenant') ?? undefined,
+    module: textOf(options, 'module') ?? undefined,
+  };
+  const { rows } = await readRows(client, { path: '/sutra/deployments', field: 'deployments' }, query, null);
+  const [latest, ...others] = rows.filter(
+    (row) => meant?.some((each) => moduleOf(each) === moduleOf(row)) ?? true,
+  );
+  if (latest !== undefined && others.length === 0)
+    return { ...options, to: latest['id'], tenant: latest['tenant'], module: latest['module'] };
+  const found =
+    latest === undefined ? 'none matches' : `these match: ${[latest, ...others].map(moduleOf).join(', ')}`;
+  throw new EngineError(
+    'SUTRA.CLI.LATEST_UNCLEAR',
+    `--to latest needs exactly one module with an active deployment, and ${found}`,
+  );
+}
+
+/** Returns rows with a tenant and a module, or null if the command line leaves all modules open. */
+async function modulesMeant(
+  client: EngineClient,
+  ids: readonly string[],
+  options: ChangeOptions,
+): Promise<readonly Row[] | null> {
+  const [deploymentId, processId] = [textOf(options, 'deployment'), textOf(options, 'process')];
+  // The engine refuses any further instance that is of another module.
+  if (ids[0] !== undefined) return [await client.get(`/sutra/instances/${ids[0]}`)];
+  if (deploymentId !== null)
+    return [await client.get(`/sutra/deployments/${encodeURIComponent(deploymentId)}`)];
+  if (processId === null) return null;
+  return rowsOf(await client.get('/sutra/processes'), 'processes').filter(({ id }) => id === processId);
+}
+
+function moduleOf(row: Row): string {
+  return `${shown(row, 'tenant')}/${shown(row, 'module')}`;
 }
 
 function ask(client: EngineClient, id: string, options: ChangeOptions, more: Row): Promise<Row> {

@@ -20,6 +20,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
       attempts: 'attempts',
       timings: null,
       explain: null,
+      set: null,
       retry: 'retry',
       'fire-timer': null,
       resolve: null,
@@ -97,6 +98,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
     verbs: { list: 'dead-letters', show: 'dead-letter', replay: 'replay', discard: 'discard-dead-letter' },
     synonyms: { retry: 'dead-letter replay' },
   },
+  deployment: { description: 'The stored versions of packages.', verbs: { list: null } },
   service: {
     description: 'Limit and pause the work that goes to another system.',
     verbs: { list: 'services', policy: 'service-policy', pause: 'pause', resume: 'resume' },

@@ -57,6 +57,12 @@ export interface ChangeCommand {
   readonly operation?: (options: ChangeOptions) => Row;
   /** A dry run asks the engine about each thing what the change would do, instead of saying only which they are. */
   readonly preview?: Preview;
+  /** Completes the options with facts from the engine, before anything is changed. */
+  readonly prepare?: (
+    client: EngineClient,
+    ids: readonly string[],
+    options: ChangeOptions,
+  ) => Promise<ChangeOptions>;
   /** As of `ChangeResult`. */
   readonly done?: string;
 }
@@ -105,17 +111,18 @@ export async function runChange(
     refuse('nothing is named: give ids, or a filter, or --all');
   }
   await runAgainstEngine(options, async (client) => {
+    const prepared = (await change.prepare?.(client, ids, options)) ?? options;
     if (found === undefined || ids.length > 0) {
-      await changeNamed(change, client, ids, options);
-    } else if (saysWhich) await sayWhich(change, found, client, options);
-    else if (change.operation === undefined || options.dryRun === true)
-      await changeFound(change, found, client, options);
+      await changeNamed(change, client, ids, prepared);
+    } else if (saysWhich) await sayWhich(change, found, client, prepared);
+    else if (change.operation === undefined || prepared.dryRun === true)
+      await changeFound(change, found, client, prepared);
     else
       await changeInEngine(
         change,
         client,
-        { ...change.operation(options), filter: filterOf(found, options) },
-        options,
+        { ...change.operation(prepared), filter: filterOf(found, prepared) },
+        prepared,
       );
   });
 }

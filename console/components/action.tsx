@@ -123,13 +123,18 @@ export function DialogButton({
   label,
   title,
   look,
+  onOpen,
   children,
-}: OpenerProps & { children: (close: () => void) => ComponentChildren }) {
+}: OpenerProps & { onOpen?: () => void; children: (close: () => void) => ComponentChildren }) {
   const [isOpen, setOpen] = useState(false);
+  const open = (): void => {
+    onOpen?.();
+    setOpen(true);
+  };
   const close = (): void => setOpen(false);
   return (
     <>
-      <button type="button" class={look} title={title} onClick={() => setOpen(true)}>
+      <button type="button" class={look} title={title} onClick={open}>
         {label}
       </button>
       {isOpen && (

@@ -122,3 +122,9 @@ export function Filters({ children }: { children: ComponentChildren }) {
     </form>
   );
 }
+
+/** Applies the filters that were typed and not yet submitted, so that a change to all matches does not ignore them. */
+export function applyTypedFilters(): void {
+  const form = document.querySelector<HTMLFormElement>('form.filters');
+  if (form !== null) navigate(linkWith(valuesOf(form)), true);
+}

@@ -10,6 +10,7 @@ const PATHS = {
   service: 'M4 4h16v7H4zM4 13h16v7H4zM8 7.5h.1M8 16.5h.1',
   worker: 'M7 7h10v10H7zM10 3v4M14 3v4M10 17v4M14 17v4M3 10h4M3 14h4M17 10h4M17 14h4',
   run: 'M3 12h4l3-7 4 14 3-7h4',
+  calendar: 'M4 6h16v14H4zM4 10h16M8 3v4M16 3v4',
   inbox: 'M3 13l3-8h12l3 8v6H3zM3 13h5l1 3h6l1-3h5',
   start: 'M7 4l13 8-13 8z',
   package: 'M12 3l8 4.5v9L12 21l-8-4.5v-9zM4 7.5l8 4.5 8-4.5M12 12v9',

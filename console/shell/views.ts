@@ -16,6 +16,7 @@ import { ProcessPage } from '../views/process.tsx';
 import { Processes } from '../views/processes.tsx';
 import { QueuePage, Queues } from '../views/queues.tsx';
 import { RunPage, Runs } from '../views/runs.tsx';
+import { Schedules } from '../views/schedules.tsx';
 import { Services } from '../views/services.tsx';
 import { Settings } from '../views/settings.tsx';
 import { Start } from '../views/start.tsx';
@@ -39,6 +40,7 @@ export const views: readonly View[] = [
   { group: 'Monitor', segment: 'processes', label: 'Processes', icon: 'process', needs: ['read'], List: Processes, Detail: ProcessPage },
   { group: 'Monitor', segment: 'instances', label: 'Instances', icon: 'list', needs: ['read'], List: Instances, Detail: InstancePage },
   { group: 'Monitor', segment: 'runs', label: 'Runs', icon: 'run', needs: ['read'], List: Runs, Detail: RunPage },
+  { group: 'Monitor', segment: 'schedules', label: 'Schedules', icon: 'calendar', needs: ['read'], List: Schedules },
   { group: 'Monitor', segment: 'incidents', label: 'Incidents', icon: 'alert', needs: ['read'], List: Incidents },
   { group: 'Monitor', segment: 'operations', label: 'Operations', icon: 'repeat', needs: ['read'], List: Operations, Detail: OperationPage },
   { group: 'Monitor', segment: 'dead-letters', label: 'Dead letters', icon: 'letter', needs: ['operate'], List: DeadLetters, Detail: DeadLetterPage },

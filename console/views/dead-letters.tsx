@@ -25,7 +25,7 @@ export function DeadLetters() {
   return (
     <Page
       title="Dead letters"
-      summary="Messages, signals and timers that the engine refused, kept so that you can replay them."
+      summary="Messages, jobs, signals and timers that the engine refused, kept so that you can replay them."
     >
       <Card>
         <FilteredTable<DeadLetter>
@@ -105,8 +105,8 @@ function Actions({ letter }: { letter: DeadLetter & Payload }) {
       `${url}/replay`,
       correction,
     );
-    navigate(path`/console/instances/${instanceId}`);
-    return duplicate ? 'This message had already been accepted.' : 'Replayed.';
+    navigate(path`/console/${letter.kind === 'job' ? 'runs' : 'instances'}/${instanceId}`);
+    return duplicate ? `This ${letter.kind} had already been accepted.` : 'Replayed.';
   };
   const discard = async (): Promise<string> => {
     await request('DELETE', url);

@@ -10,8 +10,10 @@ import { formatDuration, shortId } from '../components/format.ts';
 import { Card, Page } from '../components/layout.tsx';
 import { filterInAddress, instantOf, MoreFilters } from '../components/list-filters.tsx';
 import { SearchableTable, SearchFields } from '../components/searched-table.tsx';
+import { useTicks, type Ticks } from '../components/ticks.tsx';
 import { InstanceLink, ownerOf, ProcessName, Status, Time, TwoLines } from '../components/values.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
+import { ErasePerson } from './erase.tsx';
 import { ChangeAll } from './start-operation.tsx';
 
 export const STATUSES = [
@@ -46,8 +48,13 @@ export function Instances() {
     ...processes.map(({ id, name }) => [id, name ?? id] as const),
   ]);
   useEffect(() => void openIfId(query()), [filter['value'], filter['variable']]);
+  const ticks = useTicks(filter);
+  const actions = [
+    <ErasePerson />,
+    <ChangeAll filter={ticks.filter} deploymentId={deploymentId ?? latestId} />,
+  ];
   return (
-    <Page title="Instances" actions={<ChangeAll filter={filter} deploymentId={deploymentId ?? latestId} />}>
+    <Page title="Instances" actions={actions}>
       <Card>
         <Filters>
           <SearchFields />
@@ -81,7 +88,7 @@ export function Instances() {
           <Field key={`to ${to ?? ''}`} label="Started before" name="to" type="datetime-local" initial={to} />
           <MoreFilters list={lists.instances} except={OWN_FILTERS} />
         </Filters>
-        <InstanceTable filter={filter} />
+        <InstanceTable filter={filter} ticks={ticks} />
       </Card>
     </Page>
   );
@@ -122,7 +129,7 @@ function Position({ deploymentId, processId, elementIds, failure }: Instance) {
   return <TwoLines below={failure?.code}>{elementIds?.slice(0, 5).map(nameOf).join(', ') || '–'}</TwoLines>;
 }
 
-export function InstanceTable({ filter }: { filter: Query }) {
+export function InstanceTable({ filter, ticks }: { filter: Query; ticks: Ticks }) {
   return (
     <SearchableTable<Instance>
       noun="instance"
@@ -135,7 +142,7 @@ export function InstanceTable({ filter }: { filter: Query }) {
           'Instance',
           ({ id, businessKey }) => (
             <TwoLines below={businessKey && shortId(id)}>
-              <InstanceLink id={id} label={businessKey} />
+              {ticks.boxOf(id)} <InstanceLink id={id} label={businessKey} />
             </TwoLines>
           ),
         ],

@@ -9,6 +9,7 @@ import { Select } from '../components/fields.tsx';
 import { formatCount, plural } from '../components/format.ts';
 import { Card, CutNotice, Notice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded, Problem } from '../components/loaded.tsx';
+import { useTicks } from '../components/ticks.tsx';
 import { ownerOf, Status } from '../components/values.tsx';
 import { Diagram, usePreloadedViewer } from '../diagram/diagram.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
@@ -82,17 +83,19 @@ export function ProcessPage({ id: deploymentId, part: processId }: { id: string;
 function InstancesAt(props: { deploymentId: string; processId: string; diagram: ProcessDiagram }) {
   const { deploymentId, processId, diagram } = props;
   const { elementId, status } = query();
+  const filter = { deploymentId, processId, elementId, status };
+  const ticks = useTicks(filter);
   return (
     <Card
       title={elementId === undefined ? 'Instances' : `Instances at ${namesOf(diagram)(elementId)}`}
       actions={
         <>
           <Tabs name="status" label="State" tabs={STATUSES} />
-          <ChangeAll filter={{ deploymentId, processId, elementId, status }} deploymentId={deploymentId} />
+          <ChangeAll filter={ticks.filter} deploymentId={deploymentId} />
         </>
       }
     >
-      <InstanceTable filter={{ deploymentId, processId, elementId, status }} />
+      <InstanceTable filter={filter} ticks={ticks} />
     </Card>
   );
 }

@@ -12,6 +12,7 @@ import { PagedTable, FilteredTable } from '../components/table.tsx';
 import { Json, ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
 import { Attempts } from './attempts.tsx';
+import { Erase } from './erase.tsx';
 import { Replay } from './replay.tsx';
 
 interface Run extends Owned {
@@ -92,24 +93,26 @@ export function RunPage({ id }: { id: string }) {
   const url = path`/sutra/runs/${id}`;
   const canCancel = useCan('instances:write');
   return (
-    <Loaded of={useApi<Run>(withQuery(url, { limit: 1 }))}>
+    <Loaded of={useApi<Run & { steps: readonly Step[] }>(withQuery(url, { limit: 1 }))}>
       {(run) => (
         <Page
           title={run.name}
           parent={['Runs', '/console/runs']}
           badge={<State {...run} />}
           actions={
-            canCancel &&
-            run.endedAt === null && (
-              <Action
-                label="Cancel run"
-                title={`Cancel ${run.name}`}
-                isDanger
-                run={() => post(`${url}/cancel`).then(() => 'Cancelled.')}
-              >
-                <p>Every step that has not ended is cancelled.</p>
-              </Action>
-            )
+            <>
+              <Erase noun="run" url={path`/admin/runs/${id}/erase`} next="/console/runs" />
+              {canCancel && run.endedAt === null && (
+                <Action
+                  label="Cancel run"
+                  title={`Cancel ${run.name}`}
+                  isDanger
+                  run={() => post(`${url}/cancel`).then(() => 'Cancelled.')}
+                >
+                  <p>Every step that has not ended is cancelled.</p>
+                </Action>
+              )}
+            </>
           }
         >
           <Card>
@@ -126,6 +129,7 @@ export function RunPage({ id }: { id: string }) {
           <Card title="Steps">
             <Steps url={url} />
           </Card>
+          {run.stepCount === 1 && <Attempts attempts={run.steps[0]?.executions ?? []} />}
         </Page>
       )}
     </Loaded>

@@ -7,7 +7,7 @@ import type { Deployment, ProcessDiagram } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi, useLoad } from '../api/use-api.ts';
 import { CommandForm, DialogButton } from '../components/action.tsx';
-import { Field, Select } from '../components/fields.tsx';
+import { applyTypedFilters, Field, Select } from '../components/fields.tsx';
 import { plural } from '../components/format.ts';
 import { Notice } from '../components/layout.tsx';
 import { Problem } from '../components/loaded.tsx';
@@ -76,9 +76,14 @@ export function OperationForm({ action, filter: all, fields = {}, onClose, child
 export function ChangeAll({ filter, deploymentId }: { filter: Query; deploymentId: string | undefined }) {
   const [canOperate, canWrite] = [useCan('operate'), useCan('instances:write')];
   if (!canWrite || filter['status'] === 'completed' || filter['status'] === 'terminated') return null;
+  const isTicked = Boolean(filter['ids']);
   const actions: readonly ActionName[] = canOperate ? ['retry', 'migrate', 'move', 'cancel'] : ['cancel'];
   return (
-    <DialogButton label="Change all" title="Change all instances that match">
+    <DialogButton
+      label={isTicked ? 'Change ticked' : 'Change all'}
+      title={isTicked ? 'Change the ticked instances' : 'Change all instances that match'}
+      onOpen={applyTypedFilters}
+    >
       {(close) => <Choice {...{ actions, filter, deploymentId }} onClose={close} />}
     </DialogButton>
   );

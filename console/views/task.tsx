@@ -1,6 +1,6 @@
 /** A worker's task, as the queue and the instance show it. */
 import { path, post } from '../api/client.ts';
-import type { Payload, Task } from '../api/responses.ts';
+import type { Attempt, Payload, Task } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { Action, DetailsButton } from '../components/action.tsx';
@@ -91,7 +91,12 @@ export function TaskActions({ task }: { task: Task }) {
 }
 
 function TaskDetails({ id, instanceId, elementId }: Task) {
-  const attempts = useAttempts(elementId === STEP ? null : instanceId);
+  const ofInstance = useAttempts(elementId === STEP ? null : instanceId).filter(
+    ({ taskId }) => taskId === id,
+  );
+  const job = useApi<{ executions: readonly Attempt[] }>(
+    elementId === STEP ? path`/sutra/runs/${instanceId}/steps/${id}` : null,
+  );
   return (
     <Loaded
       of={useApi<Task & Payload & { lastErrorDetails: string | null; progress: unknown }>(
@@ -117,7 +122,7 @@ function TaskDetails({ id, instanceId, elementId }: Task) {
               {task.lastErrorDetails !== null && <pre tabIndex={0}>{task.lastErrorDetails}</pre>}
             </Notice>
           )}
-          <Attempts attempts={attempts.filter(({ taskId }) => taskId === id)} />
+          <Attempts attempts={job.data?.executions ?? ofInstance} />
           <Body of={task} />
         </>
       )}

@@ -12,6 +12,7 @@ import { ownerOf, Status } from '../../components/values.tsx';
 import { Diagram } from '../../diagram/diagram.tsx';
 import { query } from '../../shell/location.ts';
 import { Attempts, useAttempts } from '../attempts.tsx';
+import { Erase } from '../erase.tsx';
 import { durationOf } from '../instances.tsx';
 import { Decisions } from './decisions.tsx';
 import { decorationOf } from './decoration.ts';
@@ -51,7 +52,7 @@ function Instance({ instance }: { instance: InstanceDetail }) {
       title={instance.businessKey ?? `Instance ${shortId(instance.id)}`}
       parent={[diagram.data?.name ?? processId, path`/console/processes/${deploymentId}/${processId}`]}
       badge={<Status value={instance.status} />}
-      actions={<Repairs instance={instance} diagram={diagram.data} selected={selected} />}
+      actions={<Actions instance={instance} diagram={diagram.data} selected={selected} />}
     >
       <Summary instance={instance} nameOf={nameOf} />
       <Card
@@ -91,6 +92,19 @@ function Instance({ instance }: { instance: InstanceDetail }) {
         </div>
       </div>
     </Page>
+  );
+}
+
+function Actions(props: Parameters<typeof Repairs>[0]) {
+  return (
+    <>
+      <Erase
+        noun="instance"
+        url={path`/admin/instances/${props.instance.id}/erase`}
+        next="/console/instances"
+      />
+      <Repairs {...props} />
+    </>
   );
 }
 

@@ -22,14 +22,25 @@ export interface Period {
   readonly to: Date;
 }
 
+export interface ProcessName {
+  readonly tenant: string;
+  readonly module: string;
+  readonly processId: string;
+}
+
 export interface Sample {
   /** In an order that is as good as random, so that any first part of them is a sample too. */
-  readonly instances: readonly { readonly id: string; readonly deploymentId: string }[];
+  readonly instances: readonly (ProcessName & { readonly id: string; readonly deploymentId: string })[];
   /** Of how many they were drawn. */
   readonly instanceCount: number;
   /** There are more than that. */
   readonly isCut: boolean;
 }
+
+/** A caller in another version of the chosen deployment's module has called another version of the process. */
+const IS_CALLER = `(tenant, module, process_id) IN (
+    SELECT c.tenant, c.module, c."processId" FROM jsonb_to_recordset(?::jsonb) AS c (tenant text, module text, "processId" text))
+  AND NOT EXISTS (SELECT FROM deployment AS d WHERE d.id = ?::text AND d.module = instance.module AND d.id <> instance.deployment_id)`;
 
 /**
  * SAMPLE_INSTANCES: of those that may have had a turn in the period. Uses `instance_live` and `instance_ended`. A hash of the
@@ -40,18 +51,37 @@ export async function sampleInstances(
   filter: TimingFilter,
   { from, to }: Period,
   size: number,
+  callers: readonly ProcessName[] = [],
 ): Promise<Sample> {
   const { knex } = database;
+  const names = callers.map(({ tenant, module, processId }) => ({ tenant, module, processId }));
   const active = (): Knex.QueryBuilder => {
-    const rows = rowsInScope(database, 'instance', filter.scope).select('id', 'deployment_id');
-    whereFiltered(rows.where('process_id', filter.processId), filter, lists.timings);
+    const rows = rowsInScope(database, 'instance', filter.scope).select(
+      'id',
+      'deployment_id',
+      'tenant',
+      'module',
+      'process_id',
+    );
+    rows.where((either) => {
+      either.where(
+        (own) => void whereFiltered(own.where('process_id', filter.processId), filter, lists.timings),
+      );
+      if (callers.length > 0) either.orWhereRaw(IS_CALLER, [JSON.stringify(names), filter.deploymentId]);
+    });
     return rows.where('created_at', '<=', to).where('updated_at', '>=', from).limit(MAX_COUNTED_ROWS);
   };
   const live = active().whereNull('ended_at');
   const ended = active().where('ended_at', '>=', from).orderBy('ended_at', 'desc');
   const builder = knex
     .from(knex.unionAll([live, ended], true).as('pool'))
-    .select('id', { deploymentId: 'deployment_id' }, knex.raw('count(*) OVER () AS total'))
+    .select(
+      'id',
+      'tenant',
+      'module',
+      { deploymentId: 'deployment_id', processId: 'process_id' },
+      knex.raw('count(*) OVER () AS total'),
+    )
     .orderByRaw('uuid_hash(id)')
     .limit(size);
   const instances = await runComposed<Sample['instances'][number] & { total: number }>(database, builder);

@@ -15,6 +15,7 @@ import {
   type TimingFilter,
 } from '../../../engine/store/queries/timings.ts';
 import type { JournalEntry } from '../../../engine/turns/instance-work.ts';
+import { CalledVisits, type Caller } from './called-visits.ts';
 import type { SensitiveDeps } from './sensitive-data.ts';
 import { Visits, type Measure, type OnMeasured } from './visits.ts';
 
@@ -39,26 +40,23 @@ export async function timingsOf(
   deps: SensitiveDeps,
   filter: TimingFilter,
   period: Period,
+  callers: readonly Caller[],
 ): Promise<Readonly<Record<string, unknown>> & Pick<Sample, 'instanceCount'>> {
-  const sample = await sampleInstances(deps.database, filter, period, SAMPLE_SIZE);
+  const sample = await sampleInstances(deps.database, filter, period, SAMPLE_SIZE, callers);
   const fromMs = period.from.getTime();
   const intervalMs = (period.to.getTime() - fromMs) / INTERVAL_COUNT;
   const measured = new Map<string | null, Measured>();
-  const { nodes, sampledCount, isWhole } = await replay(
-    deps,
-    filter,
-    sample,
-    (elementId, measure, atMs, ms) => {
-      if (atMs <= fromMs || atMs > period.to.getTime()) return;
-      const all = getOrAdd(measured, elementId, () => ({
-        duration: new Map(),
-        waiting: new Map(),
-        working: new Map(),
-      }));
-      // A turn has the time at which its transaction began, which may be just before the lock that it ends.
-      getOrAdd(all[measure], Math.ceil((atMs - fromMs) / intervalMs) - 1, () => []).push(Math.max(0, ms));
-    },
-  );
+  const report: OnMeasured = (elementId, measure, atMs, ms) => {
+    if (atMs <= fromMs || atMs > period.to.getTime()) return;
+    const all = getOrAdd(measured, elementId, () => ({
+      duration: new Map(),
+      waiting: new Map(),
+      working: new Map(),
+    }));
+    // A turn has the time at which its transaction began, which may be just before the lock that it ends.
+    getOrAdd(all[measure], Math.ceil((atMs - fromMs) / intervalMs) - 1, () => []).push(Math.max(0, ms));
+  };
+  const { nodes, sampledCount, isWhole } = await replay(deps, { ...filter, callers }, sample, report);
   const scale = sample.instanceCount / Math.max(1, sampledCount);
   const timingOf = (id: string | null, measure: Measure) => {
     const intervals = [...(measured.get(id)?.[measure] ?? [])].toSorted(([one], [other]) => one - other);
@@ -98,18 +96,29 @@ export async function timingsOf(
 /** `nodes`: those of the process, in any of its versions. `isWhole`: no history was left unread. */
 async function replay(
   { database, deployments }: SensitiveDeps,
-  { processId }: TimingFilter,
+  { processId, callers }: { readonly processId: string; readonly callers: readonly Caller[] },
   { instances }: Sample,
   report: OnMeasured,
 ): Promise<{ nodes: ReadonlyMap<string, FlowNode>; sampledCount: number; isWhole: boolean }> {
   const processes = new Map<string, ProcessDefinition | undefined>();
   for (const id of new Set(instances.map(({ deploymentId }) => deploymentId)))
     processes.set(id, (await deployments.model(id))?.processes.get(processId));
-  const nodes = new Map([...processes.values()].flatMap((process) => [...(process?.nodes ?? [])]));
-  const known = instances.flatMap(({ id, deploymentId }) => {
-    const process = processes.get(deploymentId);
-    return process === undefined ? [] : [{ id, visits: new Visits(process, report) }];
-  });
+  const nodes = new Map(
+    [...callers.map(({ called }) => called), ...processes.values()].flatMap((process) => [
+      ...(process?.nodes ?? []),
+    ]),
+  );
+  const known = instances.flatMap(
+    ({ id, deploymentId, ...root }): { id: string; visits: Visits | CalledVisits }[] => {
+      const caller = callers.find(
+        (each) =>
+          each.processId === root.processId && each.module === root.module && each.tenant === root.tenant,
+      );
+      if (caller !== undefined) return [{ id, visits: new CalledVisits(caller, report) }];
+      const process = processes.get(deploymentId);
+      return process === undefined ? [] : [{ id, visits: new Visits(process, report) }];
+    },
+  );
   let [characters, lastPlace] = [0, 0];
   for await (const turns of readHistories(
     database,

@@ -46,6 +46,21 @@ for (const target of testDatabases()) {
         sql(`UPDATE history SET at = date_trunc('second', now()) - interval '30 minutes' - (i.turn - history.turn) * interval '1 minute'
           FROM instance AS i WHERE i.id = instance_id AND i.process_id = '${id}'`);
 
+      it('measures a called process in the histories of its callers, once for each call', async () => {
+        await engine.deploy(packageOf('inner', '[{ call: inner-work, id: pack }]'));
+        await engine.deploy(
+          packageOf(
+            'outer',
+            `[{ call: outer-work, id: pack }, { for-each: n, in: '=[1, 2]', steps: [{ flow: inner }] }]`,
+          ),
+        );
+        await start('outer');
+        for (const channel of ['outer-work', 'inner-work', 'inner-work'])
+          await engine.complete(await engine.fetchTask(channel), {});
+        const { duration, of } = await timingsOf('inner');
+        assert.deepEqual([duration.count, of.pack.duration.count, of.pack.working.count], [2, 2, 2]);
+      });
+
       it('gives the percentiles of the history, with waiting for a worker apart from working', async () => {
         await engine.deploy(packageOf('pay', '[{ call: pay-work, id: charge }]'));
         const ids = [];

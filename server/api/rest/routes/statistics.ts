@@ -8,6 +8,7 @@ import {
   readClock,
 } from '../../../../engine/store/queries/statistics.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import { callersOf } from '../../views/called-visits.ts';
 import { timingsOf } from '../../views/timings.ts';
 import { deploymentsWithin } from '../../views/value-search.ts';
 import * as about from '../concerns.ts';
@@ -66,19 +67,19 @@ export const statisticsRoutes: readonly RestRoute[] = [
     handle: async ({ scope, query: { minutes, to: given, ...filter } }, services) => {
       const to = given ?? (await readClock(services.database));
       const from = new Date(to.getTime() - minutes * 60_000);
-      const timings = await timingsOf(services, { scope, ...filter }, { from, to });
       const { deployments } = services;
       const { deploymentId, processId } = filter;
-      const models =
-        deploymentId === null
-          ? deployments.live().map(({ model }) => model)
-          : [await deployments.model(deploymentId)];
+      const live = deployments.live().map(({ model }) => model);
+      const models = deploymentId === null ? live : [await deployments.model(deploymentId)];
       const isMeant = deploymentsWithin(scope, filter);
-      const isDeployed = models.some(
-        (model) =>
-          model?.processes.has(processId) === true && isMeant({ id: model.deploymentId, ...model.identity }),
-      );
-      if (isDeployed || timings.instanceCount > 0) return jsonAnswer(200, timings);
+      const homes = models
+        .filter((model) => model !== null)
+        .filter(
+          (model) => model.processes.has(processId) && isMeant({ id: model.deploymentId, ...model.identity }),
+        );
+      const callers = homes.flatMap((home) => callersOf(home, processId, live));
+      const timings = await timingsOf(services, { scope, ...filter }, { from, to }, callers);
+      if (homes.length > 0 || timings.instanceCount > 0) return jsonAnswer(200, timings);
       throw new EngineError(
         'SUTRA.PROCESS.NOT_FOUND',
         `no deployment that the filters match has a process ${JSON.stringify(processId.slice(0, 100))}`,
