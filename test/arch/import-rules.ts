@@ -273,7 +273,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },
   console: {
-    ours: ['base/operate/list-filters.ts'],
+    ours: ['base/operate'],
     packages: ['preact', 'bpmn-js', 'diagram-js', '@bpmn-io/form-js-viewer', 'decimal.js'],
     importedBy: [],
   },

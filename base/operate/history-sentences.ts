@@ -1,0 +1,113 @@
+/** The sentences in which the command and the console show the history of an instance. */
+
+type Detail = Readonly<Record<string, unknown>>;
+export type EventTone = 'neutral' | 'info' | 'good' | 'warn' | 'bad';
+
+const KEY = '[, key {idempotencyKey}]';
+const ATTEMPT = '[by worker {workerId}, ]attempt {attempts}';
+const AFTER_FAILURE = '[, after a failure: {lastError}]';
+
+/**
+ * `{name}` is a detail of the entry, and `{name|words}` has words for the case that it is missing. A part in square
+ * brackets is left out if its detail is missing.
+ */
+const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: EventTone]>> = {
+  started: ['instance of {processId} started', 'info'],
+  ended: ['instance {status}', 'good'],
+  cancelled: ['cancelled[: {reason}]', 'warn'],
+  commandReceived: ['{actor|an operator} said {command}[: {reason}]', 'warn'],
+  messageReceived: ['message[ {messageType}] received on channel {channel}[, key {key}]', 'info'],
+  messageUnbuffered: ['message[ {messageId}] taken from the buffer'],
+  timerFired: ['{timer|timer fired}', 'info'],
+  entered: ['entered[, run {loopCounter}]'],
+  completed: ['completed[, run {loopCounter}]', 'good'],
+  interrupted: ['interrupted', 'warn'],
+  flowTaken: ['took the flow {flowId}'],
+  sent: [`sent on channel {channel}${KEY}`],
+  attemptStarted: ['attempt {attempt} started'],
+  attemptFailed: ['attempt {attempt} failed: {code}[; the next one at {dueAt}]', 'bad'],
+  errorThrown: ['BPMN error {code} thrown[: {message}]', 'warn'],
+  escalationThrown: ['escalation {code} thrown', 'warn'],
+  signalThrown: ['signal {signal} thrown'],
+  signalReceived: ['signal {signal} received', 'info'],
+  conditionMet: ['condition met', 'info'],
+  compensationThrown: ['compensation thrown[ for {activityId}]', 'warn'],
+  reportAwaited: [`told to stop; its report is awaited${KEY}`, 'warn'],
+  lateSuccess: [`succeeded after its interruption, and can be undone${KEY}`, 'warn'],
+  lateFailure: [`ended after its interruption, with nothing to undo${KEY}`],
+  outcomeUnknown: [`outcome unknown: it may have had its effect${KEY}`, 'bad'],
+  undoSkipped: [`not undone, because its outcome is unknown${KEY}`, 'bad'],
+  resultDropped: [
+    'a result on channel {channel}[ from {workerId}] came after its call had ended, and was dropped',
+    'bad',
+  ],
+  decided: ['evaluated the decision {decision}', 'info'],
+  variablesSet: ['variables written from outside: {names}', 'warn'],
+  userTaskAssigned: ['assigned to {assignee|nobody}[ by {user}]', 'info'],
+  userTaskUpdated: ['changed {names|nothing}[ by {user}]', 'info'],
+  userTaskCompleted: ['submitted[ by {user}]', 'good'],
+  failed: ['FAILED: {code}', 'bad'],
+  retried: ['run again by an operator', 'warn'],
+  suspended: ['SUSPENDED: its task is terminal', 'bad'],
+  resumed: ['no longer suspended', 'warn'],
+  outcomeKept: ['outcome kept until the instance runs again'],
+  blocked: ['BLOCKED permanently[ by {actor}][: {reason}]', 'bad'],
+  moved: ['moved to {to} by an operator', 'warn'],
+  migrated: ['migrated from deployment {from} to {to}', 'warn'],
+  elementMigrated: ['is {to} from then on', 'warn'],
+  taskParked: [`parked as task[ {taskId}] on channel {channel}${AFTER_FAILURE}`],
+  taskLocked: [`locked ${ATTEMPT}[ until {lockExpiresAt}]${AFTER_FAILURE}`],
+  taskCompleted: [`completed ${ATTEMPT}${AFTER_FAILURE}`, 'good'],
+  taskBpmnError: [`ended ${ATTEMPT} in the BPMN error {code}${AFTER_FAILURE}`, 'warn'],
+  taskResolved: ['outcome recorded by {actor|an operator}[: {reason}]', 'warn'],
+  taskReplayed: ['replayed[ on {toChannel}] by {actor|an operator}', 'warn'],
+  taskFailed: ['failed for good[, by worker {workerId}][, attempt {attempts}][: {cause}]', 'bad'],
+  deliveryPoisoned: ['delivery {deliveryId} given up[: {cause}]', 'bad'],
+  incidentResolved: [
+    '[task {taskId} re-armed, resolved][delivery {deliveryId} requeued], discarded or withdrawn',
+  ],
+};
+
+const TIMERS: ReadonlyMap<unknown, string> = new Map([
+  ['call-timeout', 'no answer in time'],
+  ['call-retry', 'time for the next attempt'],
+]);
+
+/** Adds the details that the sentences use and that an entry has only in another form. */
+function withDerived(detail: Detail): Detail {
+  const { purpose, dueAtMs, lastError, code, key, dedupKey, isDedupKeyWithheld } = detail;
+  return {
+    ...detail,
+    timer: TIMERS.get(purpose),
+    dueAt: typeof dueAtMs === 'number' ? new Date(dueAtMs).toJSON() : null,
+    cause: lastError ?? code,
+    key: isDedupKeyWithheld === true ? 'withheld' : (key ?? dedupKey),
+  };
+}
+
+function detailText(value: unknown): string {
+  if (Array.isArray(value)) return value.map(detailText).join(', ');
+  if (value === undefined || value === null) return '';
+  return typeof value === 'string' ? value : JSON.stringify(value);
+}
+
+/** An event of a newer release has no sentence here. It is shown with all its details, so that nothing is left out. */
+export function historySentence(
+  event: string,
+  detail: Detail,
+): { readonly text: string; readonly tone: EventTone } {
+  const known = Object.hasOwn(SENTENCES, event) ? SENTENCES[event] : undefined;
+  if (known === undefined)
+    return {
+      text: Object.keys(detail).length === 0 ? event : `${event} ${JSON.stringify(detail)}`,
+      tone: 'neutral',
+    };
+  const [sentence, tone = 'neutral'] = known;
+  const facts = withDerived(detail);
+  const text = sentence
+    .replaceAll(/\[([^{]*\{(\w+)\}[^\]]*)\]/g, (_, part: string, name: string) =>
+      detailText(facts[name]) === '' ? '' : part,
+    )
+    .replaceAll(/\{(\w+)\|?([^}]*)\}/g, (_, name: string, words: string) => detailText(facts[name]) || words);
+  return { text, tone };
+}

@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readSources } from './source-files.ts';
+
+test('the command and the console have one table of sentences for the history', () => {
+  const tables = [...readSources()].filter(
+    ([path, text]) => /^(?:base|cli|console)\//.test(path) && /\bescalationThrown:/.test(text),
+  );
+  assert.deepEqual(
+    tables.map(([path]) => path),
+    ['base/operate/history-sentences.ts'],
+  );
+});
