@@ -31,6 +31,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   signalThrown: ['signal {signal} thrown'],
   signalReceived: ['signal {signal} received', 'info'],
   conditionMet: ['condition met', 'info'],
+  nameMissing: ['condition not true, because it lacks {names}', 'warn'],
   compensationThrown: ['compensation thrown[ for {activityId}]', 'warn'],
   reportAwaited: [`told to stop; its report is awaited${KEY}`, 'warn'],
   lateSuccess: [`succeeded after its interruption, and can be undone${KEY}`, 'warn'],

@@ -36,6 +36,7 @@ import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.t
 import { applyTurns, type Applied } from './apply/apply.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
 import { BatchSize, BatchTooLarge, turnTooLarge } from './batch-size.ts';
+import { logWarnings } from './log-warnings.ts';
 import { knownOf, readSetOf, type Known } from './read/read-set.ts';
 import {
   BatchState,
@@ -111,7 +112,7 @@ interface Outcome {
   readonly written: Written;
   readonly instances: readonly InstanceAfterTurn[];
   readonly spans: readonly OpenSpan[];
-  readonly inDoubt: readonly InstanceWork[];
+  readonly warned: readonly InstanceWork[];
 }
 
 /** Runs the batch to its end. Answers in the order of `turns`; never rejects. */
@@ -168,7 +169,7 @@ export async function runBatch(
 
 /** Tells everybody who waits for the commit. It never throws, and one listener's failure does not keep the news from the others. */
 function announce(
-  { written, instances, spans, inDoubt }: Outcome,
+  { written, instances, spans, warned }: Outcome,
   parkings: readonly Parking[],
   options: BatchOptions,
   measure: () => void,
@@ -184,15 +185,9 @@ function announce(
   tell(() => options.remembered.committed(ids, written.waiting));
   for (const parking of parkings) tell(() => parking.settled(true));
   for (const [span, error] of spans) tell(() => span.end(error));
-  for (const work of inDoubt) tell(() => logUnknownOutcomes(work, options.log));
+  for (const work of warned) tell(() => logWarnings(work, options.log));
   tell(measure);
   tell(() => options.committed(written, instances));
-}
-
-function logUnknownOutcomes({ origin, unknownOutcomes }: InstanceWork, log: Log): void {
-  const warning = 'the call was interrupted, and no report says whether it had its effect';
-  for (const { elementId, detail } of unknownOutcomes ?? [])
-    log.warn('call.outcome-unknown', { instanceId: origin.id, elementId, warning, ...detail });
 }
 
 function isConflict(error: unknown): boolean {
@@ -320,7 +315,7 @@ async function carry(
   const spans: OpenSpan[] = [];
   for (const work of changed) traceInstance(work, options.tracer, spans);
   const instances = changed.map(afterTurn);
-  const inDoubt = changed.filter((work) => work.unknownOutcomes !== null);
+  const warned = changed.filter((work) => work.warnings !== null);
   const writing = writeBatch(transaction, applied, settled, {
     models: state.models,
     outboxRowOf: options.outboxRowOf,
@@ -336,7 +331,7 @@ async function carry(
     buffering: bufferingOf(options.liveDeployments()),
   });
   // Not awaited here, where all that was read and applied would stay alive.
-  return writing.then((written) => ({ answers, written, instances, spans, inDoubt }));
+  return writing.then((written) => ({ answers, written, instances, spans, warned }));
 }
 
 /** A late report is searched for secrets by the schema of the deployment that its task came from. */

@@ -55,8 +55,8 @@ export class InstanceWork {
   timedOutKeys: Set<string> | null = null;
   /** This maps the key of each call whose report is newly awaited to the id that its wait had. */
   interruptedKeys: Map<string, number> | null = null;
-  /** The log warns of these interrupted calls after the commit. */
-  unknownOutcomes: HistoryEffect[] | null = null;
+  /** The log warns of these entries of the history after the commit. */
+  warnings: HistoryEffect[] | null = null;
   block: Extract<Effect, { readonly kind: 'blocked' }> | null = null;
   /** By idempotency key: calls sent by earlier commits, whose rows go with the instance to another deployment. */
   migratedCalls: Map<string, MigratedCallEffect> | null = null;
@@ -212,7 +212,8 @@ export class InstanceWork {
         return;
       case 'history':
         entries.push(entryOf(effect));
-        if (effect.event === 'outcomeUnknown') (this.unknownOutcomes ??= []).push(effect);
+        if (effect.event === 'outcomeUnknown' || effect.event === 'nameMissing')
+          (this.warnings ??= []).push(effect);
         return;
       case 'statusChanged':
         // The snapshot carries the status; the effect is for readers of effects alone.

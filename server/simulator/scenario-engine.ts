@@ -9,6 +9,7 @@ import type { PackageAccess } from '../../config/package-access.ts';
 import { secretSource } from '../../config/secrets.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile } from '../../definitions/model/package-model.ts';
+import { NAME_MISSING } from '../../engine/commit/log-warnings.ts';
 import type { InboundPort } from '../../engine/ports/transport.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { createLog, withLevel } from '../../engine/telemetry/log.ts';
@@ -44,8 +45,12 @@ const access: PackageAccess = {
 /** The caller of a request that meets one of these only gets SUTRA.INTERNAL, so the cause must be printed. */
 const INTERNAL_ERRORS: readonly string[] = ['http.internal-error', 'turn-failed'];
 
-const internalErrorLog: Log = {
+const authorsLog: Log = {
   ...silentLog,
+  // A test can pass although a misspelt condition has chosen the wrong branch.
+  warn: (event, fields) => {
+    if (event === NAME_MISSING) createLog(process.stderr).warn(event, fields);
+  },
   error: (event, fields) => {
     if (INTERNAL_ERRORS.includes(event)) createLog(process.stderr).error(event, fields);
   },
@@ -69,7 +74,7 @@ export class ScenarioEngine {
       secrets: secretSource({}),
       functions,
       database,
-      log: withLevel(internalErrorLog, settings.log.level),
+      log: withLevel(authorsLog, settings.log.level),
       tracer: null,
       isReady: () => true,
       simulation: {

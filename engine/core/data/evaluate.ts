@@ -2,7 +2,12 @@
 import { toText } from '../../../definitions/data/values/number-text.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { ownProperty, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import { TurnBudgetError, type CompiledExpression, type VariableLookup } from '../../../definitions/feel.ts';
+import {
+  TurnBudgetError,
+  type CompiledExpression,
+  type VariableLookup,
+  type Warning,
+} from '../../../definitions/feel.ts';
 import { ALL_VARIABLES } from '../../../definitions/feel/camunda/names.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { ANSWER } from '../../../definitions/model/original-body.ts';
@@ -12,12 +17,16 @@ import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { executionOf, isCamunda7, isUsersCounter, loopCount } from './camunda7-variables.ts';
+import { recordMissingNames } from './missing-names.ts';
 import { lookUp, visibleContext } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
 /** Values of headers in which no transport may see a line break or another control character. */
 // oxlint-disable-next-line no-control-regex -- control characters are what it looks for
 const CONTROL_CHARACTER = /[\u0000-\u001f\u007f]/;
+
+/** A filter over a long list may give the same warning for each element. */
+const MAX_WARNINGS = 10;
 
 /** Where an expression is evaluated: a token, or the scope of an event that has no token yet. */
 export interface Site {
@@ -72,7 +81,13 @@ function variableOnly(site: Site, name: string, names: Context | undefined): Val
  * @param names more names, visible to this expression alone
  * @throws ElementFailure for whatever the expression cannot do with the variables
  */
-export function evaluate(step: Step, site: Site, expression: CompiledExpression, names?: Context): Value {
+export function evaluate(
+  step: Step,
+  site: Site,
+  expression: CompiledExpression,
+  names?: Context,
+  onWarning?: (warning: Warning) => void,
+): Value {
   const find: VariableLookup = (name, isVariable = false) => {
     const value = isVariable
       ? variableOnly(site, name, names)
@@ -81,17 +96,22 @@ export function evaluate(step: Step, site: Site, expression: CompiledExpression,
     if (!isExecution) return value;
     return executionOf(calledInstanceId(step.context.instanceId, site.scope.callId), site.elementId);
   };
-  return evaluateOver(step, expression, find);
+  return evaluateOver(step, expression, find, onWarning);
 }
 
 /**
  * As `evaluate`, over nothing but what `find` finds.
  * @throws ElementFailure for whatever the expression cannot do with it
  */
-export function evaluateOver(step: Step, expression: CompiledExpression, find: VariableLookup): Value {
+export function evaluateOver(
+  step: Step,
+  expression: CompiledExpression,
+  find: VariableLookup,
+  onWarning?: (warning: Warning) => void,
+): Value {
   let value: Value;
   try {
-    value = expression.evaluate(find, step.budget);
+    value = expression.evaluate(find, step.budget, onWarning);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : 'unknown error';
     throw new ElementFailure(
@@ -137,7 +157,7 @@ export function decides(
   names?: Context,
 ): boolean {
   return site.scope.graph.process.hasStrictConditions === true
-    ? asBoolean(evaluate(step, site, condition, names), condition, ownerId)
+    ? asBoolean(evaluateCondition(step, site, condition, names), condition, ownerId)
     : holds(step, site, condition, ownerId, names);
 }
 
@@ -152,7 +172,21 @@ export function holds(
   ownerId: string,
   names?: Context,
 ): boolean {
-  return asBoolean(evaluate(step, site, condition, names) ?? false, condition, ownerId);
+  return asBoolean(evaluateCondition(step, site, condition, names) ?? false, condition, ownerId);
+}
+
+/** As `holds`, for a condition that an event waits for. It is normal that its variables are not there yet. */
+export function holdsYet(step: Step, site: Site, condition: CompiledExpression, ownerId: string): boolean {
+  return asBoolean(evaluate(step, site, condition) ?? false, condition, ownerId);
+}
+
+function evaluateCondition(step: Step, site: Site, condition: CompiledExpression, names?: Context): Value {
+  const warnings: Warning[] = [];
+  const value = evaluate(step, site, condition, names, (warning) => {
+    if (warnings.length < MAX_WARNINGS) warnings.push(warning);
+  });
+  if (warnings.length > 0) recordMissingNames(step, site, condition, value, warnings);
+  return value;
 }
 
 function asBoolean(value: Value, condition: CompiledExpression, ownerId: string): boolean {

@@ -4,7 +4,7 @@
  * Looked at when no token can move by itself, and only when a variable was written or a wait began since.
  */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
-import { holds, siteOf } from '../data/evaluate.ts';
+import { holdsYet, siteOf } from '../data/evaluate.ts';
 import { depthFirstOf } from '../depth-first/elements.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
@@ -87,7 +87,7 @@ export function conditionHolds(step: Step, wait: WaitOf<'condition'>, scope?: Li
   const trigger = 'triggers' in node ? node.triggers[wait.trigger ?? 0] : undefined;
   if (trigger?.kind !== 'conditional') return false;
   try {
-    return holds(step, site, trigger.condition, elementId);
+    return holdsYet(step, site, trigger.condition, elementId);
   } catch (error) {
     if (!(error instanceof ElementFailure)) throw error;
     const { code, message } = error;

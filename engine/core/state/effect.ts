@@ -138,6 +138,7 @@ export interface HistoryEffect {
     | 'signalThrown'
     | 'signalReceived'
     | 'conditionMet'
+    | 'nameMissing'
     | 'compensationThrown'
     | 'reportAwaited'
     | 'lateSuccess'

@@ -1,0 +1,32 @@
+/** Some entries of a history need a person's attention, so the log repeats them after their commit. */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import type { Log } from '../telemetry/observe.ts';
+import type { InstanceWork } from '../turns/instance-work.ts';
+
+export const NAME_MISSING = 'condition.name-missing';
+
+/** Every instance may meet the same faulty condition, so each log remembers this many that it has warned of. */
+const MAX_REMEMBERED = 1_000;
+const remembered = new WeakMap<Log, Set<string>>();
+
+export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void {
+  for (const { event, elementId, detail } of warnings ?? []) {
+    if (event === 'outcomeUnknown') {
+      const warning = 'the call was interrupted, and no report says whether it had its effect';
+      log.warn('call.outcome-unknown', { instanceId: origin.id, elementId, warning, ...detail });
+    } else if (
+      isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['names']].join(' '))
+    ) {
+      const warning = 'a condition was not true, because it reads a variable or field that does not exist';
+      log.warn(NAME_MISSING, { instanceId: origin.id, elementId, warning, ...detail });
+    }
+  }
+}
+
+function isFirst(log: Log, key: string): boolean {
+  const keys = getOrAdd(remembered, log, () => new Set<string>());
+  if (keys.has(key)) return false;
+  if (keys.size >= MAX_REMEMBERED) keys.clear();
+  keys.add(key);
+  return true;
+}
