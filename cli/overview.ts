@@ -1,4 +1,4 @@
-/** What `sutra --help` prints: one screen, for which no command is loaded. */
+/** The text of `sutra --help`. It fits one screen, and no command is loaded for it. */
 import { nouns } from './operate/nouns.ts';
 
 const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -16,12 +16,9 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     config: 'Print every setting, and where it came from',
     db: "Check, migrate or encrypt the engine's database",
   },
-  'Operate a running engine, as in `sutra instance list`:': {
+  'Operate a running engine, as in `sutra instance list`; `sutra instance --help` lists the verbs:': {
     ...Object.fromEntries(
-      Object.entries(nouns).map(([noun, { verbs, synonyms }]) => [
-        noun,
-        Object.keys({ ...verbs, ...synonyms }).join(', '),
-      ]),
+      Object.entries(nouns).map(([noun, { description }]) => [noun, description.split('.')[0] ?? '']),
     ),
     audit: 'List who changed what; also verify, export',
   },

@@ -66,6 +66,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
       enqueue: 'run enqueue',
       retry: 'run retry',
       cancel: 'run cancel',
+      erase: 'run erase',
     },
   },
   run: {
