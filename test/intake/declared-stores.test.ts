@@ -141,6 +141,17 @@ for (const target of postgresqlOnly()) {
       return on.instance(answer.body.instanceId);
     };
 
+    it('is searched by an erasure, which can then remove the record', async () => {
+      await set({ 'c-4711': 1 });
+      const variables = { key: 'unrelated', businessKey: 'c-4711' };
+      const { instanceId } = (await engine.post('/sutra/processes/checked/start', { variables })).body;
+      const [{ kind, id, columns }] = (await engine.post(`/admin/instances/${instanceId}/erase`, {})).body
+        .kept;
+      assert.deepEqual([kind, columns], ['table-record', ['"bank".data_store.store_key']]);
+      await other.post('/admin/mentions/erase', { tenant: 'test', kind, id });
+      assert.equal(await row('c-4711'), undefined);
+    });
+
     it('has the rows of its migrations, and commits a transaction to them', async () => {
       assert.equal((await transfer('first', 'second', [0.1])).status, 'completed');
       const columns = async (key) =>

@@ -51,13 +51,13 @@ function valueOf(column: string, type: string): string {
   return type === 'text[]' ? `to_jsonb(m.${column})::text` : `m.${column}::text`;
 }
 
-/** Returns SQL for the tenant or module of a row. A table without that column has the one of the row's instance or run. */
+/** Returns SQL for the tenant or module of a row. A row that names none has that of its instance or run. */
 function placeOf({ columns, owned }: SearchedTable, label: 'tenant' | 'module'): string {
-  if (label in columns) return `m.${label}`;
-  if (owned === undefined) return 'NULL::text';
+  const own = label in columns ? `m.${label}` : 'NULL::text';
+  if (owned === undefined) return own;
   const lookUp = (owner: string): string =>
     `(SELECT o.${label} FROM ${owner} AS o WHERE o.id = m.${owned.column})`;
-  return `COALESCE(${lookUp('instance')}, ${lookUp('run')})`;
+  return `COALESCE(NULLIF(${own}, ''), ${lookUp('instance')}, ${lookUp('run')})`;
 }
 
 /** Uses the primary key. */
@@ -79,7 +79,7 @@ FROM (
     (${sealed?.owner ?? 'NULL'})::text AS "sealedFor", ${values.map(([column, value]) => `${value} AS value_${column}`).join(', ')},
     row_number() OVER in_order AS row_number, sum(${size}) OVER in_order - (${size}) AS bytes_before
   FROM ${name} AS m
-  WHERE (${searched?.ofTenant ?? ('tenant' in columns ? 'm.tenant = $1::text' : `(${tenant} = $1::text) IS NOT FALSE`)})
+  WHERE (${searched?.ofTenant ?? (owned === undefined ? 'm.tenant = $1::text' : `(${tenant} = $1::text) IS NOT FALSE`)})
     AND (${owner} = ANY ($2::uuid[])) IS NOT TRUE
     AND ${isFirst ? '$3::text[] IS NULL' : `(${keyOf(table)}) > (${keyIn(table, '$3::text[]')})`}
     AND ($4::text IS NULL OR ${id} = $4::text)
