@@ -69,6 +69,27 @@ for (const target of testDatabases())
         assert.deepEqual((await engine.get(`/sutra/deployments/${id}/findings`)).body.findings, []);
     });
 
+    test('names each element whose meaning differs from 0.3.0, unless the package names an edition', async () => {
+      const saga = [
+        {
+          try: [{ call: 'work', id: 'pay', timeout: 'PT1M', compensate: [{ call: 'work', id: 'refund' }] }],
+          'on-error': { steps: [{ compensate: 'all' }] },
+        },
+      ];
+      const warningsOf = async (edition) => {
+        const files = Object.entries(packageOf(`saga${edition}`, edition, saga)).map(([path, text]) => ({
+          path,
+          text,
+        }));
+        const { body } = await engine.post('/admin/deployments', { files });
+        assert.ok(body.warnings, JSON.stringify(body));
+        return body.warnings.map(({ code, place }) => `${code} ${place.elementId}`);
+      };
+      assert.deepEqual(await warningsOf(undefined), ['SUTRA.PACKAGE.MEANING_CHANGED pay']);
+      assert.deepEqual(await warningsOf(3), ['SUTRA.DIALECT.EARLIER_EDITION pay']);
+      assert.deepEqual(await warningsOf(4), []);
+    });
+
     test('raises the format only if replicas of 0.3.0 could not read the package', async () => {
       await table('database_format').update({ number: 3 });
       await engine.deploy(packageOf('plain'));

@@ -23,6 +23,7 @@ import {
   readIdentity,
 } from '../../../../definitions/package/identity.ts';
 import { pathFault } from '../../../../definitions/package/layout.ts';
+import type { CompileOptions } from '../../../../definitions/package/package.ts';
 import { savedPackageSteps } from '../../../../definitions/package/standard-names.ts';
 import type { Runner } from '../../../../definitions/vendors/dialect-context.ts';
 import type { TranslateOptions } from '../../../../definitions/vendors/translate.ts';
@@ -123,8 +124,18 @@ export async function packageOfFiles(
       leftOut,
     };
   }
+  return { ...(await compileUpload(taken, { tenant, deploymentName }, compat, active)), leftOut };
+}
+
+async function compileUpload(
+  taken: readonly PackageFile[],
+  { tenant, deploymentName }: Omit<PackageRequest, 'files'>,
+  compat: Settings['compat'],
+  active: readonly PackageModel[],
+): Promise<Omit<PackageOfFiles, 'leftOut'>> {
   const version = versionOf(taken);
-  const edition = editionToName(compat, active, version);
+  const same = active.find(({ identity }) => identity.version === version);
+  const { edition, usesTimeToLive, stored } = termsOfUpload(compat, same);
   const compile = async (
     module: string,
     options: TranslateOptions,
@@ -134,40 +145,36 @@ export async function packageOfFiles(
     const all = isPlain
       ? taken
       : [...taken, manifestOf({ labels: { tenant, module, version }, edition }, [options])];
-    const { model } = await runInSlices(savedPackageSteps(all, { folderName }));
+    const { model } = await runInSlices(savedPackageSteps(all, { folderName, ...stored }));
     return { files: all, folderName, model };
   };
-  let options = timeToLiveOption(compat, active, version);
+  let options: TranslateOptions = usesTimeToLive ? { usesTimeToLive } : {};
   let probe = await compile('probe', { ...options, ...leftToWorkers(compat) });
   for (const more of allowedOptions(compat)) {
     if (probe.model !== null) break;
     options = { ...options, ...more };
     probe = await compile('probe', options);
   }
-  return { ...(await compile(moduleOf(probe.model, deploymentName), options)), leftOut };
+  return compile(moduleOf(probe.model, deploymentName), options);
 }
 
-/** Models that are uploaded again stay the deployment that they are, whatever the setting has become. */
-function timeToLiveOption(
+/**
+ * Applications upload their models at every start. Models that are active already stay the deployment that they are,
+ * whatever these two settings have become, and their options are chosen by the rules of the edition that stored them.
+ */
+function termsOfUpload(
   compat: Settings['compat'],
-  active: readonly PackageModel[],
-  version: string,
-): TranslateOptions {
-  const same = active.find(({ identity }) => identity.version === version);
-  const { usesTimeToLive } = same === undefined ? compat : readIdentity(same.files, undefined).allowed;
-  return usesTimeToLive === true ? { usesTimeToLive } : {};
-}
-
-/** Applications upload their models at every start, so a change of the setting alone makes no new deployment. */
-function editionToName(
-  compat: Settings['compat'],
-  active: readonly PackageModel[],
-  version: string,
-): number | undefined {
-  const same = active.find(({ identity }) => identity.version === version);
-  return same === undefined
-    ? (compat.edition ?? undefined)
-    : readIdentity(same.files, undefined).namedEdition;
+  same: PackageModel | undefined,
+): {
+  readonly edition: number | undefined;
+  readonly usesTimeToLive: boolean;
+  readonly stored: CompileOptions;
+} {
+  if (same === undefined)
+    return { edition: compat.edition ?? undefined, usesTimeToLive: compat.usesTimeToLive, stored: {} };
+  const { namedEdition, allowed } = readIdentity(same.files, undefined);
+  const stored = namedEdition === undefined ? { edition: same.edition } : {};
+  return { edition: namedEdition, usesTimeToLive: allowed.usesTimeToLive === true, stored };
 }
 
 function isEarlierUpload(
