@@ -1,3 +1,4 @@
+import { isError } from '../../base/as-error.ts';
 /**
  * What differs between RabbitMQ, NATS, MQTT and folders. An adapter opens one connection and translates messages. It never
  * reconnects, retries or decides what becomes of a message.
@@ -113,5 +114,5 @@ export class UnsendableError extends Error {
 
 /** The `code` of a system's or a client library's error. */
 export function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
+  return isError(error) && 'code' in error ? error.code : undefined;
 }

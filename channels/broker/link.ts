@@ -9,6 +9,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isError } from '../../base/as-error.ts';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import { within } from '../../base/within.ts';
@@ -188,7 +189,7 @@ export async function missingClient({ name, client }: BrokerAdapter): Promise<st
 
 /** Client libraries name hosts and queues in their messages, but no secret or payload. */
 export function reasonOf(error: unknown): string {
-  const text = error instanceof Error ? error.message || String(codeOf(error)) : 'unknown error';
+  const text = isError(error) ? error.message || String(codeOf(error)) : 'unknown error';
   return text.replaceAll(/\p{Cc}/gu, ' ').slice(0, MAX_REASON_LENGTH);
 }
 
@@ -200,7 +201,7 @@ export function pause(ms: number, signal: AbortSignal): Promise<void> {
 /** Rejects with the reason of `signal` when that aborts first. */
 export function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result> {
   return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason instanceof Error ? signal.reason : new Error('aborted'));
+    const abort = (): void => reject(isError(signal.reason) ? signal.reason : new Error('aborted'));
     if (signal.aborted) abort();
     else signal.addEventListener('abort', abort);
     void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));

@@ -1,3 +1,4 @@
+import { isError } from '../../base/as-error.ts';
 /** Reads a remote service's response within bounds, and words its failures for an operator. */
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
@@ -109,7 +110,7 @@ export async function readBounded(response: Response, maxBytes: number): Promise
 /** The end of a sentence, with the system's code (`ECONNREFUSED`), which names no address. */
 export function networkReason(error: unknown, signal: AbortSignal): string {
   if (signal.aborted) return 'did not answer in time';
-  const code = error instanceof Error && 'code' in error ? error.code : null;
+  const code = isError(error) && 'code' in error ? error.code : null;
   return typeof code === 'string' ? `could not be reached: ${code}` : 'could not be reached';
 }
 
@@ -123,6 +124,6 @@ export function unanswered(error: unknown, signal: AbortSignal): Failure {
     error: `the peer ${networkReason(error, signal)}`,
     retryAfterMs: null,
   } as const;
-  const isUnsent = error instanceof Error && 'code' in error && NOT_CONNECTED.test(String(error.code));
+  const isUnsent = isError(error) && 'code' in error && NOT_CONNECTED.test(String(error.code));
   return isUnsent ? failure : { mayHaveArrived: true, ...failure };
 }

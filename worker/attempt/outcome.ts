@@ -1,5 +1,5 @@
 /** What a handler's end means, before the engine has been told: a result, a failure, or a BPMN error. */
-import { BpmnError, messageOf, NonRetryableError, RetryableError, type Failure } from '../errors.ts';
+import { BpmnError, messageOf, NonRetryableError, RetryableError, type Failure, isError } from '../errors.ts';
 import { resultFields, type Stringify } from '../http/body.ts';
 import { wholeJson } from '../http/whole-json.ts';
 import { pathsOf, type StandardSchemaV1 } from '../standard-schema.ts';
@@ -112,7 +112,7 @@ export function failureReport(
 
 /** A handler that the abort has cut short may have sent its request already, so its outcome is unknown unless it says otherwise. */
 export function afterInterruption(report: Report, reason: Error): Report {
-  if (report.call !== 'failure' || !(report.error instanceof Error)) return report;
+  if (report.call !== 'failure' || !isError(report.error)) return report;
   const { error } = report;
   const isCutShort =
     error === reason || error.cause === reason || ['AbortError', 'CanceledError'].includes(error.name);
@@ -138,7 +138,7 @@ function isFailure(error: unknown): error is Failure {
 }
 
 function stackOf(error: unknown): string | null {
-  return error instanceof Error && typeof error.stack === 'string' ? error.stack : null;
+  return isError(error) && typeof error.stack === 'string' ? error.stack : null;
 }
 
 /** @throws NonRetryableError which names the places that are wrong, and none of the values. */
