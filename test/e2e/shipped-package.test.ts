@@ -86,6 +86,20 @@ describe('the shipped package', () => {
     assert.ok(shipped.some((path) => /^dist\/embedded-database-.*\.tar\.gz$/.test(path)));
   });
 
+  it('has every declaration that its public types lead to', () => {
+    const reached = new Set(
+      Object.values(manifest.exports).flatMap(({ types }) => (types ? posix.normalize(types) : [])),
+    );
+    for (const path of reached)
+      for (const [, name] of read(path).matchAll(/(?:from |import\()['"](\.[^'"]+)\.[jt]s['"]/g))
+        reached.add(posix.join(posix.dirname(path), `${name}.d.ts`));
+    assert.ok(reached.has('dist/base/engine-error.d.ts'));
+    assert.deepEqual(
+      [...reached].filter((path) => !shipped.includes(path)),
+      [],
+    );
+  });
+
   it('has every file of its own that its code imports, and names every library that it imports', () => {
     const { dependencies, peerDependencies } = manifest;
     const imports =

@@ -33,9 +33,10 @@ mkdir "$work/source"
 { git ls-files -z && printf 'dist\0'; } | tar -c --null -T - | tar -x -C "$work/source"
 (cd "$work/source" && npm pkg delete scripts && npm pack --silent --pack-destination "$work" . ./dist/sutra-worker)
 
+# The limits are 70 MB and 1.5 MB.
 mkdir "$work/engine" "$work/worker"
 (cd "$work/engine" && npm init -y >/dev/null && install "$work"/sutra-engine-*.tgz)
-at_most 70000 "$work/engine/node_modules"
+at_most 68359 "$work/engine/node_modules"
 (cd "$work/worker" && npm init -y >/dev/null && install "$work"/sutra-worker-*.tgz)
 at_most 1464 "$work/worker/node_modules"
 
