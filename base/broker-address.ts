@@ -9,7 +9,7 @@ export const TARGET_HEADER = ':target';
 /** This header holds the key of a Kafka record. On every broker, sends with different keys need not wait for each other. */
 export const KEY_HEADER = 'record-key';
 
-/** Of a queue or consumer that the engine has named, for one module. */
+/** This matches the name that the engine gives to a module's queue or consumer. */
 export const OWN_NAME = /^sutra-[\w-]+-[0-9a-f]{12}$/;
 
 /** Where a channel's messages are on a broker or in a folder. It holds references to secrets, and never a secret. */

@@ -142,7 +142,7 @@ function decode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    // As node-postgres does: beside a bare `%`, only escapes of two decimal digits count.
+    // In a string with a bare `%`, node-postgres decodes only escapes of two decimal digits, so we do the same.
     return text.replaceAll(/%[0-7]\d/g, decodeURIComponent);
   }
 }

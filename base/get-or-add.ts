@@ -1,4 +1,4 @@
-/** What `map` has under `key`, which is made and put there if it has nothing. */
+/** Returns the value under `key`. If the map has none, it is made and stored first. */
 export function getOrAdd<Key, Value>(
   map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
   key: Key,

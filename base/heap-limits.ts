@@ -19,7 +19,7 @@ export interface HeapLimits {
   readonly csvCellCount: number;
   /** The variables of one instance, as `memorySize` estimates them. Also the other instances and the records of one turn. */
   readonly instanceBytes: number;
-  /** What a turn may always hold beside its first instance, however large that is. */
+  /** A turn may always hold this much beside its first instance, however large that instance is. */
   readonly spareBytes: number;
   /** The values that one commit of several turns holds, and those that are cached between commits. Also estimated. */
   readonly batchBytes: number;
@@ -73,7 +73,7 @@ const HEAP_BYTES = getHeapStatistics().heap_size_limit;
 
 export const heapLimits: HeapLimits = heapLimitsOf(HEAP_BYTES);
 
-/** For the whole process and for good, because all engines of a process share its heap. */
+/** The strict limits apply permanently and to the whole process, because all its engines share one heap. */
 export function useStrictLimits(): void {
   Object.assign(heapLimits, heapLimitsOf(HEAP_BYTES, true));
 }

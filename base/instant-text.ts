@@ -4,7 +4,7 @@
 const seconds = new Map<number, string>();
 const MAX_SECONDS = 64;
 
-/** As `instant.toISOString()`. @throws RangeError for an invalid `Date` */
+/** Returns the same string as `instant.toISOString()`. @throws RangeError for an invalid `Date` */
 export function instantText(instant: Date): string {
   const ms = instant.getTime();
   const second = Math.floor(ms / 1000);

@@ -13,7 +13,7 @@
  */
 import { quoteText } from './quote-text.ts';
 
-/** Why a text was refused: it is not ISO-8601 at all, or it is but has no meaning here. */
+/** A string is refused either because it is not ISO 8601, or because the engine does not support that form. */
 export type Iso8601Fault = {
   readonly ok: false;
   readonly kind: 'not-iso8601' | 'not-supported';
@@ -42,7 +42,7 @@ const DURATION = new RegExp(
 /** The milliseconds of one unit, in the order of the groups of `DURATION`. */
 const UNIT_MS = [WEEK_MS, DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS];
 
-/** What nearly every fetch says, and needs no exact arithmetic. */
+/** Nearly every fetch gives its durations in whole seconds, which need no exact arithmetic. */
 const WHOLE_SECONDS = /^PT\d{1,9}S$/;
 
 /** Every shape that the standard or its known extensions give a duration, to tell the two kinds apart. */
@@ -142,7 +142,7 @@ export function parseInstant(text: string): InstantResult {
   return { ok: true, ms };
 }
 
-/** Finds the most helpful reason for a text that the grammar of `parseDuration` does not take. */
+/** Finds the most helpful reason for a string that the grammar of `parseDuration` refuses. */
 function refuseDuration(text: string): Iso8601Fault {
   if (text.length > MAX_TEXT_LENGTH) {
     return notIso(text, `a duration has at most ${MAX_TEXT_LENGTH} characters`);

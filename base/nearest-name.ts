@@ -32,7 +32,7 @@ export function nearestName(name: string, known: Iterable<string>): string | nul
 }
 
 /**
- * As `nearestName`, but also finds a name of which only some words were written, such as `score` for `score-request` or
+ * Works like `nearestName`, but also finds a name of which only some words were written, such as `score` for `score-request` or
  * `sutra.port` for `sutra.http.port`. It returns null rather than a far name, which would send the reader the wrong way.
  */
 export function nearest(name: string, known: readonly string[]): string | null {

@@ -3,7 +3,7 @@ const MAX_TEXT_LENGTH = 60;
 const MAX_NAME_LENGTH = 255;
 
 /**
- * Quotes a text for a message: control characters become visible, and a long text is cut and marked. A name, which has
+ * Quotes a string for a message: control characters become visible, and a long string is cut and marked. A name, which has
  * no white space, stays whole: its end may be what tells it from others, and the reader may have to type it.
  */
 export function quoteText(text: string): string {

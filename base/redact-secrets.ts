@@ -3,7 +3,7 @@
  * read those errors long afterwards. A secret is recognised by its shape or by the name before it; any other stays.
  *
  * Every pattern begins with a fixed word, and consumes what it scans or stops at the next such word, so the time is
- * linear. Redact before cutting a text: half of a secret may no longer have its shape.
+ * linear. Redact a string before you cut it, because half of a secret may no longer look like one.
  */
 
 const HIDDEN = '***';

@@ -13,7 +13,7 @@ const TRACEPARENT =
 /** The length that the specification asks to pass on. The state is stored with the instance and with all that it sends. */
 export const MAX_TRACESTATE_CHARACTERS = 512;
 
-/** Null: there is none, or it is malformed, which the specification says to ignore. Names are in lower case. */
+/** Returns null if the context is missing or malformed, as the specification demands. Header names must be in lower case. */
 export function traceOf({ traceparent, tracestate }: Readonly<Record<string, unknown>>): TraceContext | null {
   const fields = typeof traceparent === 'string' ? TRACEPARENT.exec(traceparent)?.[1] : undefined;
   if (fields === undefined) return null;

@@ -36,7 +36,7 @@ export async function everyCommand(): Promise<readonly Command[]> {
 }
 
 export interface CommandLine {
-  /** As many as are needed to parse the words. */
+  /** Only the commands that are needed to parse the words are loaded. */
   readonly commands: readonly Command[];
   readonly words: readonly string[];
 }

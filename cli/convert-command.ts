@@ -54,7 +54,7 @@ async function convert(file: string, options: ConvertOptions): Promise<void> {
 }
 
 interface Conversion {
-  /** Null: a finding is an error. */
+  /** The outputs are null if any finding is an error. */
   readonly outputs: readonly Output[] | null;
   readonly findings: readonly Finding[];
 }

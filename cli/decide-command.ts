@@ -69,7 +69,7 @@ function hasError(findings: readonly Finding[] | readonly DecisionProblem[]): bo
   return findings.some(({ severity }) => severity === 'error');
 }
 
-/** What costs too much has no value; that is an error like any other. */
+/** A decision that exceeds the cost limit has no value, and is reported like any other error. */
 function evaluate(decision: Decision, inputs: Context, nowMs: number): Outcome {
   try {
     const result = decision.evaluate(
@@ -101,7 +101,7 @@ function print(findings: readonly Finding[], outcomes: readonly Outcome[], optio
   process.stdout.write(`${formatJson(options.decision === undefined ? all : first?.value)}\n`);
 }
 
-/** What two decisions require is evaluated for each of them, and says the same twice. */
+/** A decision that two others require is evaluated for each of them, so its findings would appear twice. */
 function withoutRepetitions(findings: readonly Finding[]): readonly Finding[] {
   return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()];
 }

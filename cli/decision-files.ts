@@ -20,7 +20,7 @@ export async function readDecisionFiles(path: string): Promise<readonly PackageF
   if (model === null || model.imports.length === 0) return [file];
   const others = await readNeighbours(path);
   const taken = [file];
-  // Of two files with the namespace of an import both are taken: to choose one is not for us.
+  // If two files have the namespace of an import, both are taken, because choosing one would be a guess.
   const namespaces = new Set([model.namespace]);
   for (let imported = importsOf([model]); imported.size > 0;) {
     const missing = [...imported].filter((namespace) => !namespaces.has(namespace));

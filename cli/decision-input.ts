@@ -1,4 +1,4 @@
-/** What a decision is evaluated with, as the command line has it: one JSON object. */
+/** Reads the inputs of a decision, which the command line gives as one JSON object. */
 import { EngineError } from '../base/engine-error.ts';
 import { nearestName } from '../base/nearest-name.ts';
 import { quoteText } from '../base/quote-text.ts';
@@ -20,7 +20,7 @@ export function readInputs(json: Uint8Array): Context {
   throw new EngineError(code, 'the input must be a JSON object, with a value for each name');
 }
 
-/** What nothing reads is most likely misspelt. @throws EngineError SUTRA.CLI.INPUT_UNKNOWN */
+/** An input that no decision reads is most likely misspelt. @throws EngineError SUTRA.CLI.INPUT_UNKNOWN */
 export function refuseUnknownInputs(inputs: Context, decisions: readonly Decision[]): void {
   const known = new Set(decisions.flatMap((decision) => decision.inputs.map(({ name }) => name)));
   for (const name of Object.keys(inputs)) {
@@ -57,7 +57,7 @@ function suggestion(name: string, known: Iterable<string>): string {
   return `; there are ${names.slice(0, MAX_LISTED).map(quoteText).join(', ')}${more}`;
 }
 
-/** As FEEL reads names. */
+/** FEEL reads any run of white space in a name as one space. */
 function withSingleSpaces(name: string): string {
   return name.trim().replaceAll(/\s+/g, ' ');
 }

@@ -1,4 +1,4 @@
-/** What a decision gives, as JSON for people and programs. */
+/** Writes the result of a decision as JSON, for people and programs. */
 import { toPlainJson } from '../definitions/data/values/plain-json.ts';
 import { tooDeep } from '../definitions/data/values/value-codec.ts';
 import { MAX_VALUE_DEPTH, type Value } from '../definitions/data/values/value.ts';

@@ -49,7 +49,7 @@ async function* lines(isPrompted: boolean): AsyncGenerator<string> {
   }
 }
 
-/** False: the expression has no value. */
+/** Returns false if the expression has no value. */
 function explain(text: string, variables: Context, dialect: FeelDialect): boolean {
   // A loop gives the same warning for each element.
   const notes = new Set<string>();

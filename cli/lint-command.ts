@@ -46,7 +46,7 @@ async function lint(targets: readonly string[], options: LintOptions): Promise<v
   if (errorCount > 0 || warningCount > options.maxWarnings) process.exitCode = 1;
 }
 
-/** What the operator of an engine with that configuration allows. The environment here is not that of the engine. */
+/** Reads the operator's limits from the configuration file. The environment is ignored, because the engine has another one. */
 function operatorOf({ config }: LintOptions): PackageLintOptions {
   if (config === undefined) return {};
   return { operator: operatorLimitsOf(loadSettings({ env: {}, configFile: config }).settings) };

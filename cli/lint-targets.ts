@@ -1,5 +1,5 @@
 /**
- * What `sutra lint` is given: package folders and files, each checked for itself.
+ * `sutra lint` takes package folders and files, and checks each of them separately.
  *
  * G1 One that cannot be read is a finding, and the others are checked all the same.
  * G2 A finding names its file as one finds it from where the command was started; what is about a package as a whole
@@ -40,7 +40,7 @@ async function isFolder(path: string): Promise<boolean> {
   try {
     return (await stat(path)).isDirectory();
   } catch {
-    // Whoever reads it says why it cannot be.
+    // The code that reads the path later reports why it cannot be read.
     return false;
   }
 }

@@ -7,7 +7,7 @@ export interface Owner {
   readonly module: string;
 }
 
-/** Null: the text is no pattern. */
+/** A parser returns null if the string is not a valid pattern. */
 export type ParsePattern<Subject> = (text: string) => ((subject: Subject) => boolean) | null;
 
 export type AllowList<Subject> = (owner: Owner, subject: Subject) => boolean;

@@ -42,7 +42,7 @@ export function ceilingOf(settings: Settings, key: CeilingKey): number {
   return Number(Reflect.get(settings[group], field));
 }
 
-/** As an operator writes it. */
+/** Formats the amount as an operator would write it in the configuration. */
 export function formatCeiling(key: CeilingKey, amount: number): string {
   return settingRows[key].kind === 'duration' ? formatDuration(amount) : String(amount);
 }

@@ -1,7 +1,7 @@
 /** `sutra.credentials.handles`: the operator says which secret a handle stands for, and in which tenant and module. */
 
 export interface CredentialHandle {
-  /** Null: any. The same holds for `module`. */
+  /** Null stands for any tenant. The same holds for `module`. */
   readonly tenant: string | null;
   readonly module: string | null;
   readonly handle: string;
@@ -13,7 +13,7 @@ export const HANDLE_FORM =
 
 const ENTRY = /^([^/=\s]+)\/([^/=\s]+)\/([A-Za-z0-9][A-Za-z0-9._-]{0,99})=((?:env|secret):\S+)$/;
 
-/** Null: it does not have the form. */
+/** Returns null if the entry is malformed. */
 export function parseHandle(entry: string): CredentialHandle | null {
   const [, tenant, module, handle, reference] = ENTRY.exec(entry) ?? [];
   if (tenant === undefined || module === undefined || handle === undefined || reference === undefined)

@@ -1,7 +1,7 @@
 /** The text form of a further token issuer: `cluster issuer=https://… audience=sutra`. See docs/reference/security.md. */
 import { isLoopback } from '../base/http/loopback.ts';
 
-/** What the engine must know to verify and read the tokens of one issuer. */
+/** The engine needs these facts to verify and read the tokens of one issuer. */
 export interface Issuer {
   /** Begins the subjects and groups of its tokens, as `name:`. Null: it is the one of `sutra.auth.oidc.issuer`. */
   readonly name: string | null;
@@ -29,7 +29,7 @@ export function providerUrlProblem(text: string): string | null {
     : 'must be an https URL, or an http URL on a loopback address, without a user or password';
 }
 
-/** Null: it does not have `ISSUER_FORM`. */
+/** Returns null if the string does not have `ISSUER_FORM`. */
 export function parseIssuer(text: string): Issuer | null {
   const [name = '', ...words] = text.split(/ +/);
   // People of the first issuer are named `oidc:…`.

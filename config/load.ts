@@ -119,7 +119,7 @@ const TEST_PREFIX = 'SUTRA_TEST_';
 interface Written {
   readonly text: string;
   readonly source: SettingSource;
-  /** As a message calls it: the key in a file, the variable in the environment. */
+  /** Messages use this name: the key for a file, and the variable for the environment. */
   readonly name: string;
   readonly place: Place;
 }

@@ -1,4 +1,4 @@
-/** What `sutra config` prints: every key, its value, and where the value came from. No secrets. */
+/** `sutra config` prints every key, its value, and where the value came from. It prints no secrets. */
 import type { LoadedSettings } from './load.ts';
 
 /** A table for people. An unset key shows `-`. */

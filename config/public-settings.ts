@@ -24,7 +24,7 @@ export interface Settings {
     readonly corsOrigins?: readonly string[] | null;
     readonly allowedHosts?: readonly string[] | null;
   };
-  /** What packages may use. A list that is null allows everything, or nothing if authentication is required. */
+  /** These lists say what packages may use. A null list allows everything, or nothing if authentication is required. */
   readonly packages?: {
     readonly secrets: readonly string[] | null;
     readonly outbound: readonly string[] | null;
@@ -58,7 +58,7 @@ export interface Settings {
     /** Absent: false. */
     readonly requiresLockToken?: boolean;
   };
-  /** Of streams and queries. Absent: the defaults. */
+  /** These settings concern streams and queries. If they are absent, the defaults apply. */
   readonly matching?: {
     readonly dispatchWaitMs: number;
     readonly queryTimeoutMs: number;
@@ -74,7 +74,7 @@ export interface Settings {
       readonly baseDelayMs: number;
       readonly maxDelayMs: number;
       readonly jitter: boolean;
-      /** Null: for ever. */
+      /** Null means that there is no limit. */
       readonly maxAttempts: number | null;
     };
   };
@@ -98,7 +98,7 @@ export interface Settings {
     readonly liveInstances: TenantLimit | null;
     readonly waitingFetches: TenantLimit | null;
   };
-  /** What expressions may cost; as `CostLimits` of definitions/feel. */
+  /** These limit the cost of expressions, like `CostLimits` of definitions/feel. */
   readonly feel: {
     readonly turnUnits: number;
     readonly evaluationUnits: number;

@@ -22,7 +22,7 @@ function partsOf(entry: string): readonly [tenant: string, limit: number | null]
   return [entry.slice(0, Math.max(at, 0)), amount === 'none' ? null : Number(amount)];
 }
 
-/** Null: no tenant has a limit. */
+/** Returns null if no tenant has a limit. */
 export function parseTenantLimit(entries: readonly string[] | null): TenantLimit | null {
   if (entries === null || entries.length === 0) return null;
   const { '': fallback = null, ...byTenant } = Object.fromEntries(entries.map(partsOf));
@@ -38,7 +38,7 @@ export function repeatedTenant(entries: readonly string[] | null): string | null
     : `has two limits for ${twice === '' ? 'all tenants' : `tenant ${twice}`}`;
 }
 
-/** Null: the tenant has no limit. */
+/** Returns null if the tenant has no limit. */
 export function limitOf({ fallback, byTenant }: TenantLimit, tenant: string): number | null {
   return Object.hasOwn(byTenant, tenant) ? (byTenant[tenant] ?? null) : fallback;
 }

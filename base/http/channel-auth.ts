@@ -27,7 +27,7 @@ export interface OAuthClient {
   readonly clientId: string;
   readonly scope: string | null;
   readonly audience: string | null;
-  /** False: in the header `Authorization`. */
+  /** If this is false, the secret is sent in the header `Authorization`. */
   readonly isSecretInBody: boolean;
 }
 

@@ -79,7 +79,7 @@ export function toUtf8(bytes: Uint8Array, contentType: string | null | undefined
     return { ok: false, isUnknown: true, reason: `has the unknown charset ${shown}; send UTF-8` };
   }
   try {
-    // As a stream: otherwise Node 20 reads windows-1252 as Latin-1, and loses the euro sign.
+    // The bytes are decoded as a stream. Otherwise Node 20 reads windows-1252 as Latin-1, and loses the euro sign.
     return { ok: true, bytes: Buffer.from(decoder.decode(bytes, { stream: true }) + decoder.decode()) };
   } catch {
     return notInCharset;
@@ -92,7 +92,7 @@ function isMislabelledJson(bytes: Uint8Array, contentType: string, charset: stri
   return isDefault && /^[^;]*[/+]json\s*;/i.test(contentType) && isUtf8(bytes) && !bytes.includes(0);
 }
 
-/** Null: the charset is unknown, or lacks a character of the text. */
+/** Returns null if the charset is unknown, or lacks a character of the string. */
 export function encodeIn(text: string, label: string): Buffer | null {
   const charset = label.toLowerCase();
   if (charset === 'utf-8' || charset === 'utf8') return Buffer.from(text);

@@ -16,7 +16,7 @@ import { toUtf8 } from './charset.ts';
 
 export interface FormPart {
   readonly name: string;
-  /** Null: a field, not a file. As it was sent: possibly empty, possibly a path. */
+  /** The name is null for a plain field. It is kept as it was sent, so it may be empty or a path. */
   readonly fileName: string | null;
   readonly contentType: string | null;
   readonly content: Uint8Array;
@@ -24,7 +24,7 @@ export interface FormPart {
 
 /** More than a package may have files, and the fields of a deployment. */
 export const MAX_PARTS = 2_000;
-/** Of one part, all together. A guess: a disposition with two long names needs less than one. */
+/** This limits all headers of one part together. It is a guess that leaves room for a disposition with two long names. */
 export const MAX_HEADER_BYTES = 8_192;
 const MAX_HEADERS = 16;
 

@@ -4,7 +4,7 @@ import { BlockList, isIP } from 'node:net';
 /** Undefined: the variable is not set. */
 export type ReadVariable = (name: string) => string | undefined;
 
-/** Null: no proxy. @throws Error with a `code` when the variable is no http or https URL */
+/** Returns null if no proxy applies. @throws Error with a `code` when the variable is no http or https URL */
 export function proxyFor(target: URL, read: ReadVariable): URL | null {
   // The lower-case name wins, as in curl.
   const variable = (name: string): string => (read(name.toLowerCase()) ?? read(name) ?? '').trim();

@@ -1,4 +1,4 @@
-/** What a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
+/** Finds out what a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
 import type { Finding } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
@@ -55,7 +55,7 @@ export interface Use {
   readonly process: string;
   readonly element: string;
   readonly name: string | null;
-  /** What the task tells its worker, with the texts of arguments, fields and inputs in place of their values. */
+  /** The task gives its worker this description. Here, arguments, fields and inputs have their source text in place of a value. */
   readonly work: CodeFacts;
   readonly operands: readonly { readonly group: string; readonly name: string; readonly text: string }[];
 }
@@ -77,7 +77,7 @@ export interface Assessment {
   readonly models: readonly AssessedModel[];
   /** To be written. */
   readonly handlers: readonly Handler[];
-  /** Of external tasks, whose workers can stay. */
+  /** These are the topics of external tasks, whose existing workers can stay. */
   readonly topics: readonly string[];
   /** Which HTTP connectors call. `*`: a host is computed. */
   readonly hosts: readonly string[];
@@ -190,7 +190,7 @@ function textOf({ content }: PackageFile): string {
   return Buffer.from(content).toString();
 }
 
-/** Of processes and decisions, also in a file that is refused. */
+/** Finds the ids of processes and decisions by a pattern, so that it also works on a file that is refused. */
 function idsIn(file: PackageFile): readonly string[] {
   return [...textOf(file).matchAll(/<(?:\w+:)?(?:process|decision)(?:\s[^<>]*?)?\sid=["']([^"']+)/g)].map(
     ([, id = '']) => id,

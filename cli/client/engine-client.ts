@@ -25,7 +25,7 @@ export interface EngineClientOptions {
   readonly key: string | ClientCredentials | undefined;
   /** Sent instead if the engine has no principals and refuses `key`, which is then meant for something else. */
   readonly adminKey?: string | undefined;
-  /** Of every call. */
+  /** These headers are sent with every call. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly fetch: typeof fetch;
   /** Waits that long before a request is sent again. */
@@ -140,7 +140,7 @@ export class EngineClient {
     return path !== undefined && `${path}/`.startsWith(`${this.#prefix}/`);
   }
 
-  /** True: the refusal shows which credential the engine wants, and the request is worth sending again. */
+  /** Returns true if the refusal shows which credential the engine wants, so that the request is worth sending again. */
   #adapts(code: unknown): boolean {
     if (code !== 'SUTRA.ADMIN.KEY_INVALID' || (this.#adminKey ?? this.#key) === this.#key) return false;
     this.#key = this.#adminKey;

@@ -19,7 +19,7 @@ export async function packEngine(root: string): Promise<Uint8Array> {
       string,
       unknown
     > & { files: string[] };
-    // Of a pattern, the whole folder. npm applies the pattern itself.
+    // For a pattern, the whole folder is copied, because npm applies the pattern itself.
     const shipped = manifest.files
       .filter((entry) => !entry.startsWith('!'))
       .map((entry) => entry.replace(/\/[^/]*\*.*/, ''));

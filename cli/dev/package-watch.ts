@@ -29,7 +29,7 @@ export interface PackageWatchOptions {
   readonly folder: string;
   readonly client: EngineClient;
   readonly lint: LintOptions;
-  /** Null: no types are written. */
+  /** If this is null, no types are written. */
   readonly typesFile: string | null;
 }
 
@@ -125,7 +125,7 @@ function isAway(error: unknown): boolean {
   return error instanceof EngineError && error.code === unreachable;
 }
 
-/** As `packageFolders`. @throws EngineError SUTRA.CLI.PACKAGE_NOT_FOUND if there is none */
+/** Returns the package folders in `folder`. @throws EngineError SUTRA.CLI.PACKAGE_NOT_FOUND if there is none */
 export async function requirePackages(folder: string): Promise<readonly string[]> {
   const found = await packageFolders(folder);
   if (found.length > 0) return found;

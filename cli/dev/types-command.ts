@@ -29,7 +29,7 @@ export function typesCommand(): Command {
 }
 
 /**
- * False: the file has that text already. It is then not touched, because a watcher would restart the worker.
+ * Returns false if the file has that text already. It is then not touched, because a watcher would restart the worker.
  * @throws EngineError SUTRA.CLI.FILE_EXISTS, SUTRA.CLI.FILE_UNWRITABLE
  */
 export async function writeTypes(model: PackageModel, path: string): Promise<boolean> {

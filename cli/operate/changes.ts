@@ -21,7 +21,7 @@ export interface ChangeResult {
     readonly detail: string;
     readonly reasons?: readonly Row[];
   } | null;
-  /** What was done, in a word, where an instance that is failed afterwards was not failed by it. */
+  /** This word names the change. It is given if an instance that is failed afterwards did not fail because of the change. */
   readonly done?: string;
 }
 

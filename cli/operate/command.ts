@@ -1,5 +1,5 @@
 /**
- * What all commands that talk to a running engine have in common: their options, and how they end.
+ * All commands that talk to a running engine share these options and exit codes.
  *
  * X1 Exit codes: 0 done; 1 the engine refused something, or does not have it; 2 the command line is wrong; 3 no engine
  *    answered. docs/reference/cli.md has them for scripts.
@@ -75,7 +75,7 @@ export function runAndShow(
   });
 }
 
-/** Null: a fault of ours. */
+/** Returns null for an unexpected error, which is a bug in this program. */
 export function exitCodeOf(error: unknown): number | null {
   // The engine could not read what was asked: a value of the command line is wrong.
   if (error instanceof Refusal) return error.status === 400 ? EXIT_USAGE : EXIT_REFUSED;
@@ -100,7 +100,7 @@ export function count(text: string): number {
   throw new InvalidArgumentError('It must be a whole number from 1.');
 }
 
-/** Of the terminal on standard output; null: a file or a pipe. */
+/** Returns null if standard output is a file or a pipe. */
 export function terminalWidth(): number | null {
   return process.stdout.isTTY ? process.stdout.columns : null;
 }

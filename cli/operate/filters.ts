@@ -6,7 +6,7 @@ import { uuid } from './command.ts';
 
 export interface Filter {
   readonly option: Option;
-  /** What the route is asked. */
+  /** Turns the option's value into query parameters of the route. */
   readonly query: (value: unknown) => Query;
 }
 

@@ -59,7 +59,7 @@ interface ListCommand {
   readonly route: ListRoute;
   readonly filters: readonly Filter[];
   readonly columns: Columns;
-  /** What can be done about the rows. */
+  /** The hint tells the operator what can be done about the rows. */
   readonly hint?: string;
   readonly verbs?: () => readonly Command[];
   /** With `--summary`, the same filters give groups instead. */

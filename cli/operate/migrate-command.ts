@@ -29,7 +29,7 @@ const migrate: ChangeCommand = {
   },
   found: {
     ...openInstances,
-    // What is there already is not asked again: the same command may be repeated.
+    // Instances that are already on the target deployment are skipped, so that the command can be repeated.
     isMeant: (row, { to }) => textOf(row, 'deploymentId') !== to,
   },
 };

@@ -24,9 +24,9 @@ export const auditList: ListRoute = { path: '/admin/audit', field: 'entries' };
 
 export interface ListPage {
   readonly rows: readonly Row[];
-  /** Null: the last one. */
+  /** The cursor is null on the last page. */
   readonly nextCursor: string | null;
-  /** What a search by value has covered. */
+  /** A search by value reports here how much it has covered. */
   readonly search?: Row;
 }
 

@@ -24,7 +24,7 @@ import { formatSheet, onOneLine, type Fact } from './table.ts';
 interface FieldOptions extends OperateOptions {
   readonly grant?: readonly Row[];
   readonly group?: readonly string[];
-  /** False: `--no-subject`, as for the groups. */
+  /** The flag `--no-subject` makes this false. The same holds for the groups. */
   readonly subject?: string | false;
   readonly groups?: boolean;
   readonly name?: string;

@@ -63,7 +63,7 @@ export interface ChangeCommand {
     ids: readonly string[],
     options: ChangeOptions,
   ) => Promise<ChangeOptions>;
-  /** As of `ChangeResult`. */
+  /** This has the meaning of `ChangeResult.done`. */
   readonly done?: string;
 }
 
@@ -72,14 +72,14 @@ type Send = (client: EngineClient, id: string, options: ChangeOptions) => Promis
 interface Preview {
   readonly send: Send;
   readonly format: (results: readonly ChangeResult[], width: number | null) => string;
-  /** Of what would be done. */
+  /** The verb names what would be done. */
   readonly verb: string;
 }
 
 /** How a filter finds what is to be changed. */
 export interface Found {
   readonly route: ListRoute;
-  /** What is asked beside the filters. Of several, one list is read after the other. */
+  /** This query is sent beside the filters. If there are several, their lists are read one after the other. */
   readonly state: Query | ((options: ChangeOptions) => readonly Query[]);
   /** A filter that follows from the command's own options. */
   readonly fixed?: (options: ChangeOptions) => Query;
@@ -285,7 +285,7 @@ async function sayWhich(
   note(`a dry run: nothing was changed; without it ${inWords(rows.length, change.noun)} would be`);
 }
 
-/** What the filter finds, a page at a time, up to the limit. */
+/** Yields the rows that the filter finds, a page at a time, up to the limit. */
 async function* wantedRows(
   found: Found,
   client: EngineClient,

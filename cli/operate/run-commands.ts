@@ -136,7 +136,7 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
     debounce: key,
     maxWait,
   } = options;
-  // As the SDKs do: jobs of different channels often have the same key, such as an order's id.
+  // The run's key includes the channel, as in the SDKs, because jobs of different channels often share a key such as an order's id.
   const runKey = idempotencyKey === undefined ? undefined : `${channel} ${idempotencyKey}`;
   const runId =
     options.run ??

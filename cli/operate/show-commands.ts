@@ -24,7 +24,7 @@ interface InstanceOptions extends OperateOptions {
   readonly newest?: true;
 }
 
-/** What a person reads at once; a loop of thousands of runs has far more. */
+/** A person reads about this many entries at once. A long loop writes far more. */
 const DEFAULT_ENTRIES = 200;
 /** Turns; the most that the route gives at once. */
 const PAGE_TURNS = '200';
@@ -62,7 +62,7 @@ function show(client: EngineClient, id: string, instance: Row | null, history: H
   if (advice.length > 0) note(`\nOnce the cause is gone:\n  ${advice.join('\n  ')}`);
 }
 
-/** Null: it has gone, and its history is still there. @throws Refusal when there is neither */
+/** Returns null if the instance is deleted but its history is kept. @throws Refusal when there is neither */
 async function readInstance(client: EngineClient, id: string): Promise<Row | null> {
   try {
     return await client.get(`/sutra/instances/${id}`);

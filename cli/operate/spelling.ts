@@ -12,7 +12,7 @@ export interface Spelling {
   readonly words: readonly string[];
 }
 
-/** Null: no command for a running engine has this name. */
+/** Returns null if no command for a running engine has this name. */
 export function findSpelling(name: string, words: readonly string[]): Spelling | null {
   const [group, former] = [groupedCommands(), formerCommands()].map((commands) =>
     commands.find((command) => command.name() === name),

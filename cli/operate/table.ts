@@ -93,7 +93,7 @@ export function onOneLine(text: string): string {
 
 const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
 
-/** As a person counts them. Those that a terminal shows twice as wide count once. */
+/** Splits a string into graphemes. One that a terminal shows twice as wide still counts once. */
 function charactersOf(text: string): readonly string[] {
   // The usual text has one unit a character, and segmenting costs a hundred times as much.
   if (/^[\x20-\x7e]*$/.test(text)) return text.split('');

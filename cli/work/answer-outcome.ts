@@ -1,4 +1,4 @@
-/** What the answer of an endpoint means for its task. `docs/reference/work-command.md` has the table. */
+/** Turns an endpoint's answer into the outcome of its task. `docs/reference/work-command.md` has the table. */
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { failed, isFailureOutcome, type Failed, type Outcome } from './outcome.ts';
@@ -68,7 +68,7 @@ function refusal(
   });
 }
 
-/** Of a problem document. */
+/** Reads the reason from a body that is a problem document. */
 function reasonOf(body: Uint8Array): string | null {
   const parsed = parseExactJson(body);
   if (!parsed.ok || !isObject(parsed.value)) return null;

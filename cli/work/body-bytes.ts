@@ -5,7 +5,7 @@
 import { itemSpans, memberSpans, type Span } from './json-spans.ts';
 import { isObject } from './report.ts';
 
-/** As `JSON.parse`, with `bodyBase64` in place of `body` in each task of a list `tasks`. */
+/** Works like `JSON.parse`, but gives each task of the list `tasks` a `bodyBase64` in place of its `body`. */
 export function parseWithBodyBytes(text: string): unknown {
   const answer: unknown = JSON.parse(text);
   if (!isObject(answer) || !Array.isArray(answer['tasks'])) return answer;
@@ -24,7 +24,7 @@ function withBytes(task: unknown, text: string, span: Span | undefined): unknown
   return { ...rest, bodyBase64: bytes.toString('base64') };
 }
 
-/** As the engine has it; text that is no JSON is never called so by it. */
+/** This is the engine's own rule. The engine never gives such a content type to a body that is not JSON. */
 function isJson(contentType: unknown): boolean {
   const type = typeof contentType === 'string' ? (contentType.split(';')[0] ?? '').trim().toLowerCase() : '';
   return type === 'application/json' || type.endsWith('+json');

@@ -1,4 +1,4 @@
-/** What the end of a command means for its task. `docs/reference/work-command.md` has the table. */
+/** Turns the end of a command into the outcome of its task. `docs/reference/work-command.md` has the table. */
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { failed, type Completed, type Failed, type Outcome, type TaskResult } from './outcome.ts';
 import type { Report } from './report.ts';
@@ -10,14 +10,14 @@ export type OutputKind = (typeof outputKinds)[number];
 
 export interface OutcomeOptions {
   readonly output: OutputKind;
-  /** Of the result; null: as the output is. */
+  /** The result gets this content type. If it is null, the type follows from the output. */
   readonly contentType: string | null;
   readonly maxOutputBytes: number;
-  /** Of a run, in words; null: none. */
+  /** This is the command's time limit in words, or null if it has none. */
   readonly timeout: string | null;
 }
 
-/** What counted of the reports: the last of each kind. */
+/** Only the last report of each kind counts. */
 export interface LastReports {
   readonly bpmnError: Extract<Report, { kind: 'bpmnError' }> | null;
   readonly retryAfterMs: number | null;

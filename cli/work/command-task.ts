@@ -14,18 +14,18 @@ import type { TaskInput } from './task-input.ts';
 
 export interface CommandTaskOptions {
   readonly command: string;
-  /** What every run has; that of its task is added. */
+  /** Every run gets this environment, with the variables of its task added. */
   readonly environment: Readonly<Record<string, string>>;
   readonly output: OutputKind;
-  /** Of the result; null: as the output is. */
+  /** The result gets this content type. If it is null, the type follows from the output. */
   readonly contentType: string | null;
-  /** Null: as long as it takes. */
+  /** Null means that there is no time limit. */
   readonly timeoutMs: number | null;
   readonly killGraceMs: number;
   readonly maxOutputBytes: number;
   /** Lines for people, beside the result. */
   readonly note: (line: string) => void;
-  /** What the commands write to their standard error, line by line. */
+  /** This is called for each line that a command writes to standard error. */
   readonly onErrorLine: (line: string) => void;
 }
 
@@ -88,7 +88,7 @@ function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Of a shell's word that means itself. */
+/** This matches a first word that the shell takes literally. */
 const PLAIN_WORD = /^\s*([\w./+-]+)(?=\s|$)/;
 const CAN_RUN =
   'command -v -- "$1" >/dev/null || exit 1; case $1 in */*) [ -x "$1" ] && [ ! -d "$1" ];; esac';

@@ -7,7 +7,7 @@ import type { RunTask } from './run-task.ts';
 
 export interface EndpointTaskOptions {
   readonly url: URL;
-  /** Null: as long as it takes. */
+  /** Null means that there is no time limit. */
   readonly timeoutMs: number | null;
   readonly maxOutputBytes: number;
 }
@@ -16,7 +16,7 @@ export interface EndpointTaskOptions {
 const NOT_CONNECTED: ReadonlySet<string> = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN']);
 
 export function endpointTask({ url, timeoutMs, maxOutputBytes }: EndpointTaskOptions): RunTask {
-  // What is between may hold a secret.
+  // The URL's credentials and query are left out, because they may hold a secret.
   const endpoint = `${url.origin}${url.pathname}`;
   return async (task, { signal }): Promise<Outcome> => {
     const timeout = timeoutMs === null ? null : AbortSignal.timeout(timeoutMs);

@@ -26,7 +26,7 @@ export class HandledTasks {
     return this.#running.size;
   }
 
-  /** Those that the end of the drain time has stopped. */
+  /** Counts the tasks that were stopped because the drain time was over. */
   get unfinishedCount(): number {
     return this.#unfinishedCount;
   }

@@ -9,7 +9,7 @@ export interface Span {
   readonly end: number;
 }
 
-/** Of the members of the object that begins at `at`, by name. Of a name that occurs twice the last, as `JSON.parse` has it. */
+/** Finds each member of the object that begins at `at`. If a name occurs twice, the last one counts, as in `JSON.parse`. */
 export function memberSpans(text: string, at: number): ReadonlyMap<string, Span> {
   const members = new Map<string, Span>();
   for (let next = skipSpace(text, at + 1); text[next] !== '}';) {
@@ -23,7 +23,7 @@ export function memberSpans(text: string, at: number): ReadonlyMap<string, Span>
   return members;
 }
 
-/** Of the items of the list that begins at `at`. */
+/** Finds each item of the list that begins at `at`. */
 export function itemSpans(text: string, at: number): readonly Span[] {
   const items: Span[] = [];
   for (let next = skipSpace(text, at + 1); text[next] !== ']';) {

@@ -1,11 +1,10 @@
-/** What became of a task, whoever did the work: a command or an endpoint. */
+/** A task has the same outcomes whether a command or an endpoint did the work. */
 import type { FailureOutcome } from '../../worker/index.ts';
 
 export type Outcome = Completed | BpmnErrorRaised | Failed;
 
 export interface Completed {
   readonly kind: 'completed';
-  /** Null: no result. */
   readonly result: TaskResult | null;
 }
 
@@ -26,13 +25,13 @@ export interface Failed {
   readonly kind: 'failed';
   /** One line for a list of incidents. */
   readonly message: string;
-  /** What helps to find the cause, or empty. */
+  /** The details help to find the cause, and may be empty. */
   readonly details: string;
-  /** False: the task turns terminal at once, whatever it has left. True: one retry is spent. */
+  /** A retryable failure spends one retry. Any other makes the task terminal at once. */
   readonly isRetryable: boolean;
-  /** Null: the time that the channel has for it. */
+  /** If this is null, the channel's retry delay applies. */
   readonly retryAfterMs: number | null;
-  /** What is known about the work's effect. Absent: nothing. */
+  /** This says whether the work had an effect. It is absent if that is unknown. */
   readonly outcome?: FailureOutcome;
 }
 

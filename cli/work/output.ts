@@ -1,4 +1,4 @@
-/** What a program writes, kept within bounds however much it is. */
+/** Keeps a program's output within bounds, however much the program writes. */
 
 /** All that was written, up to a limit. */
 export class CappedBytes {
@@ -26,7 +26,7 @@ export class CappedBytes {
   }
 }
 
-/** The end of a text, in characters. */
+/** Keeps the last characters of the text that it is given. */
 export class TextTail {
   readonly #maxLength: number;
   #text = '';

@@ -1,5 +1,5 @@
 /**
- * What a command reads from and writes to. What the runtime calls a pipe is a socket, and a socket cannot be opened by a
+ * Makes a command's input and outputs. A pipe of Node is really a socket, and a socket cannot be opened by a
  * path: a script's `echo … > /dev/stderr` or `jq . /dev/stdin` would fail, as it does nowhere else. So the outputs are
  * real pipes, and the input is a file. Pipes without a name are out of reach here: they have one, as the file does, in a
  * folder that nobody else may enter, and it is gone before the command runs.

@@ -22,17 +22,17 @@ export interface EndpointAnswer {
   readonly status: number;
   /** Lower case names; of a header that came twice the first. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Null: it was longer than the limit. */
+  /** The body is null if it was longer than the limit. */
   readonly body: Uint8Array | null;
 }
 
-/** What a server takes of headers in all is 8 to 16 KiB, in those that are widely used. */
+/** Widely used servers accept 8 to 16 KiB of headers in all. */
 export const MAX_HEADERS_BYTES = 8_192;
 
 const agents = { 'http:': new HttpAgent(), 'https:': new HttpsAgent() };
 
 /**
- * Null: the task's headers are too large, nothing was sent.
+ * Returns null, and sends nothing, if the task's headers are too large.
  * @throws Error of the connection, or when the signal ended it.
  */
 export async function postTask(task: TaskInput, options: PostOptions): Promise<EndpointAnswer | null> {
@@ -75,7 +75,7 @@ function firstHeaders({ headersDistinct }: IncomingMessage): Readonly<Record<str
   return first;
 }
 
-/** As in the environment of a command: `sutra-headers` has all of the task's, in ASCII. */
+/** The header `sutra-headers` has all of the task's headers in ASCII, like `SUTRA_HEADERS` for a command. */
 function taskHeaders(task: TaskInput): Record<string, string> | null {
   const all = JSON.stringify(task.headers).replaceAll(/[^\x20-\x7e]/g, escaped);
   if (all.length > MAX_HEADERS_BYTES) return null;
@@ -100,7 +100,7 @@ function escaped(char: string): string {
   return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
 
-/** Those that HTTP carries as they are, each as `sutra-header-<name>`. */
+/** Each task header that HTTP can carry unchanged is also sent as `sutra-header-<name>`. */
 function ownHeaders(headers: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(headers).flatMap(([name, value]) =>

@@ -1,5 +1,5 @@
 /**
- * What a running command says beside its result: one JSON object a line on file descriptor 3.
+ * A running command reports anything but its result on file descriptor 3, as one JSON object a line.
  *
  *     echo '{"progress": {"done": 40, "of": 100}}' >&3
  *     echo '{"bpmnError": {"code": "ORDER_REJECTED", "message": "…", "variables": {"reason": "stock"}}}' >&3
@@ -30,7 +30,7 @@ export type ReportResult =
   | { readonly ok: true; readonly report: Report }
   | { readonly ok: false; readonly message: string };
 
-/** As the engine's route has it. */
+/** The engine's route has the same limit. */
 export const MAX_PROGRESS_BYTES = 4096;
 export const MAX_ERROR_CODE_LENGTH = 255;
 

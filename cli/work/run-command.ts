@@ -18,11 +18,11 @@ export interface RunOptions {
   readonly command: string;
   readonly environment: Readonly<Record<string, string>>;
   readonly input: Uint8Array;
-  /** Null: as long as it takes. */
+  /** Null means that there is no time limit. */
   readonly timeoutMs: number | null;
   /** Between SIGTERM and SIGKILL. */
   readonly killGraceMs: number;
-  /** Of standard output. */
+  /** This limits standard output. */
   readonly maxOutputBytes: number;
   /** Aborted: the result is of no use any more. */
   readonly signal: AbortSignal;
@@ -33,10 +33,10 @@ export interface RunOptions {
 export type StopReason = 'aborted' | 'timeout' | 'output';
 
 export interface RunEnd {
-  /** Null: a signal ended it. */
+  /** The code is null if a signal ended the command. */
   readonly exitCode: number | null;
   readonly exitSignal: NodeJS.Signals | null;
-  /** Null: it was not stopped from here. */
+  /** The reason is null unless this program stopped the command. */
   readonly stopReason: StopReason | null;
   readonly output: Uint8Array;
   /** The end of standard error. */
@@ -68,7 +68,7 @@ export async function runCommand(options: RunOptions): Promise<RunEnd> {
     pipes.closeChildEnds();
     throw error;
   } finally {
-    // What has left the group may hold the other ends open for ever.
+    // A process that has left the group may hold the other ends open for ever.
     for (const socket of [pipes.output, pipes.errors, pipes.reports]) socket.destroy();
   }
 }

@@ -1,5 +1,5 @@
 /**
- * What a command finds in its environment: that of this process without what is only for the engine, and the task's ids and
+ * A command gets this process's environment without the variables that are only for the engine, and with the task's ids and
  * headers.
  *
  * E1 No variable that begins with `SUTRA_`, no admin key and no credential of this process is handed on.
@@ -28,7 +28,7 @@ export function inheritedEnvironment(
   );
 }
 
-/** Null: the headers are too large for an environment. */
+/** Returns null if the headers are too large for an environment. */
 export function taskEnvironment(task: TaskInput): Environment | null {
   const headers = JSON.stringify(task.headers);
   if (Buffer.byteLength(headers) > MAX_HEADERS_BYTES) return null;

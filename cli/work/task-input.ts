@@ -12,7 +12,7 @@ export interface TaskInput {
   /** RFC 3339; null: none. */
   readonly deadline: string | null;
   readonly contentType: string;
-  /** As the author or the sender set them. */
+  /** The headers are as the model's author or the sender set them. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
 }

@@ -38,7 +38,7 @@ interface Duration {
 }
 
 const EXIT_USAGE = 2;
-/** As many processes or requests as one machine may sensibly be asked for. */
+/** One machine cannot sensibly run more processes or requests at once. */
 const MAX_CONCURRENCY = 256;
 /** A result is sent as base64 in one text. */
 const MAX_OUTPUT_BYTES = 268_435_456;

@@ -19,20 +19,20 @@ export interface WorkOptions {
   readonly runTask: RunTask;
   /** The engine. */
   readonly url: URL;
-  /** Of each call to it. */
+  /** These headers are sent with each call to the engine. */
   readonly headers: () => Promise<Record<string, string>>;
-  /** Null: the engine is expected to need no credential, or `headers` has it. */
+  /** This is null if the engine needs no credential, or if `headers` has it. */
   readonly auth: Auth | null;
   readonly concurrency: number;
   /** ISO-8601. */
   readonly drainTimeout: string;
   /** How long a run may take to end once it is not wanted. */
   readonly stopMs: number;
-  /** Null: a random one. */
+  /** If this is null, the worker gets a random id. */
   readonly workerId: string | null;
   /** ISO-8601; null: the channel's own. */
   readonly lockDuration: string | null;
-  /** Null: the worker does not register. */
+  /** If this is null, the worker does not register. */
   readonly release: string | null;
   /** Lines for people. */
   readonly note: (line: string) => void;
@@ -43,7 +43,7 @@ export interface WorkOptions {
 const EXIT_UNFINISHED = 1;
 /** Beside the time that a run may take to be stopped. A guess. */
 const STOP_MARGIN_MS = 2_000;
-/** What a shell reports for a process that an interrupt has ended. */
+/** A shell reports this code for a process that an interrupt has ended. */
 const EXIT_OF_SECOND_SIGNAL = 130;
 
 /** @returns the exit code, once it has stopped. */

@@ -1,4 +1,4 @@
-/** Who may call the engine, and how callers prove who they are. */
+/** These settings say who may call the engine, and how callers prove who they are. */
 import { ISSUER_FORM, parseIssuer, providerUrlProblem } from '../issuers.ts';
 import { parseGroupGrant } from '../roles.ts';
 import { parsedEntries, SPAN_MAX_MS, type SettingRows } from './row.ts';

@@ -13,7 +13,7 @@ interface RowBase {
    * value instead of the default, where the default would delete or refuse what that program has always kept.
    */
   readonly whenOmitted?: number;
-  /** As one would write it. Null: unset unless configured. */
+  /** The default is written as an operator would write it. If it is null, the setting is unset unless configured. */
   readonly default: string | null;
   /** One sentence for the reference page. */
   readonly meaning: string;

@@ -58,7 +58,7 @@ export async function follow(client: EngineClient, begun: Row): Promise<Row> {
   }
 }
 
-/** As `follow`. An interrupt pauses the operation, for whoever presses Ctrl-C wants the changes to stop. */
+/** Works like `follow`, but an interrupt pauses the operation, because a person who presses Ctrl-C wants the changes to stop. */
 export async function followOwn(client: EngineClient, begun: Row): Promise<Row> {
   const signals = ['SIGINT', 'SIGTERM'] as const;
   const forget = (): void => signals.forEach((signal) => process.off(signal, pause));
@@ -73,7 +73,7 @@ export async function followOwn(client: EngineClient, begun: Row): Promise<Row> 
   return follow(client, begun).finally(forget);
 }
 
-/** Null: it is done, or still runs. */
+/** Returns null if the operation is done or still runs. */
 export function stopNotice(operation: Row): string | null {
   const id = shown(operation, 'id');
   if (operation['state'] === 'cancelled') return `operation ${id} was cancelled`;

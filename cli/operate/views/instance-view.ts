@@ -163,7 +163,7 @@ function lastError(row: Row): readonly string[] {
   return error === null ? [] : [`  last error: ${error}`];
 }
 
-/** What an operator may do about it now, as commands. */
+/** Returns the commands that an operator can use on the instance in its present state. */
 export function instanceAdvice(instance: Row): readonly string[] {
   const id = shown(instance, 'id');
   const tasks = rowsOf(instance, 'openTasks').filter((task) => textOf(task, 'state') === 'failed');

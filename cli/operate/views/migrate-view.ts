@@ -1,4 +1,4 @@
-/** What a migration would do to each instance, or what is in its way, for somebody who decides whether to do it. */
+/** Shows what a migration would do to each instance, or what prevents it, so that the operator can decide. */
 import { rowOf, rowsOf, shown, type Row } from '../../client/row.ts';
 import { isUnknown, type ChangeResult } from '../changes.ts';
 import { formatTable, type Column } from '../table.ts';

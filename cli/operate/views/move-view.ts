@@ -1,4 +1,4 @@
-/** What a move would do, for somebody who decides whether to do it. */
+/** Shows what a move would do, so that the operator can decide. */
 import { rowOf, rowsOf, shown, textOf, type Row } from '../../client/row.ts';
 import { formatSheet, onOneLine } from '../table.ts';
 
@@ -28,7 +28,7 @@ export function formatMovePreview(answer: Row, preview: Row, width: number | nul
   );
 }
 
-/** What a preview says besides tokens, waits and sends. */
+/** Lists the effects of a preview other than tokens, waits and sends. */
 export function furtherEffects(preview: Row): readonly (readonly [string, readonly string[]])[] {
   return [
     [

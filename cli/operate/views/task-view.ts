@@ -46,7 +46,7 @@ export function formatTask(task: Row, nowMs: number, width: number | null): stri
   return `${sheet}\n\nLAST ERROR: ${onOneLine(error)}\n${details.map((line) => `  ${line}`.trimEnd()).join('\n')}`.trimEnd();
 }
 
-/** Of a `body` that is JSON or text, or a `bodyBase64`. */
+/** Formats a task's `body`, which is JSON or text, or else its `bodyBase64`. */
 export function bodyLines(task: Row): readonly string[] {
   const { body } = task;
   if (body === undefined) return [`${cut(shown(task, 'bodyBase64'), MAX_BASE64)} (base64)`];
