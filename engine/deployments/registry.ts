@@ -300,6 +300,8 @@ export class DeploymentRegistry implements Service {
   }
 
   async #poll(): Promise<void> {
+    // Readers of old instances load retired models, also while the live deployments stay the same.
+    this.#forgetRetired();
     try {
       await this.#retire();
       await this.sync();

@@ -10,6 +10,7 @@
  */
 import type { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { SizedCache } from '../../base/sized-cache.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import { Cooldown } from '../scheduler/cooldown.ts';
@@ -37,6 +38,9 @@ const COOLDOWN = { baseDelayMs: 10, maxDelayMs: 1_000, jitter: true } as const;
 /** Of modules and channels. Each needs a grant. */
 const MAX_COOLING = 100_000;
 
+/** The reasons of about 10,000 channels fit. */
+const MAX_HELD_CHARACTERS = 300_000;
+
 export interface SendLoopOptions {
   readonly database: Database;
   readonly takers: Readonly<Record<SentRow['kind'], SentPort>>;
@@ -52,8 +56,8 @@ export class SendLoop implements Service {
   readonly #cooling = new Cooldown(COOLDOWN, MAX_COOLING, Math.random);
   /** By module: its first row, if that has failed. */
   readonly #failures = new Map<string, { readonly id: string; readonly count: number }>();
-  /** By channel: why it was last passed over, so that the log says it once. */
-  readonly #held = new Map<string, string>();
+  /** Why each channel was last passed over, so that the log says it once. It is bounded, because senders choose the names. */
+  readonly #held = new SizedCache<string>(MAX_HELD_CHARACTERS);
   #unlisten: (() => Promise<void>) | null = null;
   #isInUse = false;
   #isNotified = false;
@@ -116,6 +120,7 @@ export class SendLoop implements Service {
         if (row === undefined || !(await this.#settle(row, outcome))) return;
         this.#cooling.release(moduleKeyOf(row));
         this.#cooling.release(channelKeyOf(row));
+        this.#failures.delete(moduleKeyOf(row));
         this.#held.delete(channelKeyOf(row));
       }
     }
