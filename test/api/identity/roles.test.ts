@@ -24,6 +24,7 @@ const nameOf = ({ method, path }): string => `${method} ${path}`;
 const ALLOWED: [RegExp, string][] = [
   [/^GET \/(sutra\/(health\/|login$)|console\b)/, 'anybody'],
   [/\/statistics$/, 'viewer operator'],
+  [/\/history\/task\b/, 'viewer operator'],
   [/\/queries\//, 'viewer operator'],
   [/^GET \/sutra\/streams$/, 'worker'],
   [/^GET \/(sutra\/me|openapi.json|v2\/topology|engine-rest\/(version|engine))$/, ROLES.join(' ')],
@@ -52,7 +53,7 @@ const ALLOWED: [RegExp, string][] = [
     'viewer user operator',
   ],
   [
-    /^GET |\/search$|^POST \/engine-rest\/(external-task|job|(history\/)?\w+-instance)(\/count)?$/,
+    /^GET |\/search$|^POST \/engine-rest\/(external-task|job|execution|(history\/)?\w+-instance)(\/count)?$/,
     'viewer operator',
   ],
   [

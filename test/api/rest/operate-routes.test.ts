@@ -54,6 +54,7 @@ const model: PackageModel = {
       },
     ],
   ]),
+  edition: 3,
   processes: new Map([
     [
       'order',
