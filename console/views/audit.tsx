@@ -1,6 +1,6 @@
 import * as lists from '../../base/operate/list-filters.ts';
 /** Who asked for which change, and how it ended. */
-import type { Variables } from '../api/responses.ts';
+import type { AuditEntry } from '../api/responses.ts';
 import { Field, Filters } from '../components/fields.tsx';
 import { formatInstant } from '../components/format.ts';
 import { Card, Page } from '../components/layout.tsx';
@@ -8,17 +8,6 @@ import { filterInAddress, MoreFilters } from '../components/list-filters.tsx';
 import { PagedTable } from '../components/table.tsx';
 import { Status, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
-
-interface AuditEntry {
-  id: string;
-  at: string;
-  actor: { name: string } | null;
-  action: string;
-  target: string;
-  status: number | null;
-  code: string | null;
-  detail: Variables;
-}
 
 function Outcome({ status, code }: AuditEntry) {
   if (status === null) return <Status value="unknown" tone="warn" />;

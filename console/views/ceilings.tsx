@@ -1,39 +1,12 @@
 /** The ceilings, with what workers ask for and use, and who was refused. */
 import { withQuery } from '../api/client.ts';
+import type { Ceiling, Reload } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
 import { Card, Notice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { Table } from '../components/table.tsx';
 import { Count, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
-
-type Spread = Record<'p50' | 'p95' | 'max', string | null> & { count: number };
-
-interface Refusal {
-  workerId: string | null;
-  principalId: string | null;
-  principal: string | null;
-  tenant: string | null;
-  mostAsked: string | null;
-  count: number;
-  lastAt: string;
-}
-
-interface Ceiling {
-  key: string;
-  value: string;
-  asked: Spread | null;
-  used: Spread | null;
-  refusedCount: number;
-  refused: readonly Refusal[];
-}
-
-interface Reload {
-  at: string;
-  errors: readonly string[];
-  changed: readonly { key: string; value: string }[];
-  needRestart: readonly string[];
-}
 
 /** The title of each measured ceiling, and what its two rows count. */
 const WORDS: Readonly<Record<string, readonly [title: string, asked: string, used: string]>> = {

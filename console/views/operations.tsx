@@ -1,6 +1,7 @@
 import * as lists from '../../base/operate/list-filters.ts';
 /** Operations on sets of instances: the list, and one with its progress, its failures and its controls. */
 import { path, post } from '../api/client.ts';
+import type { Operation, OperationItem } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { Action, CommandForm } from '../components/action.tsx';
@@ -13,31 +14,6 @@ import { query } from '../shell/location.ts';
 
 export const ACTION_LABELS = { retry: 'Retry', cancel: 'Cancel', migrate: 'Migrate', move: 'Move' } as const;
 export type ActionName = keyof typeof ACTION_LABELS;
-
-interface Operation {
-  id: string;
-  action: ActionName;
-  state: 'running' | 'paused' | 'cancelled' | 'done';
-  matched: number;
-  succeeded: number;
-  failed: number;
-  isSelecting: boolean;
-  pausedBy: { code: string; meaning: string } | null;
-  filter: Readonly<Record<string, string>>;
-  deploymentId: string | null;
-  moves: readonly { from: string; to: string }[] | null;
-  reason: string | null;
-  actor: string | null;
-  createdAt: string;
-  reasons: readonly { code: string; count: number; meaning: string }[];
-}
-
-interface Item {
-  instanceId: string;
-  outcome: string;
-  code: string | null;
-  refusal: { message: string } | null;
-}
 
 const OUTCOMES = [
   ['', 'All'],
@@ -126,7 +102,7 @@ export function OperationPage({ id }: { id: string }) {
             </Card>
           )}
           <Card title="Instances" actions={<Tabs name="outcome" label="Outcome" tabs={OUTCOMES} />}>
-            <PagedTable<Item>
+            <PagedTable<OperationItem>
               url={`${url}/items`}
               field="items"
               filter={{ outcome: query()['outcome'] }}

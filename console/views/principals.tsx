@@ -1,6 +1,7 @@
 /** Principals, their roles and their keys. */
 import { useState } from 'preact/hooks';
 import { path, post, request } from '../api/client.ts';
+import type { Principal, Key } from '../api/responses.ts';
 import type { RoleGrant } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { Action } from '../components/action.tsx';
@@ -11,22 +12,6 @@ import { Loaded } from '../components/loaded.tsx';
 import { PagedTable, Table } from '../components/table.tsx';
 import { Status, Time } from '../components/values.tsx';
 import { navigate } from '../shell/location.ts';
-
-interface Principal {
-  id: string;
-  name: string;
-  subject: string | null;
-  groups: readonly string[];
-  grants: readonly RoleGrant[];
-  isDisabled: boolean;
-  createdAt: string;
-}
-
-interface Key {
-  id: string;
-  createdAt: string;
-  expiresAt: string | null;
-}
 
 const ROLES = ['viewer', 'operator', 'user', 'producer', 'worker', 'deployer', 'admin'];
 

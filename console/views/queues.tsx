@@ -1,7 +1,7 @@
 import * as lists from '../../base/operate/list-filters.ts';
 /** The tasks that wait for workers, by channel: who holds them, and why they do not move. */
 import { path } from '../api/client.ts';
-import type { Queue, QueueList, Service, Task, Throughput } from '../api/responses.ts';
+import type { Queue, QueueList, Service, Task, Throughput, Backlog } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
 import { Meter, Sparkline } from '../components/charts.tsx';
 import { formatCount, formatDuration, sum } from '../components/format.ts';
@@ -33,12 +33,6 @@ export function Queues() {
 
 function ageOf({ oldestReadyAt }: Queue): number {
   return oldestReadyAt === null ? 0 : Date.now() - Date.parse(oldestReadyAt);
-}
-
-interface Backlog {
-  readonly queues: readonly (Pick<Queue, 'tenant' | 'module' | 'channel'> & {
-    readonly unserved: string | null;
-  })[];
 }
 
 function Health({

@@ -1,6 +1,6 @@
 /** Gives a task that has ended without a result further attempts, after showing the risk. */
 import { path, post } from '../api/client.ts';
-import type { Attempt } from '../api/responses.ts';
+import type { ReplayPreview } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { CommandForm, DialogButton } from '../components/action.tsx';
@@ -8,16 +8,6 @@ import { Field, Select, type FormValues } from '../components/fields.tsx';
 import { Notice } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { Attempts } from './attempts.tsx';
-
-interface ReplayPreview {
-  handlerVersion: string | null;
-  isReplayable: boolean;
-  reason: string | null;
-  effect: string | null;
-  lastError: string | null;
-  executions: readonly Attempt[];
-  upgrades: readonly { contractVersion: string; isSelectable: boolean; changes: readonly string[] }[];
-}
 
 const DUPLICATE_RISK =
   'An earlier attempt may have had its effect. Check the system that the worker calls, or it may happen twice.';

@@ -1,7 +1,7 @@
 import * as lists from '../../base/operate/list-filters.ts';
 /** Runs: work that a program enqueues step by step, without a model. */
 import { path, post, withQuery } from '../api/client.ts';
-import type { Attempt, Owned } from '../api/responses.ts';
+import type { Run, Step } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { Action, DetailsButton } from '../components/action.tsx';
@@ -14,33 +14,6 @@ import { query } from '../shell/location.ts';
 import { Attempts } from './attempts.tsx';
 import { Erase } from './erase.tsx';
 import { Replay } from './replay.tsx';
-
-interface Run extends Owned {
-  id: string;
-  name: string;
-  status: string;
-  isFinished: boolean;
-  stepCount: number;
-  createdAt: string;
-  endedAt: string | null;
-}
-
-interface Step {
-  id: string;
-  channel: string;
-  idempotencyKey: string;
-  status: string;
-  after: { stepId: string; status: string } | null;
-  attempts: number;
-  maxAttempts: number;
-  dueAt: string | null;
-  lastError: string | null;
-  executions: readonly Attempt[];
-  result?: unknown;
-  replacedBy?: { runId: string };
-  warnings?: readonly { code: string; message: string }[];
-  endedAt: string | null;
-}
 
 const STATES = [
   ['', 'All'],

@@ -1,21 +1,9 @@
 import * as lists from '../../base/operate/list-filters.ts';
 import { path } from '../api/client.ts';
-import type { Owned } from '../api/responses.ts';
+import type { Schedule } from '../api/responses.ts';
 import { Card, Page } from '../components/layout.tsx';
 import { FilteredTable } from '../components/table.tsx';
 import { ownerOf, Time, TwoLines } from '../components/values.tsx';
-
-interface Schedule extends Owned {
-  id: string;
-  name: string;
-  cron: string;
-  timeZone: string;
-  channel: string;
-  nextAt: string | null;
-  lastAt: string | null;
-  lastOutcome: string | null;
-  lastRunId: string | null;
-}
 
 export function Schedules() {
   return (

@@ -1,3 +1,4 @@
+import type { Setting } from '../api/responses.ts';
 /** The settings of the replica that answers, read only. */
 import { useApi } from '../api/use-api.ts';
 import { Card, Page, Tabs } from '../components/layout.tsx';
@@ -5,12 +6,6 @@ import { Loaded } from '../components/loaded.tsx';
 import { Table } from '../components/table.tsx';
 import { Status } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
-
-interface Setting {
-  key: string;
-  value: string | null;
-  source: string;
-}
 
 export function Settings() {
   const isAll = query()['show'] !== 'changed';

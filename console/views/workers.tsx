@@ -1,7 +1,7 @@
 import * as lists from '../../base/operate/list-filters.ts';
 /** Who holds which task, and the workers that have registered or asked for tasks. */
 import { path, post } from '../api/client.ts';
-import type { Page as ListPage, Task } from '../api/responses.ts';
+import type { Page as ListPage, Task, Worker } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { Action } from '../components/action.tsx';
@@ -12,20 +12,6 @@ import { Loaded } from '../components/loaded.tsx';
 import { Table, FilteredTable } from '../components/table.tsx';
 import { ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
 import { OwnerLink, TaskActions } from './task.tsx';
-
-interface Worker {
-  id: string;
-  name: string | null;
-  releaseDigest: string | null;
-  channels: readonly string[];
-  kind: string;
-  slots: number;
-  /** Null: it has not registered. */
-  activeLocks: number | null;
-  isPresent: boolean;
-  status: string;
-  lastContactAt: string;
-}
 
 export function Workers() {
   return (

@@ -24,6 +24,7 @@ import { modelsPage } from './models-page.ts';
 import { operationsPage } from './operations-page.ts';
 import { addToRecord, compareWithRecord, currentEntries, RECORD_DIR } from './public-record.ts';
 import { qElementsPage } from './q-elements-page.ts';
+import { responseTypes } from './response-types.ts';
 import { routesPage } from './routes-page.ts';
 
 /** Text of every generated page by its path from the root. */
@@ -42,6 +43,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['docs/reference/routes.md', routesPage()],
     ['docs/reference/metrics.md', metricsPage()],
     ['docs/reference/limits.md', LIMITS_PAGE],
+    ['console/api/generated/schemas.ts', responseTypes()],
     ['docs/flow.schema.json', flowSchemaText()],
     ['docs/reference/lint.md', await lintPage()],
   ]);

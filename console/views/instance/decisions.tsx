@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { path, withQuery } from '../../api/client.ts';
 import { formatJson } from '../../api/json.ts';
 import type { NameOf } from '../../api/models.ts';
-import type { Page } from '../../api/responses.ts';
+import type { Page, DrawnTable, DecisionStep, Decision } from '../../api/responses.ts';
 import { useApi } from '../../api/use-api.ts';
 import { DialogButton } from '../../components/action.tsx';
 import { formatCount } from '../../components/format.ts';
@@ -11,41 +11,6 @@ import { Card, Facts, Notice } from '../../components/layout.tsx';
 import { Loaded } from '../../components/loaded.tsx';
 import { Table } from '../../components/table.tsx';
 import { Time, TwoLines } from '../../components/values.tsx';
-
-interface DrawnTable {
-  hitPolicy: string;
-  aggregation: string | null;
-  inputs: readonly { label: string | null; expression: string }[];
-  outputs: readonly { label: string | null; name: string | null }[];
-  ruleCount: number;
-  rules: readonly {
-    number: number;
-    inputs: readonly (string | null)[];
-    outputs: readonly (string | null)[];
-  }[];
-}
-
-interface Step {
-  name: string;
-  expression: string | null;
-  inputs: readonly { value: unknown }[];
-  matches: readonly { rule: number; value: unknown }[];
-  table: DrawnTable | null;
-  value: unknown;
-}
-
-interface Decision {
-  at: string;
-  elementId: string;
-  decision: string;
-  version: string | null;
-  hasResult: boolean;
-  withheld: string | null;
-  isOmitted: boolean;
-  inputs: readonly { name: string; value: unknown }[];
-  steps: readonly Step[];
-  value: unknown;
-}
 
 function Value({ of }: { of: unknown }) {
   return <code>{formatJson(of)}</code>;
@@ -154,7 +119,7 @@ function Explanation({ decision, onClose }: { decision: Decision; onClose: () =>
   );
 }
 
-function Rules({ step, table }: { step: Step; table: DrawnTable }) {
+function Rules({ step, table }: { step: DecisionStep; table: DrawnTable }) {
   const matched = new Map(step.matches.map(({ rule, value }) => [rule, value]));
   const policy = `${table.hitPolicy}${table.aggregation === null ? '' : ` ${table.aggregation}`}`;
   return (

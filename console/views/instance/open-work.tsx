@@ -11,12 +11,12 @@ import { TaskActions, TaskState } from '../task.tsx';
 
 const TIMERS: Readonly<Record<string, string>> = { 'call-timeout': 'Timeout', 'call-retry': 'Next attempt' };
 
-function describeWait({ kind, channel = '', dueAt = '', purpose = '', name = '' }: Wait): string {
-  if (kind === 'timer') return `${TIMERS[purpose] ?? 'Timer'} ${formatRelative(dueAt)}`;
-  if (kind === 'message') return `A message on ${channel}`;
-  if (kind === 'call') return `A response on ${channel}`;
-  if (kind === 'signal') return `The signal ${name}`;
-  return kind === 'user-task' ? 'A person' : kind === 'condition' ? 'A condition' : 'A command';
+function describeWait(wait: Wait): string {
+  if (wait.kind === 'timer') return `${TIMERS[wait.purpose] ?? 'Timer'} ${formatRelative(wait.dueAt)}`;
+  if (wait.kind === 'message') return `A message on ${wait.channel}`;
+  if (wait.kind === 'call') return `A response on ${wait.channel}`;
+  if (wait.kind === 'signal') return `The signal ${wait.name}`;
+  return wait.kind === 'user-task' ? 'A person' : wait.kind === 'condition' ? 'A condition' : 'A command';
 }
 
 export function OpenWork({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {

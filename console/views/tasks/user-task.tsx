@@ -1,7 +1,7 @@
 /** One user task: claim it, fill in its form, and complete it. */
 import { get, path, post } from '../../api/client.ts';
 import { draftOf } from '../../api/drafts.ts';
-import type { UserTask, Variables } from '../../api/responses.ts';
+import type { UserTask, UserTaskDetail } from '../../api/responses.ts';
 import { useCan, useName } from '../../api/session.ts';
 import { useApi } from '../../api/use-api.ts';
 import { Action, CommandForm } from '../../components/action.tsx';
@@ -12,13 +12,6 @@ import { InstanceLink, Json, ownerOf, Status, Time } from '../../components/valu
 import { navigate } from '../../shell/location.ts';
 import { candidatesOf, Due } from './inbox.tsx';
 import { TaskForm } from './task-form.tsx';
-
-interface UserTaskDetail extends UserTask {
-  description: string | null;
-  variables: Variables;
-  hiddenVariables?: readonly string[];
-  form: { schema: object } | null;
-}
 
 /** Without authentication the engine knows no users, so the console asks for a name and remembers it. */
 const NAME = 'sutra.name';
@@ -130,7 +123,7 @@ function Completion({ task }: { task: UserTaskDetail }) {
         source={{
           schema: task.form.schema,
           variables: task.variables,
-          hiddenVariables: task.hiddenVariables ?? [],
+          hiddenVariables: task.hiddenVariables,
           draft,
         }}
         lock={lock}

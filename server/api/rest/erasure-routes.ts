@@ -47,7 +47,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     params: instanceParams,
     body: jsonBody('EraseInstanceRequest', object({ dryRun, maxRows }), OPTIONAL),
     answers: { 200: jsonDoc('Erased.', 'InstanceErasure') },
-    codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'INSTANCE_ERASED' }),
     handle: async ({ params: { id }, body, scope }, { erasure }) => {
       const found = await erasure.ofInstance(id, { scope, isDryRun: body.dryRun, maxRows: body.maxRows });
@@ -113,7 +113,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     params: { id: uuidOf('a run id') },
     body: jsonBody('EraseRunRequest', object({ dryRun }), OPTIONAL),
     answers: { 200: jsonDoc('Erased.', 'RunErasure') },
-    codes: ['SUTRA.RUN.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    codes: ['SUTRA.RUN.NOT_FOUND', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'RUN_ERASED' }),
     handle: async ({ params: { id }, body, scope }, { erasure, database }) => {
       if (!(await isRowInScope(database, 'run', id, scope))) throw runNotFound(id);

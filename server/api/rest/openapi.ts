@@ -1,5 +1,6 @@
 /** `/openapi.json`: the routes, as OpenAPI 3.1, from the same rows that serve them. */
 import { z } from 'zod';
+import { EngineError } from '../../../base/engine-error.ts';
 import { codeRegistry } from '../errors/code-registry.ts';
 import { PROBLEM_CONTENT_TYPE } from '../errors/problem.ts';
 import { needsAdminKey } from '../http/grants.ts';
@@ -50,6 +51,10 @@ const AUTH_CODES = [
 export function codesOf(route: RestRoute): readonly string[] {
   const codes = [
     ...(route.codes ?? []),
+    ...(checksIds(route) ? ['SUTRA.OPERATE.ID_INVALID'] : []),
+    ...(jsonSchemaOf(route.query).properties?.['cursor'] === undefined
+      ? []
+      : ['SUTRA.OPERATE.CURSOR_INVALID']),
     ...(needsAdminKey(route.grant) ? ADMIN_CODES : []),
     ...(route.grant === 'public' ? [] : AUTH_CODES),
     ...(route.body === null ? [] : BODY_CODES),
@@ -57,6 +62,17 @@ export function codesOf(route: RestRoute): readonly string[] {
     ...COMMON_CODES,
   ];
   return [...new Set(codes)];
+}
+
+/** Finds out whether the route refuses a malformed id in its path, by giving its schema a character that no id has. */
+function checksIds({ params }: RestRoute): boolean {
+  const names = Object.keys(jsonSchemaOf(params).properties ?? {});
+  try {
+    params.safeParse(Object.fromEntries(names.map((name) => [name, '\0'])));
+    return false;
+  } catch (error) {
+    return error instanceof EngineError && error.code === 'SUTRA.OPERATE.ID_INVALID';
+  }
 }
 
 export function openApiDocument(routes: readonly RestRoute[]): Readonly<Record<string, unknown>> {

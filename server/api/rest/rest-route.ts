@@ -35,7 +35,7 @@ export interface RestRoute<Params = unknown, Query = unknown, Body = unknown> ex
   readonly query: z.ZodType<Query>;
   readonly body: RestBody<Body> | null;
   readonly answers: Readonly<Record<number, AnswerDoc>>;
-  /** The error codes of this route, beside those of every route. */
+  /** The error codes of this route, beside those that follow from its grant, ids, cursor and body. */
   readonly codes?: readonly string[];
   handle(call: Call<Params, Query, Body>, services: Services): Promise<Answer>;
 }

@@ -43,7 +43,7 @@ const ofOne = {
   params: { id: uuidOf('an operation id') },
   checksScope: true,
   answers: { 200: jsonDoc('The operation.', 'Operation') },
-  codes: ['SUTRA.OPERATION.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+  codes: ['SUTRA.OPERATION.NOT_FOUND'],
 } as const;
 
 /** The route's grant is that of a cancellation. The handler asks for that of the operation's action. */
@@ -88,7 +88,6 @@ export const operationRoutes: readonly RestRoute[] = [
     summary: 'Operations, newest first.',
     query: { ...q.filters(lists.operations), ...q.paging() },
     answers: { 200: jsonDoc('A page of operations.', 'OperationPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ scope, query: { limit, cursor, ...filter } }, services) => {
       const { rows, nextCursor } = await listOperations(services.database, scope, filter, { limit, cursor });
       return jsonAnswer(200, { operations: rows.map((row) => summaryOf(services, row)), nextCursor });
@@ -115,7 +114,7 @@ export const operationRoutes: readonly RestRoute[] = [
     summary: 'What became of each instance of an operation.',
     query: { outcome: q.choice(ITEM_OUTCOMES, 'Only with this outcome.'), ...q.paging() },
     answers: { 200: jsonDoc('A page of items.', 'OperationItemPage') },
-    codes: [...ofOne.codes, 'SUTRA.OPERATE.CURSOR_INVALID'],
+    codes: ofOne.codes,
     handle: async ({ scope, params, query: { outcome, ...page } }, services) => {
       const { id } = await find(services, scope, params.id);
       const { rows, nextCursor } = await listOperationItems(services.database, id, outcome, page);

@@ -67,7 +67,7 @@ const drainRoute = defineRoute({
   summary: 'Drains a deployment: it starts no more instances and retires when nothing of it is left.',
   params: deploymentParams,
   answers: { 200: jsonDoc('It drains, or has retired.', 'Deployment') },
-  codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+  codes: ['SUTRA.DEPLOYMENT.NOT_FOUND'],
   handle: async ({ params }, services) => {
     const before = await requireDeployment(services, params.id);
     // What drains or has retired already is what was asked for.
@@ -77,7 +77,7 @@ const drainRoute = defineRoute({
   },
 });
 
-const deliveryCodes = ['SUTRA.DELIVERY.NOT_FOUND', 'SUTRA.DELIVERY.NOT_POISONED', 'SUTRA.OPERATE.ID_INVALID'];
+const deliveryCodes = ['SUTRA.DELIVERY.NOT_FOUND', 'SUTRA.DELIVERY.NOT_POISONED'];
 
 /** Says why a delivery was not changed: it is not there, or the relay has not given it up. */
 async function refuse(database: Services['database'], id: string): Promise<never> {

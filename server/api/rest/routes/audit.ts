@@ -22,7 +22,6 @@ const listRoute = defineRoute({
     ...q.paging(),
   },
   answers: { 200: jsonDoc('A page of entries.', 'AuditPage') },
-  codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
   handle: async ({ scope, query: { limit, cursor, ...filter } }, { database }) => {
     const { rows, nextCursor } = await listAuditEntries(database, scope, filter, { limit, cursor });
     return jsonAnswer(200, { entries: rows, nextCursor });
@@ -42,7 +41,6 @@ const verifyRoute = defineRoute({
     cursor: q.paging().cursor,
   },
   answers: { 200: jsonDoc('What this part of the check has found.', 'AuditVerification') },
-  codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
   handle: async ({ scope, query: { anchor, cursor } }, { database }) => {
     if (scope !== null)
       throw new EngineError(

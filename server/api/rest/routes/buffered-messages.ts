@@ -20,7 +20,6 @@ export const bufferedMessageRoutes: readonly RestRoute[] = [
     ...common,
     query: { ...q.filters(lists.bufferedMessages), ...q.paging() },
     answers: { 200: jsonDoc('A page of buffered messages.', 'BufferedMessagePage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope, caller }, services) => {
       const { rows, nextCursor } = await listBufferedMessages(
         services.database,
@@ -45,7 +44,7 @@ export const bufferedMessageRoutes: readonly RestRoute[] = [
     ...common,
     params: { id: uuidOf("a buffered message's id") },
     answers: { 200: jsonDoc('Removed.', 'DiscardMessageAnswer') },
-    codes: ['SUTRA.BUFFER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    codes: ['SUTRA.BUFFER.NOT_FOUND'],
     handle: async ({ params: { id: messageId } }, { buffer }) => {
       await buffer.discard(messageId);
       return jsonAnswer(200, { messageId, status: 'DISCARDED' });

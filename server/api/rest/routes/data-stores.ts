@@ -52,12 +52,7 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     params: storeParams,
     query: { ...tenantParameter, ...q.paging() },
     answers: { 200: jsonDoc('A page of records.', 'RecordPage') },
-    codes: [
-      'SUTRA.OPERATE.CURSOR_INVALID',
-      'SUTRA.OPERATE.ID_INVALID',
-      'SUTRA.TENANT.NOT_FOUND',
-      'SUTRA.RECORD.IN_OWN_TABLE',
-    ],
+    codes: ['SUTRA.TENANT.NOT_FOUND', 'SUTRA.RECORD.IN_OWN_TABLE'],
     handle: async ({ params: { store }, query: { tenant: given, limit, cursor }, scope }, services) => {
       const tenant = tenantOfStore(services, scope, given, store);
       const page = await listDataRecords(services.database, { tenant, store }, { limit, cursor });
@@ -76,12 +71,7 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     params: recordParams,
     query: tenantParameter,
     answers: { 200: jsonDoc('The record.', 'DataRecord') },
-    codes: [
-      'SUTRA.RECORD.NOT_FOUND',
-      'SUTRA.OPERATE.ID_INVALID',
-      'SUTRA.TENANT.NOT_FOUND',
-      'SUTRA.RECORD.IN_OWN_TABLE',
-    ],
+    codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.TENANT.NOT_FOUND', 'SUTRA.RECORD.IN_OWN_TABLE'],
     handle: async ({ params, query, scope, caller }, services) => {
       const tenant = tenantOfStore(services, scope, query.tenant, params.store);
       const name = { tenant, ...params };
@@ -105,7 +95,7 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     query: tenantParameter,
     body: jsonBody('PutRecordRequest', object({ value: recordValue })),
     answers: { 200: jsonDoc('As it is now.', 'DataRecord') },
-    codes: ['SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND', 'SUTRA.RECORD.IN_OWN_TABLE'],
+    codes: ['SUTRA.TENANT.NOT_FOUND', 'SUTRA.RECORD.IN_OWN_TABLE'],
     handle: async ({ params, query, body, scope }, services) => {
       const tenant = tenantOfStore(services, scope, query.tenant, params.store);
       return recordAnswer(
@@ -125,12 +115,7 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     params: recordParams,
     query: tenantParameter,
     answers: { 200: jsonDoc('Removed.', 'RemovedRecord') },
-    codes: [
-      'SUTRA.RECORD.NOT_FOUND',
-      'SUTRA.OPERATE.ID_INVALID',
-      'SUTRA.TENANT.NOT_FOUND',
-      'SUTRA.RECORD.IN_OWN_TABLE',
-    ],
+    codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.TENANT.NOT_FOUND', 'SUTRA.RECORD.IN_OWN_TABLE'],
     handle: async ({ params, query, scope }, services) => {
       const tenant = tenantOfStore(services, scope, query.tenant, params.store);
       const name = { tenant, ...params };

@@ -79,7 +79,6 @@ export const deadLetterRoutes: readonly RestRoute[] = [
     summary: 'What could not be processed at all, oldest first, without headers and bodies.',
     query: { ...q.filters(lists.deadLetters), ...q.paging() },
     answers: { 200: jsonDoc('A page of dead letters.', 'DeadLetterPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope, caller }, services) => {
       const page = await listDeadLetters(services.database, { scope, ...filter }, { limit, cursor });
       const shown = messageKeyView(services, caller.scope('admin'));
@@ -97,7 +96,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
     summary: 'One dead letter with its headers and its body.',
     params: letterParams,
     answers: { 200: jsonDoc('The dead letter.', 'DeadLetterDetail') },
-    codes: ['SUTRA.DEAD_LETTER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    codes: ['SUTRA.DEAD_LETTER.NOT_FOUND'],
     handle: async ({ params: { id: deadLetterId }, caller }, { database, deployments }) => {
       const letter = await readDeadLetter(database, deadLetterId);
       if (letter !== null) {
@@ -134,7 +133,6 @@ export const deadLetterRoutes: readonly RestRoute[] = [
       'SUTRA.DEAD_LETTER.NOT_FOUND',
       'SUTRA.DEAD_LETTER.NOT_A_MESSAGE',
       'SUTRA.DEAD_LETTER.START_GONE',
-      'SUTRA.OPERATE.ID_INVALID',
       ...REFUSALS,
     ],
     handle: async ({ caller, params: { id: deadLetterId }, body }, { deadLetters }) => {
@@ -152,7 +150,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
     summary: 'Removes a dead letter permanently.',
     params: letterParams,
     answers: { 200: jsonDoc('Removed.', 'DiscardDeadLetterAnswer') },
-    codes: ['SUTRA.DEAD_LETTER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    codes: ['SUTRA.DEAD_LETTER.NOT_FOUND'],
     handle: async ({ params: { id: deadLetterId } }, { deadLetters }) => {
       await deadLetters.discard(deadLetterId);
       return jsonAnswer(200, { deadLetterId, status: 'DISCARDED' });

@@ -36,7 +36,7 @@ export const decisionsRoute = defineRoute({
   answers: {
     200: jsonDoc('A page of decisions. It may be empty and still have a `nextCursor`.', 'DecisionPage'),
   },
-  codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.OPERATE.CURSOR_INVALID'],
+  codes: ['SUTRA.INSTANCE.NOT_FOUND'],
   handle: async ({ params: { id }, query: { cursor }, scope }, { database, deployments }) => {
     // The turn before the next one to read, and how many decisions of that next one were given already.
     const [afterTurn = 0, skipped = 0] =
@@ -84,7 +84,7 @@ export const evaluateRoute = defineRoute({
   body: jsonBody('EvaluateDecisionRequest', object({ variables: variables.default({}) }), OPTIONAL),
   answers: { 200: jsonDoc('Its result.', 'EvaluatedDecision') },
   codes: [
-    ...['SUTRA.DECISION.NOT_FOUND', 'SUTRA.DECISION.AMBIGUOUS', 'SUTRA.OPERATE.ID_INVALID'],
+    ...['SUTRA.DECISION.NOT_FOUND', 'SUTRA.DECISION.AMBIGUOUS'],
     ...['SUTRA.CORE.DECISION_FAILED', 'SUTRA.CORE.COST_LIMIT', 'SUTRA.CORE.VALUE_TOO_LARGE'],
   ],
   handle: async ({ params: { decision: name }, query, body, scope }, services) => {

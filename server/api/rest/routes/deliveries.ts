@@ -17,7 +17,6 @@ export const deliveryRoutes: readonly RestRoute[] = [
     summary: 'Deliveries that have not left, oldest first, without their bodies.',
     query: { ...q.filters(lists.deliveries), ...q.paging() },
     answers: { 200: jsonDoc('A page of deliveries.', 'DeliveryPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
       const page = await listDeliveries(database, { scope, ...filter }, { limit, cursor });
       return jsonAnswer(200, { deliveries: page.rows, nextCursor: page.nextCursor });

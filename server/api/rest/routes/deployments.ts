@@ -40,7 +40,6 @@ export const deploymentRoutes: readonly RestRoute[] = [
     summary: 'Deployments, newest first.',
     query: { ...q.filters(lists.deployments), ...q.paging() },
     answers: { 200: jsonDoc('A page of deployments.', 'DeploymentPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
       const page = await listDeployments(database, { scope, ...filter }, { limit, cursor });
       return jsonAnswer(200, { deployments: page.rows, nextCursor: page.nextCursor });
@@ -56,7 +55,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
     summary: 'One deployment with its channels, its processes and what still runs under it.',
     params: deploymentParams,
     answers: { 200: jsonDoc('The deployment.', 'DeploymentDetail') },
-    codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    codes: ['SUTRA.DEPLOYMENT.NOT_FOUND'],
     handle: async ({ params }, services) => {
       const deployment = await requireDeployment(services, params.id);
       const [load, startTimers, model] = await Promise.all([
@@ -77,7 +76,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
     summary: 'The warnings that this engine has about a deployed package.',
     params: deploymentParams,
     answers: { 200: jsonDoc('The findings.', 'FindingList') },
-    codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    codes: ['SUTRA.DEPLOYMENT.NOT_FOUND'],
     handle: async ({ params: { id } }, services) => {
       const model = await requireModel(services, id);
       const edition = await editionOf(services.database, id);
@@ -101,7 +100,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
       format: q.choice(['yaml', 'json'], 'With `json`, the answer is application/json. Default: `yaml`.'),
     },
     answers: { 200: { description: 'The document.', contentType: YAML_TYPE, schema: { type: 'object' } } },
-    codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    codes: ['SUTRA.DEPLOYMENT.NOT_FOUND'],
     handle: async ({ params: { id }, query: { format } }, services) => {
       const model = await requireModel(services, id);
       const document = channelOpenApi(model, services.settings.auth.mode === 'required');

@@ -33,7 +33,6 @@ export const externalTaskRoutes: readonly RestRoute[] = [
     summary: 'Parked tasks, oldest first, without their bodies.',
     query: { ...q.filters(lists.tasks), ...q.paging() },
     answers: { 200: jsonDoc('A page of tasks.', 'TaskPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
       const page = await listExternalTasks(database, { scope, ...filter }, { limit, cursor });
       return jsonAnswer(200, { tasks: page.rows.map(taskSummaryView), nextCursor: page.nextCursor });
@@ -48,7 +47,7 @@ export const externalTaskRoutes: readonly RestRoute[] = [
     tag: 'external tasks',
     summary: 'One task with its headers and body; never its lock token.',
     answers: { 200: jsonDoc('The task.', 'TaskDetail') },
-    codes: ['SUTRA.EXTERNAL_TASK.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    codes: ['SUTRA.EXTERNAL_TASK.NOT_FOUND'],
     params: { id: uuidOf('a task id') },
     handle: async ({ params: { id } }, { database, deployments }) => {
       const task = await readExternalTask(database, id);

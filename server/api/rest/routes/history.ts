@@ -48,7 +48,7 @@ export const historyRoute = defineRoute({
     ...q.paging(200),
   },
   answers: { 200: jsonDoc('A page of the timeline.', 'History') },
-  codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.OPERATE.CURSOR_INVALID'],
+  codes: ['SUTRA.INSTANCE.NOT_FOUND'],
   handle: async ({ params: { id }, query: { order, limit, cursor } }, { database }) => {
     const isBack = order === 'newest';
     const list = isBack ? 'history_newest' : 'history';

@@ -20,7 +20,6 @@ export const incidentRoutes: readonly RestRoute[] = [
       'Open incidents, oldest first: failed instances, terminal tasks, poisoned deliveries, dead letters.',
     query: { ...filters, ...q.paging() },
     answers: { 200: jsonDoc('A page of incidents.', 'IncidentPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
       const page = await listOpenIncidents(database, { scope, ...filter }, { limit, cursor });
       return jsonAnswer(200, { incidents: page.rows, nextCursor: page.nextCursor });

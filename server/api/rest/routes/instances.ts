@@ -63,7 +63,6 @@ async function withParts(
 
 export const COMMAND_CODES = [
   'SUTRA.INSTANCE.NOT_FOUND',
-  'SUTRA.OPERATE.ID_INVALID',
   'SUTRA.CORE.INSTANCE_ENDED',
   'SUTRA.CORE.NOT_FAILED',
   'SUTRA.CORE.WAIT_GONE',
@@ -85,7 +84,6 @@ export const instanceRoutes: readonly RestRoute[] = [
     summary: 'Process instances, newest first.',
     query: { ...instanceFilter, ...q.paging() },
     answers: { 200: jsonDoc('A page of instances.', 'InstancePage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, services) => {
       const { rows, ...rest } = await findInstances(services, scope, filter, { limit, cursor });
       return jsonAnswer(200, { instances: rows.map(summaryView), ...rest });
@@ -107,7 +105,7 @@ export const instanceRoutes: readonly RestRoute[] = [
       ),
     },
     answers: { 200: jsonDoc('The instance.', 'InstanceDetail') },
-    codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    codes: ['SUTRA.INSTANCE.NOT_FOUND'],
     handle: async ({ params, query: { partsAfter } }, services) => {
       const row = await readInstance(services.database, params.id);
       // Read after the instance's row, so that the answer does not list a task that the shown state has already withdrawn.

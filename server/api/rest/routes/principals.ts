@@ -51,7 +51,7 @@ const creation = object({
 
 const common = { concerns: about.principals, grant: 'admin', tag: 'principals' } as const;
 const params = { id: uuidOf('a principal id') };
-const ID_CODES = ['SUTRA.PRINCIPAL.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
+const ID_CODES = ['SUTRA.PRINCIPAL.NOT_FOUND'];
 
 const collection = { ...common, path: '/admin/principals' };
 const member = { ...common, path: '/admin/principals/{id}', params, codes: ID_CODES };
@@ -80,7 +80,6 @@ export const principalRoutes: readonly RestRoute[] = [
     summary: 'Lists the principals that the caller may manage, by name.',
     query: { name: q.text('Only the one with this name.'), ...q.paging() },
     answers: { 200: jsonDoc('A page of principals.', 'PrincipalPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ scope, query: { name, ...page } }, { identity }) => {
       const { rows, nextCursor } = await identity.principals.list(scope, name, page);
       return jsonAnswer(200, { principals: rows.map(view), nextCursor });

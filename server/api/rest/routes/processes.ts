@@ -21,7 +21,7 @@ type ProcessDeps = Pick<Services, 'database' | 'deployments'>;
 export const MAX_LISTED_PROCESSES = 2_000;
 
 const params = { ...deploymentParams, processId: z.string() };
-const codes = ['SUTRA.PROCESS.NOT_FOUND', 'SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
+const codes = ['SUTRA.PROCESS.NOT_FOUND', 'SUTRA.DEPLOYMENT.NOT_FOUND'];
 
 const diagrams = new WeakMap<ProcessDefinition, Promise<ProcessDiagram>>();
 

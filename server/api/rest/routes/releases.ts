@@ -50,7 +50,7 @@ const admission = object({
 
 const tag = 'releases and workers';
 const params = { id: uuidOf("a release's id") };
-const BY_ID = ['SUTRA.RELEASE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
+const BY_ID = ['SUTRA.RELEASE.NOT_FOUND'];
 
 const common = { method: 'GET', grant: 'deployments:read', tag } as const;
 
@@ -95,7 +95,6 @@ export const releaseRoutes: readonly RestRoute[] = [
     summary: 'Lists the releases, newest first.',
     query: { ...q.filters(lists.releases), ...q.paging() },
     answers: { 200: jsonDoc('A page of releases.', 'ReleasePage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
       const { rows, nextCursor } = await listReleases(database, { scope, ...filter }, { limit, cursor });
       return jsonAnswer(200, { releases: rows, nextCursor });

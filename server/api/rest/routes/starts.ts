@@ -136,12 +136,7 @@ export const startRoutes: readonly RestRoute[] = [
       { whenEmpty: null },
     ),
     answers: { 202: jsonDoc('It is on its way to so many.', 'SignalAnswer') },
-    codes: [
-      'SUTRA.TENANT.AMBIGUOUS',
-      'SUTRA.TENANT.NOT_FOUND',
-      'SUTRA.OPERATE.ID_INVALID',
-      'SUTRA.INBOUND.DEDUP_KEY_INVALID',
-    ],
+    codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.NOT_FOUND', 'SUTRA.INBOUND.DEDUP_KEY_INVALID'],
     handle: async ({ params, query, body, caller, headers, scope }, { starts }) => {
       const { isDuplicate, ...reach } = await starts.throwSignal(
         query.tenant,

@@ -59,7 +59,6 @@ export const userTaskRoutes: readonly RestRoute[] = [
     summary: 'Lists the open user tasks that the caller may see.',
     query: listParameters,
     answers: { 200: jsonDoc('A page of user tasks.', 'UserTaskPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async (call, services) => {
       const { limit, cursor, order, mine, variable, value, ...same } = call.query;
       const { principal } = call.caller;
@@ -89,7 +88,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
     summary: 'One user task, with the variables that it sees and its form.',
     params,
     answers: { 200: jsonDoc('The task.', 'UserTaskDetail') },
-    codes: ['SUTRA.USER_TASK.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    codes: ['SUTRA.USER_TASK.NOT_FOUND'],
     handle: async (call, services) => {
       const tasks = new UserTasks(services, call);
       const task = await tasks.find(call.params.id);

@@ -26,7 +26,7 @@ const registration = object({
 
 const tag = 'releases and workers';
 const params = { id: uuidOf("a registered worker's id") };
-const BY_ID = ['SUTRA.WORKER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
+const BY_ID = ['SUTRA.WORKER.NOT_FOUND'];
 
 export const workerRoutes: readonly RestRoute[] = [
   defineRoute({
@@ -75,7 +75,6 @@ export const workerRoutes: readonly RestRoute[] = [
       'Lists the registered workers, newest first, and then the others that have fetched within a minute.',
     query: { ...q.filters(lists.workers), ...q.paging() },
     answers: { 200: jsonDoc('A page of workers.', 'WorkerPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database, presence }) => {
       await presence.catchUp();
       const { rows, nextCursor } = await listWorkers(database, { scope, ...filter }, { limit, cursor });

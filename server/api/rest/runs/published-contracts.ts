@@ -119,7 +119,6 @@ const listRoute = defineRoute({
   summary: 'Lists the published contracts and those of live packages, by tenant, module and channel.',
   query: { ...q.filters(lists.contracts), ...q.paging() },
   answers: { 200: jsonDoc('A page of contracts.', 'ContractPage') },
-  codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
   handle: async ({ query: { tenant, module, limit, cursor }, scope }, { runChannels }) => {
     const [after = ''] = cursor === null ? [] : decodeCursor('list_contracts', cursor, [/./]);
     const found = (await runChannels.declared())
@@ -155,7 +154,6 @@ const testRoute = defineRoute({
     'SUTRA.CONTRACT.NOT_FOUND',
     'SUTRA.RUN.INPUT_INVALID',
     'SUTRA.TENANT.AMBIGUOUS',
-    'SUTRA.OPERATE.ID_INVALID',
     'SUTRA.INTAKE.CAPACITY',
   ],
   handle: async ({ params: { channel }, body, scope }, { runs, runChannels }) => {

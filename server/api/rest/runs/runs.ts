@@ -38,7 +38,7 @@ export const MAX_EXECUTIONS = 1_000;
 
 const runParams = { id: uuidOf('a run id') };
 const stepParams = { ...runParams, stepId: uuidOf('a step id') };
-const RUN_CODES = ['SUTRA.RUN.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
+const RUN_CODES = ['SUTRA.RUN.NOT_FOUND'];
 const CANCEL_CODES = [...RUN_CODES, 'SUTRA.RUN.ENDED', 'SUTRA.RUN.BUSY'];
 const noFields = jsonBody('EmptyRequest', object({}), OPTIONAL);
 
@@ -115,7 +115,6 @@ const listRoute = defineRoute({
   summary: 'Lists runs, newest first.',
   query: { ...q.filters(lists.runs), ...q.paging() },
   answers: { 200: jsonDoc('A page of runs.', 'RunPage') },
-  codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
   handle: async ({ scope, query: { limit, cursor, ...filter } }, { database }) => {
     const { rows, nextCursor } = await listRuns(database, { scope, ...filter }, { limit, cursor });
     return jsonAnswer(200, { runs: rows, nextCursor });
@@ -135,7 +134,7 @@ const readRoutes: readonly RestRoute[] = [
     params: runParams,
     query: q.paging(200),
     answers: { 200: jsonDoc('The run.', 'Run') },
-    codes: [...RUN_CODES, 'SUTRA.OPERATE.CURSOR_INVALID'],
+    codes: RUN_CODES,
     handle: async ({ params: { id }, query, scope }, services) => {
       const channels = channelsIn(scope, await runIn(services, scope, id));
       // The run first: one that is shown as ended then has no step that is shown as open.

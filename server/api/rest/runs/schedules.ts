@@ -53,7 +53,6 @@ export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly Res
       'SUTRA.RUN.CHANNEL_INVALID',
       'SUTRA.RUN.CHANNEL_ELSEWHERE',
       'SUTRA.RUN.TOO_MANY_CHANNELS',
-      'SUTRA.OPERATE.ID_INVALID',
       'SUTRA.TENANT.AMBIGUOUS',
       'SUTRA.STORE.OLD_REPLICA_RUNNING',
     ],
@@ -79,7 +78,6 @@ const listRoute = defineRoute({
   summary: 'Lists schedules, oldest first, without their inputs.',
   query: { ...q.filters(lists.schedules), ...q.paging() },
   answers: { 200: jsonDoc('A page of schedules.', 'SchedulePage') },
-  codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
   handle: async ({ scope, query: { limit, cursor, ...filter } }, { database, runChannels }) => {
     const { rows, nextCursor } = await listSchedules(database, { scope, ...filter }, { limit, cursor });
     const schedules = rows.map((row) => ({ ...row, ...warningsView(runChannels.warningsFor(row, scope)) }));
@@ -102,7 +100,7 @@ const deleteRoute = defineRoute({
     module: q.text("Default: the caller's only module, else `default`."),
   },
   answers: { 200: jsonDoc('`deleted` is false if the caller has no such schedule.', 'DeletedSchedule') },
-  codes: ['SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.AMBIGUOUS'],
+  codes: ['SUTRA.TENANT.AMBIGUOUS'],
   handle: async ({ params: { name }, query, scope }, { database }) => {
     const count = await deleteSchedule(database, { name, ...moduleOf(query, scope) }, scope);
     return jsonAnswer(200, { deleted: count > 0 });

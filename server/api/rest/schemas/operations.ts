@@ -29,7 +29,7 @@ const summary = {
   pausedBy: orNull(object({ code: text, meaning: text }, 'Why it has paused itself.')),
   filter: { type: 'object' },
   deploymentId: orNull(text),
-  moves: orNull(listOf(anyJson)),
+  moves: orNull(listOf(object({ from: text, 'tokenId?': orNull(count), to: text }))),
   reason: orNull(text),
   actor: { ...orNull(text), description: 'Who began it, or resumed it last.' },
   createdAt: instant,

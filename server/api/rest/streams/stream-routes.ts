@@ -91,7 +91,7 @@ export function queryRoute(deps: StreamDeps & SensitiveDeps): RestRoute {
     body: jsonBody('QueryInput', z.unknown().describe('Any JSON value. Default: null.'), { whenEmpty: null }),
     answers: { 200: jsonDoc("The worker's answer.", 'QueryAnswer') },
     codes: [
-      ...['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID'],
+      ...['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID'],
       ...[
         'SUTRA.QUERY.UNKNOWN',
         'SUTRA.QUERY.UNAVAILABLE',
