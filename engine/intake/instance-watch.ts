@@ -31,6 +31,7 @@ interface Watcher extends Awaited {
   turn: number;
   isOverdue: boolean;
   resolve(state: State): void;
+  reject(error: Error): void;
 }
 
 export class InstanceWatch {
@@ -41,7 +42,7 @@ export class InstanceWatch {
   readonly #urgent = new Set<Watcher>();
   readonly #loop = new WakeLoop({
     pass: (isTimed) => this.#poll(isTimed),
-    onFailure: (error) => this.#warn(error),
+    onFailure: (error) => this.#pollFailed(error),
   });
 
   constructor(database: Database, log: Log) {
@@ -109,12 +110,13 @@ export class InstanceWatch {
 
   #hold(awaited: Awaited, holdMs: number, signal: AbortSignal): Promise<State> {
     if (this.#loop.isStopping || signal.aborted || holdMs <= 0) return Promise.resolve(RUNNING);
-    return new Promise((resolve) => {
-      const finish = (state: State): void => {
+    return new Promise((resolve, reject) => {
+      const finish = (state: State | Error): void => {
         clearTimeout(timer);
         signal.removeEventListener('abort', expire);
         this.#remove(watcher);
-        resolve(state);
+        if ('message' in state) reject(state);
+        else resolve(state);
       };
       const expire = (): void => {
         clearTimeout(timer);
@@ -122,7 +124,7 @@ export class InstanceWatch {
         watcher.isOverdue = true;
         this.#readSoon(watcher);
       };
-      const watcher: Watcher = { isOverdue: false, resolve: finish, ...awaited };
+      const watcher: Watcher = { isOverdue: false, resolve: finish, reject: finish, ...awaited };
       let timer = setTimeout(expire, holdMs).unref();
       signal.addEventListener('abort', expire, { once: true });
       getOrAdd(this.#watchers, watcher.instanceId, () => new Set()).add(watcher);
@@ -171,6 +173,12 @@ export class InstanceWatch {
       failure: code === null ? null : { code, message },
       reply: openReply(this.#database, awaited, stored),
     };
+  }
+
+  /** A sender waits on, because its message is accepted. A client of Camunda 8 is told of the outage instead of a timeout. */
+  #pollFailed(error: unknown): void {
+    this.#warn(error);
+    for (const watcher of this.#all()) if (watcher.kind === 'end') watcher.reject(asError(error));
   }
 
   #warn(error: unknown): void {

@@ -15,8 +15,7 @@ import { MemoryGate } from '../../base/memory-gate.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { ChannelName, InboundDelivery } from '../ports/transport.ts';
-import { Cooldown } from '../scheduler/cooldown.ts';
-import { MAX_SET_ASIDE } from '../scheduler/due-rows.ts';
+import { Cooldown, MAX_SET_ASIDE } from '../scheduler/cooldown.ts';
 import { afterRefusal, asRefusal, errorLabel, isOutage, ROOM_CODES } from '../scheduler/refusal.ts';
 import {
   firstWaitingOfKeys,

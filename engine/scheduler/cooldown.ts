@@ -15,6 +15,9 @@ const MIN_RETURNS = 32;
 const MAX_RETURNS = 200;
 const MIN_INTERVAL_MS = 100;
 
+/** This bounds the memory, and the keys that each page sends to the database. More blocked rows than this do delay others. */
+export const MAX_SET_ASIDE = 100_000;
+
 interface Entry {
   readonly key: string;
   readonly times: number;

@@ -8,7 +8,7 @@
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
 import type { SettledTurn } from '../turns/ports.ts';
-import { Cooldown } from './cooldown.ts';
+import { Cooldown, MAX_SET_ASIDE } from './cooldown.ts';
 import { isEngineFull, refusalKind } from './refusal.ts';
 
 /** So many rows are taken together, so that their turns share commits. This is a guess. */
@@ -19,9 +19,6 @@ export const BUSY_BACKOFF = { baseDelayMs: 20, maxDelayMs: 1_000, jitter: true }
 
 /** A failed turn is retried often enough to recover, and seldom enough to keep the log readable. This is a guess. */
 const FAILED_BACKOFF = { baseDelayMs: 1_000, maxDelayMs: 60_000, jitter: true } as const;
-
-/** This bounds the memory, and the keys that each page sends to the database. More blocked rows than this do delay others. */
-export const MAX_SET_ASIDE = 100_000;
 
 export interface RowSource<Row> {
   /** Returns at most `count` due rows, the longest due first, without those whose key or group is in `setAside`. */

@@ -11,10 +11,11 @@ function filesWith(pattern: RegExp): string[] {
   return [...sources.keys()].filter((path) => pattern.test(sources.get(path))).sort();
 }
 
-it('periodic work is a WakeLoop, apart from the timers that belong to one connection, file or process', () => {
+it('periodic work is a WakeLoop, apart from the timers that belong to one connection, file, thread or process', () => {
   assert.deepEqual(filesWith(/\bsetInterval\(/), [
     'channels/broker/file-rows.ts',
     'channels/broker/nats.ts',
+    'engine/codec/thread/decoder-thread.ts',
     'engine/store/driver/pg-watch.ts',
     'engine/store/embedded/directory-lock.ts',
     'engine/store/migrate.ts',

@@ -202,6 +202,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'engine/tasks',
       'engine/commit',
       'engine/relay/batcher.ts',
+      'engine/scheduler/cooldown.ts',
       'engine/scheduler/refusal.ts',
     ],
     packages: ['node:'],
@@ -244,7 +245,13 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'channels/local': { ours: transport, packages: ['node:'] },
   'channels/pull': {
-    ours: [...transport, 'engine/store', 'engine/tasks', 'definitions/model/vendor-model.ts'],
+    ours: [
+      ...transport,
+      'engine/store',
+      'engine/tasks',
+      'engine/scheduler/refusal.ts',
+      'definitions/model/vendor-model.ts',
+    ],
     packages: ['node:'],
   },
   'server/api/errors': { ours: api, packages: ['node:'] },
