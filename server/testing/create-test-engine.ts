@@ -10,8 +10,10 @@ import { formatFindings } from '../../definitions/package/lint/format.ts';
 import { DEFAULT_START } from '../../definitions/package/scenarios/read-scenario.ts';
 import { openScratchDatabase } from '../../engine/store/embedded/scratch-database.ts';
 import type { Client, Handlers, PackageClient, PackageTypes, WorkerOptions } from '../../worker/index.ts';
+import { explore } from './explore.ts';
 import { RunningTestEngine } from './running-test-engine.ts';
-import type { TestEngine, TestEngineOptions } from './test-engine.ts';
+import type { TaskOrder } from './task-order.ts';
+import type { TestEngine, TestEngineOptions, RaceControls } from './test-engine.ts';
 
 const OPTIONS: readonly string[] = [
   'packages',
@@ -43,12 +45,19 @@ const FIXED_ENV = {
 export function createTestEngine<Bodies extends object = Readonly<Record<string, unknown>>>(
   options: TestEngineOptions<WorkerOptions<Bodies>['channels']> &
     (Bodies extends PackageTypes ? never : unknown),
-): Promise<TestEngine<Client>>;
+): Promise<TestEngine<Client> & RaceControls<Client>>;
 /** The same, checked against the types that `sutra types` writes. */
 export function createTestEngine<Types extends PackageTypes>(
   options: TestEngineOptions<Handlers<Types>>,
-): Promise<TestEngine<PackageClient<Types>>>;
-export async function createTestEngine(options: TestEngineOptions<object>): Promise<TestEngine<unknown>> {
+): Promise<TestEngine<PackageClient<Types>> & RaceControls<PackageClient<Types>>>;
+export function createTestEngine(options: TestEngineOptions<object>): Promise<TestEngine<unknown>> {
+  return startEngine(options, null);
+}
+
+async function startEngine(
+  options: TestEngineOptions<object>,
+  order: TaskOrder | null,
+): Promise<RunningTestEngine> {
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (unknown !== undefined)
     throw new TypeError(`createTestEngine has no option ${quoteText(unknown)}; it has ${OPTIONS.join(', ')}`);
@@ -60,7 +69,7 @@ export async function createTestEngine(options: TestEngineOptions<object>): Prom
   const database = await openScratchDatabase();
   let engine: RunningTestEngine | undefined;
   try {
-    engine = new RunningTestEngine(options, settings, database);
+    engine = new RunningTestEngine(options, settings, database, { order, explore: explorerOf(options) });
     await engine.start(atMs);
     for (const folder of folders) await deploy(engine, folder);
     await engine.advance('PT0S');
@@ -71,6 +80,24 @@ export async function createTestEngine(options: TestEngineOptions<object>): Prom
     await database.close();
     throw error;
   }
+}
+
+function explorerOf(options: TestEngineOptions<object>): RunningTestEngine['explore'] {
+  return async (test, exploreOptions = {}) => {
+    if (typeof test !== 'function')
+      throw new TypeError('explore takes the test as a function, and then its options');
+    await explore(async (order) => {
+      const engine = await startEngine(options, order);
+      try {
+        await test(engine);
+        return null;
+      } catch (error) {
+        return { error };
+      } finally {
+        await engine.stop();
+      }
+    }, exploreOptions);
+  };
 }
 
 function foldersOf(packages: unknown): readonly string[] {

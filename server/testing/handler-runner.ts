@@ -6,7 +6,7 @@ import { CallError, DrainError } from '../../worker/errors.ts';
 import { EngineClient } from '../../worker/http/engine-client.ts';
 import { HttpCaller } from '../../worker/http/http-call.ts';
 import type { ChannelSettings, Settings } from '../../worker/options.ts';
-import { readTask, type Handler } from '../../worker/task.ts';
+import { readTask, type Handler, type LockedTask as WorkerTask } from '../../worker/task.ts';
 import { monotonicNow } from '../../worker/timing.ts';
 import { encodeTask } from '../api/rest/tasks/task-json.ts';
 import { WORKER_ID } from '../simulator/virtual-clock.ts';
@@ -45,12 +45,18 @@ export class HandlerRunner {
     return this.#runs.size;
   }
 
-  /** Resolves when the engine has the outcome, or at `stop`. */
-  run(task: LockedTask): Promise<void> {
+  read(task: LockedTask): WorkerTask {
+    const locked = readTask(this.#settings.parseJson(encodeTask(task)));
+    if (locked === null) throw new InvariantError('the SDK cannot read a task of the engine');
+    return locked;
+  }
+
+  /** Resolves when the engine has the outcome, or at `stop`. `instead` takes the place of the channel's handler. */
+  run(task: LockedTask, instead?: Handler): Promise<void> {
     const settings = this.#settings;
-    const locked = readTask(settings.parseJson(encodeTask(task)));
-    const channel = settings.channels.get(task.channel);
-    if (locked === null || channel === undefined) throw new InvariantError('a task has no handler');
+    const locked = this.read(task);
+    const channel = instead ? { handler: instead, schema: null } : settings.channels.get(task.channel);
+    if (channel === undefined) throw new InvariantError('a task has no handler');
     const run = new TaskRun({
       ...settings,
       locked,
@@ -82,7 +88,7 @@ export class HandlerRunner {
   }
 
   /** A real lease needs a principal and a release, which a test has not. */
-  #withCredentials({ handler }: ChannelSettings): Handler<never> {
+  #withCredentials({ handler }: Pick<ChannelSettings, 'handler'>): Handler<never> {
     const credential = (slot: string): Promise<string> => {
       const secret = this.#credentials.get(slot);
       if (secret !== undefined) return Promise.resolve(secret);

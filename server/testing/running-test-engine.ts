@@ -17,13 +17,23 @@ import { fetchAnyPort } from '../../worker/http/any-port.ts';
 import { isJsonType } from '../../worker/http/body.ts';
 import { Client, WaitTimeoutError, type WaitOptions } from '../../worker/index.ts';
 import { readOptions } from '../../worker/options.ts';
+import type { Handler } from '../../worker/task.ts';
 import type { HttpServer } from '../api/http/http-server.ts';
 import { createHttpServer } from '../create-http-server.ts';
 import { credentialsOf } from '../simulator/http-sender.ts';
 import type { Mismatch } from '../simulator/mismatch.ts';
 import { ScenarioEngine } from '../simulator/scenario-engine.ts';
 import { HandlerRunner, REAL_LOCK_MS } from './handler-runner.ts';
-import type { SentMessage, TaskFailure, TestEngine, TestEngineOptions } from './test-engine.ts';
+import { HeldTasks, type AttemptEnds } from './held-tasks.ts';
+import type { TaskOrder } from './task-order.ts';
+import type {
+  SentMessage,
+  TaskFailure,
+  TestEngine,
+  TestEngineOptions,
+  HeldTask,
+  RaceControls,
+} from './test-engine.ts';
 
 /** A handler's call to the client runs the work that it makes. This ends a job that enqueues itself without a delay. */
 const MAX_NESTED_HANDLERS = 100;
@@ -35,7 +45,16 @@ interface Connected {
   readonly caller: ClientCaller;
 }
 
-export class RunningTestEngine implements TestEngine<Client> {
+/** This is what differs between the engine of a test and that of one run of an exploration. */
+interface Role extends Pick<RaceControls<Client>, 'explore'> {
+  /** In a run of an exploration, this decides how each task ends. */
+  readonly order: TaskOrder | null;
+}
+
+export class RunningTestEngine implements TestEngine<Client>, RaceControls<Client> {
+  readonly explore: Role['explore'];
+  readonly #order: TaskOrder | null;
+  readonly #held: HeldTasks;
   readonly #options: TestEngineOptions<object>;
   readonly #database: EmbeddedDatabase;
   readonly #engine: ScenarioEngine;
@@ -46,9 +65,24 @@ export class RunningTestEngine implements TestEngine<Client> {
   #handlers: HandlerRunner | null = null;
   #stopping: Promise<void> | null = null;
 
-  constructor(options: TestEngineOptions<object>, settings: Settings, database: EmbeddedDatabase) {
+  constructor(
+    options: TestEngineOptions<object>,
+    settings: Settings,
+    database: EmbeddedDatabase,
+    { order, explore }: Role,
+  ) {
     const { registered: functions = {} } = options;
     const functionChannels = Object.keys(functions).map((name) => REGISTERED + name);
+    const handled = (): string[] => [...(this.#handlers?.channels ?? []), ...functionChannels];
+    const ends: AttemptEnds = {
+      run: (task, instead) => this.#run(task, instead),
+      loseLock: (task, isAfterWork) => this.#loseLock(task, isAfterWork),
+      read: (task) => this.#runner().read(task).task,
+      hasHandler: (channel) => handled().includes(channel),
+    };
+    this.explore = explore;
+    this.#order = order;
+    this.#held = new HeldTasks(ends, (act) => this.#thenRest(act));
     this.#options = options;
     this.#database = database;
     this.#engine = new ScenarioEngine({
@@ -59,9 +93,9 @@ export class RunningTestEngine implements TestEngine<Client> {
       inbound: (engine) => this.#holdingUntilRest(engine),
       report: (trouble) => this.#troubles.push(trouble),
       workers: {
-        channels: () => (this.#stopping ? [] : [...(this.#handlers?.channels ?? []), ...functionChannels]),
+        channels: () => (this.#stopping ? [] : [...new Set([...handled(), ...this.#held.channels])]),
         work: (task) => this.#work(task),
-        whenIdle: () => Promise.resolve(false),
+        whenIdle: async () => order !== null && this.#stopping === null && (await order.endNext(ends)),
       },
     });
     this.#server = createHttpServer(this.#engine.parts.services);
@@ -81,9 +115,15 @@ export class RunningTestEngine implements TestEngine<Client> {
       client: this.#resting(new Client({ ...ofClient, ...place })),
       caller: new ClientCaller(ofClient),
     };
-    if (Object.keys(handlers).length === 0) return;
+    // A worker must have a channel, but a test without handlers still reports the tasks that it holds.
+    const hasHandlers = Object.keys(handlers).length > 0;
+    const settings = readOptions({
+      ...connection,
+      classify,
+      channels: hasHandlers ? handlers : { none: () => {} },
+    });
     this.#handlers = new HandlerRunner(
-      readOptions({ ...connection, classify, channels: handlers }),
+      hasHandlers ? settings : { ...settings, channels: new Map() },
       credentials,
     );
   }
@@ -118,6 +158,17 @@ export class RunningTestEngine implements TestEngine<Client> {
       return [{ channel, headers, body: isJson ? this.#connection().caller.parse(text) : text }];
     });
   }
+
+  get held(): readonly HeldTask[] {
+    return this.#held.all;
+  }
+
+  hold = async (...channels: string[]): Promise<void> => {
+    if (channels.some((channel) => typeof channel !== 'string' || channel === ''))
+      throw new TypeError('hold takes the names of channels, each as an argument of its own');
+    this.#held.channels = channels;
+    await this.advance('PT0S');
+  };
 
   advance = (duration: string): Promise<void> =>
     this.#call(async () => {
@@ -155,10 +206,32 @@ export class RunningTestEngine implements TestEngine<Client> {
   }
 
   async #work(task: LockedTask): Promise<boolean> {
-    if (task.channel.startsWith(REGISTERED))
-      await this.#engine.parts.registeredWorker.execute({ ...task, lockMs: REAL_LOCK_MS });
-    else await this.#handlers?.run(task);
+    if (this.#held.channels.includes(task.channel)) this.#held.add(task);
+    else if (this.#order !== null) this.#order.add(task);
+    else await this.#run(task);
     return true;
+  }
+
+  async #run(task: LockedTask, instead?: Handler): Promise<void> {
+    if (instead !== undefined || !task.channel.startsWith(REGISTERED))
+      return this.#runner().run(task, instead);
+    try {
+      await this.#engine.parts.registeredWorker.execute({ ...task, lockMs: REAL_LOCK_MS });
+    } catch (error) {
+      // A refusal with a reason says that the task had gone, which is an ordinary end of a race.
+      if (!(error instanceof EngineError) || error.attributes['reason'] === undefined) throw error;
+    }
+  }
+
+  /** The lock ends first, so that the engine refuses the handler's report as if it had never come. */
+  async #loseLock(task: LockedTask, isAfterWork: boolean): Promise<void> {
+    await this.#engine.clock.loseLock(task);
+    if (isAfterWork) await this.#run(task);
+  }
+
+  #runner(): HandlerRunner {
+    if (this.#handlers === null) throw new InvariantError('the test engine has not started');
+    return this.#handlers;
   }
 
   /** The client, with each method followed by its work. A proxy, so that it has every method that the SDK has. */

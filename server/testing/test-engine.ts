@@ -61,3 +61,42 @@ export interface TestEngine<Client> {
   /** Aborts handlers that still run, and frees everything. May be called again. */
   stop(): Promise<void>;
 }
+
+/** A worker has locked this task. Each method ends the attempt, and resolves when the work that follows is done. */
+export interface HeldTask {
+  readonly task: Task;
+  /** Runs the channel's handler now, and reports its outcome. */
+  run(): Promise<void>;
+  /** Reports this result, as if the handler had returned it. */
+  complete(result?: unknown): Promise<void>;
+  /** Reports this error, as if the handler had thrown it. It may be a `BpmnError`. */
+  fail(error: Error): Promise<void>;
+  /** Lets the lock run out. With `afterWork` the handler runs too, but its report is lost. */
+  loseLock(options?: { readonly afterWork?: boolean }): Promise<void>;
+}
+
+export interface ExploreOptions {
+  /** So many orders are tried. Default: 50. */
+  readonly runs?: number;
+  /** The same seed gives the same orders. Default: 1. */
+  readonly seed?: number;
+  /** At most so many attempts of a run fail before their handler begins. Default: 1. */
+  readonly failures?: number;
+  /** At most so many locks of a run are lost, before or after the work. Default: 1. */
+  readonly lostLocks?: number;
+  /** Only this order is tried. A failed exploration prints it. */
+  readonly replay?: string;
+}
+
+/** These members of a test engine let tasks be under way at the same time. */
+export interface RaceControls<Client> {
+  /** From now on, tasks of exactly these channels are locked and put into `held`. A channel needs no handler for that. */
+  hold(...channels: string[]): Promise<void>;
+  /** This lists the held tasks that the test has not ended yet, oldest first. */
+  readonly held: readonly HeldTask[];
+  /**
+   * Runs `test` many times, each time on a new, empty engine whose tasks end in another order.
+   * @throws Error with the shortest order found in which `test` throws
+   */
+  explore(test: (engine: TestEngine<Client>) => unknown, options?: ExploreOptions): Promise<void>;
+}

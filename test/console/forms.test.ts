@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
 import { list, packageOf } from '../api/user-tasks/fixture.ts';
+import { pay, saga, Saga } from '../contracts/saga.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
@@ -160,6 +161,18 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     }
 
     for (const form of ['drawn', 'described']) {
+      it('undoes an interrupted call with the result that the operator types', async () => {
+        const run = await Saga.begin(engine, [saga(pay())]);
+        await run.fail(await run.take('pay'), 'unknown');
+        await run.interrupt();
+        await tab.go(`instances/${run.id}`);
+        await tab.see('compensation waits for a decision');
+        await tab.button('Undo').click();
+        await page.getByLabel('Result, as JSON').fill('{"id": "found"}');
+        await tab.confirm('Undo');
+        assert.deepEqual(await run.undoAll(), ['found']);
+      });
+
       it(`stores the rows of the ${form} form as they are on the screen, each with its own unseen values`, async () => {
         const actions = fc.array(action, { minLength: 3, maxLength: 5 });
         await fc.assert(

@@ -77,6 +77,7 @@ describe('the manual', () => {
   it('builds a saga and turns it into BPMN, as the page on flows says', async (t) => {
     const session = await PageSession.open();
     t.after(() => session.close());
+    await session.install();
     const steps = stepsOf(read('docs/flows.md'));
     assert.match(steps.at(-1).output, /1 passed/);
     for (const step of steps) await session.follow(step);

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { LOOP, saga, Saga } from '../contracts/saga.ts';
 import { Stage } from '../contracts/stage.ts';
 import { gate, replicas } from '../streams/scene.ts';
 import { certificate } from '../support/certificates.ts';
@@ -15,6 +16,31 @@ import { PythonWorker } from './remote-worker.ts';
 for (const target of hasPython ? postgresqlOnly() : []) {
   describe(`the stream of a Python worker, on ${target.name}`, () => {
     const scene = replicas(target);
+
+    it('reports the handlers that a saga on another replica has told to stop', async (test) => {
+      const run = await Saga.begin(scene.a, [saga(LOOP)]);
+      let begunCount = 0;
+      const handler = async ({ body }, { signal }) => {
+        begunCount += 1;
+        await eventually(() => signal.aborted);
+        if (body.item !== 'a') throw new Error('the bank refuses');
+        return { id: 'a' };
+      };
+      const channels = { [run.channel('pay')]: handler };
+      const worker = new PythonWorker({
+        baseUrl: scene.b.url,
+        transport: 'stream',
+        channels,
+        concurrency: 3,
+        lockDuration: 'PT10M',
+        log: () => {},
+      });
+      test.after(() => worker.stop());
+      await worker.start();
+      await eventually(() => begunCount === 3);
+      await run.interrupt();
+      assert.deepEqual(await run.undoAll(), ['a']);
+    });
 
     it('runs over TLS, and takes its running task along when its replica is replaced', async (test) => {
       const authority = certificate('authority');

@@ -303,3 +303,20 @@ describe('a flow that release 0.1.0 stored', () => {
     assert.deepEqual(run(stored([work('a'), saga([work('b'), fail])])), ['+a', '+b', '-b', '-a']);
   });
 });
+
+test('edition 3 warns at each undoable call that can be interrupted, and at no other', () => {
+  const call = (id, more = {}) => ({
+    call: 'bank',
+    id,
+    compensate: [{ call: 'bank', id: `undo-${id}` }],
+    ...more,
+  });
+  const source = flowOf([
+    saga([call('plain'), call('timed', { timeout: 'PT1H' }), overItems([call('looped')])]),
+  ]);
+  const { findings } = compileFlow(source, { edition: 3 });
+  assert.deepEqual(
+    findings.map(({ place }) => place.elementId),
+    ['timed', 'looped'],
+  );
+});
