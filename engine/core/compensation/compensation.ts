@@ -38,8 +38,9 @@ export function throwCompensation(
   if (records.length === 0) return 'done';
   const runner = waitsForCompletion ? token : step.newWaitingToken(token.scope, token.elementId);
   const groups = [...records].reverse().flatMap((record) => groupsOf(step, runner, record, record.scopeId));
-  const ordered =
-    depthFirstOf(token.scope) === undefined ? groups.reverse() : [allTogether(token.scope, groups)];
+  // An interrupted call must keep a group of its own, so that it can be awaited or skipped.
+  const isOneByOne = depthFirstOf(token.scope) === undefined || groups.some((group) => callOf(step, group));
+  const ordered = isOneByOne ? groups.reverse() : [allTogether(token.scope, groups)];
   runner.compensating = { groups: ordered, isDetached: !waitsForCompletion };
   continueCompensation(step, runner);
   return waitsForCompletion ? 'waits' : 'done';
