@@ -106,14 +106,24 @@ async function shorten(play: Play, first: FailedOrder): Promise<FailedOrder> {
   return best;
 }
 
-/** Each variant is plain from one choice on, or leaves that choice out, or takes away its fault or its overtaking. */
+/** Each variant postpones one choice, is plain from it on, leaves it out, or takes away its fault or its overtaking. */
 function variantsOf(choices: readonly Choice[]): readonly (readonly Choice[])[] {
   return choices.flatMap((choice, index) => [
+    swapped(choices, index),
     choices.slice(0, index),
     choices.toSpliced(index, 1),
     choices.with(index, { ...choice, ending: 'r' }),
     choices.with(index, { ...choice, position: 0 }),
   ]);
+}
+
+/** Swaps a choice with the next one. The positions change so that both still mean the same tasks. */
+function swapped(choices: readonly Choice[], index: number): readonly Choice[] {
+  const [first, second] = choices.slice(index);
+  if (first === undefined || second === undefined) return choices;
+  return second.position >= first.position
+    ? choices.toSpliced(index, 2, { ...second, position: second.position + 1 }, first)
+    : choices.toSpliced(index, 2, second, { ...first, position: first.position - 1 });
 }
 
 /** The shorter order is simpler, then the one with fewer faults, and then the one in which fewer tasks overtake others. */

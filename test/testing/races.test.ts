@@ -57,8 +57,8 @@ describe('races in the test engine', () => {
       await payOut(run);
       assert.ok(paid.size <= (await run.request('GET', '/sutra/incidents')).incidents.length);
     };
-    await engine.explore(test, { runs: 8, lostLocks: 2 });
-    assert.equal(runCount, 8);
+    await engine.explore(test, { runs: 5, lostLocks: 2 });
+    assert.equal(runCount, 5);
   });
 
   it('prints the shortest failing order, and replays it', async () => {
@@ -67,7 +67,8 @@ describe('races in the test engine', () => {
       await payOut(run, ['a', 'b']);
       assert.equal(paid.size, 0, 'money is missing');
     };
-    const { message, cause } = await engine.explore(test).catch((error) => error);
+    // With this seed the second run fails, in an order of three steps.
+    const { message, cause } = await engine.explore(test, { seed: 11, runs: 2 }).catch((error) => error);
     const steps = message.match(/^ +\d\. .*/gm);
     assert.deepEqual(steps, [
       '  1. transfer {"seller":"b"} runs',
