@@ -37,7 +37,7 @@ const READABLE = {
   receipt: 'completion_id token_hash',
   replica: 'host release',
   run_channel: 'files',
-  run_step: 'after_status terms',
+  run_step: 'after_status terms key_channel input_hash debounce_key replaced_by',
   send_grant: 'role_name',
   send_queue: 'headers body',
   schedule: 'cron time_zone overlap terms',
