@@ -16,6 +16,12 @@ export function isJoinComplete(scope: LiveScope, joinId: string): boolean {
   return [...scope.tokens].every((token) => arrived.has(token) || !upstream.has(token.elementId));
 }
 
+/** Nested joins in a cycle can wait for each other. Camunda 7 stays there for ever; here BPMN's rule then decides. */
+export function waitsOnlyForJoins({ graph, tokens }: LiveScope, joinId: string): boolean {
+  const upstream = upstreamOf(graph.process, joinId);
+  return [...tokens].every(({ state, elementId }) => state === 'joining' || !upstream.has(elementId));
+}
+
 /** @param token a token that has just been added to those at its join */
 export function joinByCount(step: Step, token: LiveToken): 'done' | 'joins' {
   const { scope, elementId } = token;

@@ -5,7 +5,7 @@
  * They are asked only when no token can move by itself: a token in motion may still come.
  */
 import { depthFirstOf } from '../depth-first/elements.ts';
-import { isJoinComplete } from '../depth-first/joins.ts';
+import { isJoinComplete, waitsOnlyForJoins } from '../depth-first/joins.ts';
 import type { NodeFacts } from '../state/graph.ts';
 import { isWithin, takeJoining, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -43,7 +43,10 @@ function fireReadyJoin(step: Step, scope: LiveScope): boolean {
  */
 function isReady(scope: LiveScope, joinId: string): boolean {
   const { kind, incoming } = scope.graph.node(joinId);
-  if (kind !== 'complexGateway' && depthFirstOf(scope) !== undefined) return isJoinComplete(scope, joinId);
+  if (kind !== 'complexGateway' && depthFirstOf(scope) !== undefined) {
+    if (isJoinComplete(scope, joinId)) return true;
+    if (!waitsOnlyForJoins(scope, joinId)) return false;
+  }
   const arrived = scope.joining?.get(joinId);
   if (kind === 'parallelGateway') return arrived?.size === incoming.length;
   return kind === 'inclusiveGateway' && isSettled(scope, joinId, new Set(arrived?.keys()));

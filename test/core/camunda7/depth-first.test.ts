@@ -188,3 +188,29 @@ test('the signal of a boundary event sets the inputs of its activity, and other 
     other: 1,
   });
 });
+
+test('nested joins in a cycle do not wait for each other, and the inner one gets a warning', () => {
+  const gateways = Object.entries({
+    n: 'exclusive',
+    fork: 'parallel',
+    choose: 'inclusive',
+    inner: 'inclusive',
+    outer: 'parallel',
+  });
+  const unused =
+    '<bpmn:sequenceFlow id="never" sourceRef="choose" targetRef="inner"><bpmn:conditionExpression>${false}</bpmn:conditionExpression></bpmn:sequenceFlow>';
+  const model =
+    gateways.map(([id, kind]) => element(`${kind}Gateway`, id)).join('') +
+    user('beside') +
+    user('again') +
+    unused +
+    chain('n', 'fork', 'choose', 'inner', 'outer', 'again', 'n') +
+    chain('fork', 'beside', 'outer');
+  assert.deepEqual(run(model).complete('beside').active, ['again']);
+  assert.match(
+    compileVendor(file(model))
+      .findings.map(({ message }) => message)
+      .join(),
+    /"inner" goes on when the other branches/,
+  );
+});

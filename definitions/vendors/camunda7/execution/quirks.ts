@@ -1,9 +1,12 @@
 /** Warns of the places where Camunda 7 fails, gets stuck or acts by chance, and this engine does not follow it. */
 import type { Finding } from '../../../../base/engine-error.ts';
+import { TYPE_TAG } from '../../../data/values/camunda-object.ts';
 import { shown } from '../../../data/xml/shown.ts';
+import { builtinsOf } from '../../../feel/dialect.ts';
 import type { DepthFirstModel } from '../../../model/depth-first.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
 import { successorsOf, upstreamOf } from '../../../model/paths.ts';
+import { namesWrittenBy, readsAndWrites } from '../../../model/variables/reads-and-writes.ts';
 import { newFinding } from '../../../new-findings.ts';
 import { writtenIdOf } from '../../zeebe/listener-scope.ts';
 import {
@@ -16,6 +19,7 @@ import {
   throws,
   catches,
   withDescendants,
+  withAncestors,
 } from './surroundings.ts';
 
 /** Gives the rest of a sentence that begins with the node's id, or null. */
@@ -23,6 +27,7 @@ type Quirk = (node: FlowNode, process: ProcessDefinition, model: DepthFirstModel
 
 const QUIRKS: readonly Quirk[] = [
   abandonedJoin,
+  nestedJoinInCycle,
   missingResult,
   unorderedHandler,
   repeatedOutputs,
@@ -63,6 +68,41 @@ function abandonedJoin(node: FlowNode, process: ProcessDefinition): string | nul
   return `goes on when the last token that it waits for takes another way at ${shown(writtenIdOf(exit.id))}; in Camunda 7 the join then waits for ever`;
 }
 
+/** In a cycle, Camunda 7 takes the tokens of the outer fork's other branches for ones that can still come. */
+function nestedJoinInCycle(node: FlowNode, process: ProcessDefinition): string | null {
+  if (node.kind !== 'inclusiveGateway' || !isJoin(node)) return null;
+  const upstream = upstreamOf(process, node.id);
+  if (!successorsOf(process, node).some((id) => upstream.has(id))) return null;
+  const hasRivalBranch = (fork: FlowNode): boolean => {
+    const branches = branchesOf(process, fork);
+    return (
+      branches.some((branch) => branch.includes(node)) &&
+      branches.some((branch) => !branch.includes(node) && branch.some(({ id }) => upstream.has(id)))
+    );
+  };
+  if (
+    !nodesOf(process, [...upstream])
+      .filter(isFork)
+      .some(hasRivalBranch)
+  )
+    return null;
+  return 'goes on when the other branches of its cycle have reached their join; in Camunda 7 the two joins can wait for each other for ever';
+}
+
+/** The variables that the model uses before the node begins. They exist by then, so they are no result of its work. */
+function namesUsedBefore(process: ProcessDefinition, node: FlowNode): readonly string[] {
+  const earlier = withAncestors(process, node).flatMap(({ id }) =>
+    nodesOf(process, [...upstreamOf(process, id)]),
+  );
+  return earlier.flatMap((each) => {
+    const { expressions, atBegin } = readsAndWrites(each);
+    const { before, after } = namesWrittenBy(each);
+    const conditions = each.incoming.flatMap((id) => process.flows.get(id)?.condition ?? []);
+    const read = [...(each === node ? atBegin : expressions), ...conditions].flatMap(({ names }) => names);
+    return [...read, ...before, ...after];
+  });
+}
+
 function missingResult(
   node: FlowNode,
   process: ProcessDefinition,
@@ -70,10 +110,10 @@ function missingResult(
 ): string | null {
   const names = finalOutputs.get(node.id);
   if (names === undefined || !isActivity(node) || !boundariesOf(process, node).some(interrupts)) return null;
-  const known = [...names, ...node.data.locals, 'execution'];
+  const known = [...names, ...namesUsedBefore(process, node)];
   const name = node.data.outputs
     .flatMap(({ from }) => (from.kind === 'expression' ? from.expression.names : []))
-    .find((each) => !known.includes(each));
+    .find((each) => mayBeMissing(each, known));
   if (name === undefined) return null;
   return `leaves an output unset if a boundary event interrupts it before ${shown(name)} exists; Camunda 7 then fails to take the event`;
 }
@@ -85,7 +125,13 @@ function handlerIdOf(process: ProcessDefinition, node: FlowNode): string | null 
   return triggers.find((trigger) => trigger.kind === 'compensation')?.handlerId ?? null;
 }
 
+/** A sub-process that throws compensation right before its end leaves no handler behind. */
 function hasHandlersInside(process: ProcessDefinition, node: FlowNode): boolean {
+  const isLastThrow = (each: FlowNode): boolean =>
+    writtenIdOf(each.parentId) === writtenIdOf(node.id) &&
+    throws(each, 'compensation') &&
+    nodesOf(process, successorsOf(process, each)).every(({ kind }) => kind === 'endEvent');
+  if (withDescendants(process, node).some(isLastThrow)) return false;
   return withDescendants(process, node)
     .slice(1)
     .some((each) => catches(each, 'compensation'));
@@ -128,9 +174,20 @@ function missingCallResult(node: FlowNode, process: ProcessDefinition): string |
     !boundariesOf(process, node).some((event) => catches(event, 'error', 'escalation'))
   )
     return null;
+  const known = [...namesUsedBefore(process, node), ...(node.params ?? []).map(({ name }) => name)];
   const result = node.results?.find(
-    ({ expression }) => expression !== null && expression.tree.kind !== 'name' && expression.names.length > 0,
+    ({ expression }) =>
+      expression !== null &&
+      expression.tree.kind !== 'name' &&
+      expression.names.some((name) => mayBeMissing(name, known)),
   );
   if (result === undefined) return null;
   return `leaves ${shown(result.variable)} unset if an error or escalation comes before it can be computed; Camunda 7 then fails to throw the event`;
+}
+
+/** A translated expression also names functions and notes of types, which need not exist as variables. */
+function mayBeMissing(name: string, known: readonly string[]): boolean {
+  return (
+    !known.includes(name) && name !== 'execution' && !name.endsWith(TYPE_TAG) && !builtinsOf.camunda.has(name)
+  );
 }
