@@ -5,7 +5,7 @@ import { isXmlName } from '../data/xml/schema-values.ts';
 export class AddedErrors {
   readonly #root: XmlElement;
   readonly #ids = new Map<string, string>();
-  /** Every id of the file and of what was added; null until one is needed. */
+  /** The set holds every id in the file, and the added ones. It is built when the first new id is needed. */
   #taken: Set<string> | null = null;
   #next = 1;
 

@@ -14,7 +14,7 @@ import { camundaAttribute, ownAttribute, zeebeElement } from './vendor-settings.
 
 type BindingAttributes = Readonly<Record<string, Written | null>>;
 
-/** The version tag of a process. Null: it has none. */
+/** Reads a process's version tag in the form of Camunda 7 or 8, or returns null if it has none. */
 export function versionTagOf(process: XmlElement): string | null {
   const element = zeebeElement(process, 'versionTag');
   return element === null
@@ -22,7 +22,7 @@ export function versionTagOf(process: XmlElement): string | null {
     : attributeOf(element, 'value')?.trim() || null;
 }
 
-/** An attribute that Camunda 7 has on a process. Null: it is absent or empty. */
+/** Reads an attribute of Camunda 7 on a process. An empty attribute gives null, as a missing one does. */
 export function processSetting(
   { attributes }: XmlElement,
   name: 'versionTag' | 'historyTimeToLive',
@@ -33,7 +33,7 @@ export function processSetting(
   return found?.value.trim() || null;
 }
 
-/** @param prefix what the attributes of the task begin with */
+/** Reads which version of a process or decision a task calls. The names of those attributes begin with `prefix`. */
 export function camunda7Binding(
   context: DialectContext,
   task: XmlElement,
@@ -54,7 +54,7 @@ export function camunda7Binding(
     context.report.warningAt('SUTRA.DIALECT.VERSION_NUMBER', binding.place(), message);
   }
   const value = setting(`${prefix}${binding.text === 'version' ? 'Version' : 'VersionTag'}`);
-  // What has no translation was reported.
+  // A value without a translation has been reported, so null only keeps the reader from reporting it again.
   const feel =
     value === null
       ? null

@@ -27,7 +27,7 @@ export function checkNames(
     for (const attribute of current.attributes) checkAttribute(context, current, attribute);
     for (const child of current.children) {
       const isExtensions = child.namespace === BPMN_NAMESPACE && child.localName === 'extensionElements';
-      // What stands inside something that is refused goes with it.
+      // The children of a refused element are not checked, because they are refused with it.
       if (checkElement(context, child, owner) && isRead(child) && !isSkipped(child))
         visit(child, isExtensions ? current.localName : child.localName);
     }

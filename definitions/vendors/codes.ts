@@ -1,4 +1,4 @@
-/** Error codes of what other vendors write into BPMN files. All are found at deploy time. */
+/** Lists the codes of findings about other vendors' extensions in BPMN files. All are reported at deployment. */
 import type { CodeRow, CodeTable } from '../../base/engine-error.ts';
 
 function row(meaning: string, remedy: string): CodeRow {

@@ -1,4 +1,4 @@
-/** What every translator of one file shares. */
+/** Holds the state and the helpers that all translators of one file share. */
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
@@ -15,16 +15,16 @@ import type { RequiredVariables } from '../notations/bpmn/required-variables.ts'
 import type { AddedErrors } from './added-errors.ts';
 import type { DialectCode } from './codes.ts';
 
-/** What becomes of a task whose work is code of another engine, or not given at all. */
+/** A package chooses this for tasks whose work is code of another engine, or is not given at all. */
 export type UnboundTasks = 'refuse' | 'external-task';
 
 /**
- * What becomes of listeners that the engine cannot evaluate itself. `ignore`: they are left out, each with a warning.
- * `ignore-unsupported`: only those that no worker can run either.
+ * A package chooses this for listeners that the engine cannot evaluate itself. `ignore` leaves them out, each with a
+ * warning. `ignore-unsupported` leaves out only those that no worker can run either.
  */
 export type Listeners = 'refuse' | 'ignore' | 'ignore-unsupported';
 
-/** Who runs the scripts, or the connectors, that have a translation. */
+/** A script or connector that has a translation can be run by the engine, or still be left to a worker. */
 export type Runner = 'translate' | 'worker';
 
 /** The element beside which a task can compute a value for it (camunda7/worker-values.ts). */
@@ -38,7 +38,7 @@ export interface ValueSite {
 export interface WorkerValue {
   readonly site: ValueSite;
   readonly code: Written;
-  /** Of a script. Null: JUEL. */
+  /** This is the language of a script, or null for JUEL. */
   readonly format: string | null;
   /** `code` is the name of the script's file. */
   readonly isResource: boolean;
@@ -48,7 +48,7 @@ export interface WorkerValue {
 }
 
 export interface DialectContext {
-  /** As the author wrote it: the source of all places. */
+  /** All places refer to this document, which is the file as its author wrote it. */
   readonly document: XmlDocument;
   readonly report: Report<DialectCode>;
   /** Findings that do not count against a package unless it names the newest edition. */
@@ -58,16 +58,16 @@ export interface DialectContext {
   readonly listeners: Listeners;
   readonly translatesScripts: boolean;
   readonly translatesConnectors: boolean;
-  /** The one channel for all code. Null: each task has its own. */
+  /** All code goes to this channel. If it is null, each class, bean or task has its own. */
   readonly codeChannel: string | null;
-  /** Of the value that is being translated. Absent: no task could compute it. */
+  /** A task could compute the value that is being translated at this site. Without a site, none can. */
   readonly site?: ValueSite | null;
   readonly workerValues: WorkerValue[];
   /** The value is an output parameter that can read `decisionResult`. */
   readonly hasDecisionResult?: boolean;
-  /** Of the listener that is being translated. */
+  /** These facts are set while a listener is being translated. */
   readonly listener?: Pick<CodeFacts, 'event' | 'element' | 'listener'>;
-  /** What `execution.currentActivityId` means, where that is not the id of the element that evaluates it. */
+  /** `execution.currentActivityId` gives this id, where an added task or sub-process evaluates it for the author's element. */
   readonly activityId?: string;
   readonly edition: Edition;
   /** The elements beside the processes, by id, as written. */
@@ -110,20 +110,20 @@ export function labelOf(element: XmlElement): string {
 
 const unreadReports = new WeakMap<XmlDocument, Report<DialectCode>>();
 
-/** For trying a translation: nothing is reported, and nothing is left to a worker. */
+/** Returns a context for trying a translation, in which nothing is reported and nothing is left to a worker. */
 export function quietly(context: DialectContext): DialectContext {
   const report = getOrAdd(unreadReports, context.document, () => new Report<DialectCode>(context.document));
   return { ...context, report, advice: [], site: null, unboundTasks: 'refuse', channelRequests: [] };
 }
 
-/** For a setting of the node, which a task before it may compute. */
+/** Returns a context for one of the node's settings, which a task before the node may compute. */
 export function ofSetting(context: DialectContext, node: XmlElement): DialectContext {
   return { ...context, site: { node, side: 'before', parameter: node } };
 }
 
 /**
- * Has a task compute the value, and gives the variable that then holds it. Null: the task sets an output parameter by
- * itself. Undefined: no task can compute it.
+ * Has a task compute the value, and returns the variable that then holds it. The result is null if the task sets an output
+ * parameter by itself, and undefined if no task can compute the value.
  */
 export function leaveToWorker(
   context: DialectContext,
@@ -151,12 +151,12 @@ export function runsAsCamunda7(context: DialectContext): boolean {
   return context.isCamunda7Proper && hasBehaviour(context, 'camunda7-execution');
 }
 
-/** A text that stands for `element`. */
+/** Gives a generated text the place of `element`, so that findings about it point into the author's file. */
 export function made({ document }: DialectContext, element: XmlElement, text: string): Written {
   return madeFor(document, element, text);
 }
 
-/** Reports a fault of something that was written. */
+/** Reports an error at the text's place. It returns null, so that a caller can return its result. */
 export function refuse({ report }: DialectContext, code: DialectCode, at: Written, message: string): null {
   report.at(code, at.place(), message);
   return null;
@@ -166,7 +166,7 @@ export function warnOfDifference({ report }: DialectContext, at: Written, messag
   report.warningAt('SUTRA.DIALECT.BEHAVIOUR_DIFFERS', at.place(), message);
 }
 
-/** As `warnOfDifference`, for a warning that release 0.3.0 did not give. */
+/** Warns of a difference that release 0.3.0 did not report, in a way that fails no pipeline. */
 export function adviseOfDifference(context: DialectContext, place: Place, message: string): void {
   context.advice.push(
     newFinding(context, { code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place }),
@@ -174,8 +174,8 @@ export function adviseOfDifference(context: DialectContext, place: Place, messag
 }
 
 /**
- * As `hasBehaviour`, but a deployment of an earlier edition gets a warning.
- * @param effect what that edition does, as a sentence without its full stop
+ * Tells whether the file's edition has the behaviour, and warns at the place if it does not.
+ * @param effect describes the earlier edition's meaning, as a sentence without its full stop
  */
 export function isCorrected(
   context: DialectContext,

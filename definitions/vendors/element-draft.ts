@@ -39,7 +39,7 @@ export class ElementDraft {
     );
   }
 
-  /** What stands in the `extensionElements`, that of other vendors included. */
+  /** Lists the element's extensions of every vendor, with those that the translation has added. */
   get extensions(): readonly XmlElement[] {
     return [...this.bpmn('extensionElements').flatMap(({ children }) => children), ...this.#extensions];
   }

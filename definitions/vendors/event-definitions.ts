@@ -1,4 +1,4 @@
-/** What vendors add to signal, error, escalation, terminate and conditional events. */
+/** Translates the vendors' settings on signal, error, escalation, terminate and conditional events. */
 import { attributeOf, findAttribute, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { filled, joined, type Written, writtenAttribute } from '../data/xml/source-text.ts';

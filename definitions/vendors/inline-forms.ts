@@ -18,7 +18,7 @@ const FIELD_TYPES: ReadonlyMap<string | null, object> = new Map([
 
 const BOUNDS = { minlength: 'minLength', maxlength: 'maxLength', min: 'min', max: 'max' } as const;
 
-/** The JSON of a form-js schema. Null: the task has no such form. */
+/** Returns the form that the file holds for a task as a form-js schema in JSON, or null if it holds none. */
 export function inlineFormOf(
   context: DialectContext,
   task: XmlElement,

@@ -86,7 +86,7 @@ function bindListener(context: DialectContext, task: ElementDraft, listener: Xml
   });
 }
 
-/** False: the listener is code that the package does not give to a worker, and is left out with a warning. */
+/** Returns false, with a warning, for a listener that is code which the package does not give to a worker. */
 function isKept(context: DialectContext, node: XmlElement, listener: XmlElement): boolean {
   const { listeners, unboundTasks } = context;
   if (listeners === 'refuse' || (listeners === 'ignore-unsupported' && unboundTasks === 'external-task'))
@@ -265,7 +265,7 @@ function addTasksOnFlow(
   if (node !== undefined) insertTasks(context, scope, node, 'before', tasks, id);
 }
 
-/** Those that run. One that the package leaves out is reported, unless it is not wanted here. */
+/** Lists the element's wanted listeners that will run, and reports the wanted ones that the package leaves out. */
 export function listenersOf(
   context: DialectContext,
   element: XmlElement,
@@ -326,7 +326,7 @@ function sideOf(node: XmlElement, eventType: string): Side {
   return eventType === 'end' && node.localName !== 'endEvent' ? 'after' : 'before';
 }
 
-/** Why no task can stand for the listener; null: one can. */
+/** Returns the reason why no task can stand for the listener, or null if one can. */
 export function obstacleOf(
   scope: ElementDraft,
   node: XmlElement,

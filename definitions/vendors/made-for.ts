@@ -16,13 +16,13 @@ import { JBPM_NAMESPACE } from './jbpm/constants.ts';
 import { startsAsJuel } from './translate-expression.ts';
 import { zeebe } from './zeebe/registry.ts';
 
-/** Of the attribute in which Camunda Modeler names the platform: `Camunda Platform` is 7, `Camunda Cloud` is 8. */
+/** Camunda Modeler names the platform in an attribute of this namespace: `Camunda Platform` is 7, `Camunda Cloud` is 8. */
 const MODELER = 'http://camunda.org/schema/modeler/1.0';
 
 /** Target namespaces that the modelers of the forks give to new files, as `http://www.flowable.org/processdef`. */
 const THEIR_TARGET = /^https?:\/\/(?:www\.)?(?:activiti|flowable|operaton)\.org\//;
 
-/** What Camunda 7's own examples and modelers give. */
+/** Camunda 7's own examples and modelers use such target namespaces. */
 const CAMUNDA_TARGET = /^https?:\/\/(?:www\.)?camunda\.(?:org|com)\/(?!schema\/zeebe)/;
 
 export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
@@ -83,7 +83,7 @@ export function isMadeForJbpm(root: XmlElement): boolean {
   return declares(root, [JBPM_NAMESPACE]) && !declares(root, [Q_NAMESPACE]);
 }
 
-/** Whose way of reading timers a file expects. Null: ours, or the file does not say. */
+/** Tells which engine's reading of timers a file expects. It returns null for our own files and for those that do not say. */
 export function timerDialectOf(document: XmlDocument): TimerDialect | null {
   const root = document instanceof TranslatedDocument ? document.writtenRoot : document.root;
   const platform = platformOf(root);
@@ -104,7 +104,7 @@ function usesZeebe({ namespace, children }: XmlElement): boolean {
   return zeebe.namespaces.includes(namespace) || children.some(usesZeebe);
 }
 
-/** Conditions in `${…}`: the language of theirs, and of those that read what their modelers write. */
+/** Conditions in `${…}` mark a file of Camunda 7, or of an engine that reads the files of its modelers. */
 function hasJuel(element: XmlElement): boolean {
   const isCondition = element.namespace === BPMN_NAMESPACE && element.localName === 'conditionExpression';
   return (isCondition && startsAsJuel(element.text)) || element.children.some(hasJuel);

@@ -26,7 +26,7 @@ function nameOf(context: DialectContext, message: XmlElement): Written | null {
   return id === null ? null : made(context, message, id);
 }
 
-/** Null: the name depends on variables. */
+/** Returns null if the message's name depends on variables. */
 function constantName(context: DialectContext, name: Written): string | null {
   const isExpression = isZeebeExpression(name) || isJuel(name.text);
   if (

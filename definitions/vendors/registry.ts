@@ -18,9 +18,9 @@ export interface ExtensionRow {
   /** Local names of the elements, of BPMN or of the vendor, on or in which it may stand; null: any. */
   readonly on: readonly string[] | null;
   readonly status: ExtensionStatus;
-  /** What it becomes, why it needs nothing, or what to do instead. */
+  /** The note says how the extension is translated, why it needs no translation, or what to write instead. */
   readonly note: string;
-  /** Of a refused attribute: the values that ask for nothing and are accepted. A blank one always is. */
+  /** A refused attribute is still accepted with one of these values, or a blank one, because they ask for nothing. */
   readonly harmless?: readonly string[];
 }
 

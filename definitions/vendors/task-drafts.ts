@@ -1,4 +1,4 @@
-/** What a translator makes of a task: a call, a script, data of its own. */
+/** Turns a task that is being translated into a call or a script, and gives it inputs and outputs. */
 import type { XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { joined, type Written } from '../data/xml/source-text.ts';
@@ -9,7 +9,7 @@ import { isCamundaName, isVariableName } from '../notations/bpmn/q-values.ts';
 import { type DialectContext, labelOf, made, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 
-/** What a task of another kind, or an event, has and a task of the kind that it becomes has not. */
+/** A node loses these attributes when it becomes another kind of task, which could not have them. */
 const OTHER_ATTRIBUTES = ['messageRef', 'operationRef', 'scriptFormat', 'instantiate'];
 
 /** Makes the node a call of a channel on which workers take tasks. */
@@ -30,13 +30,13 @@ export function makeComputedCall(context: DialectContext, draft: ElementDraft, e
   draft.addExtension(context.make.semantics('jobType', expression, { expression }));
 }
 
-/** As `makeCall`, for a channel that is known. */
+/** Makes the node a call of a channel, without requesting that channel. */
 export function becomeCall({ make }: DialectContext, draft: ElementDraft, channel: Written): void {
   if (draft.localName !== 'businessRuleTask') becomeTask(draft, 'serviceTask');
   draft.set(make.attribute('implementation', joined(channel, ['channel:', channel])));
 }
 
-/** Makes the node a script. Null: its value is not kept. */
+/** Makes the node a script task. Without a result variable, a context that it gives becomes variables. */
 export function makeScript(
   context: DialectContext,
   draft: ElementDraft,
@@ -51,12 +51,12 @@ export function makeScript(
   }
 }
 
-/** Keeps the reader from saying once more what was reported of the node's work. */
+/** Gives a refused node a placeholder implementation, so that the BPMN reader does not report it a second time. */
 export function silence(context: DialectContext, draft: ElementDraft): void {
   becomeCall(context, draft, made(context, draft.base, 'unbound'));
 }
 
-/** Gives the node the kind of a task, without what only its old kind can have. */
+/** Changes the node into a task of this kind, and drops the attributes and children that only its old kind can have. */
 export function becomeTask(draft: ElementDraft, kind: string): void {
   draft.localName = kind;
   draft.drop(...OTHER_ATTRIBUTES);
@@ -124,7 +124,6 @@ export function passInputs({ make }: DialectContext, draft: ElementDraft, target
   }
 }
 
-/** What goes out of the activity when it is done. */
 export function addOutputs(
   context: DialectContext,
   draft: ElementDraft,

@@ -30,7 +30,7 @@ export function isJuelExpression(text: string): boolean {
   return /^\s*[$#]\{/.test(text);
 }
 
-/** Null: the element is no such expression. */
+/** Translates an element that holds an expression of another language. It returns null for any other element. */
 export function translateExpression(
   context: DialectContext,
   element: XmlElement,

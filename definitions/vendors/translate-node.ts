@@ -1,4 +1,4 @@
-/** One element of a process: what the vendors' settings on it become. */
+/** Translates the vendors' settings on one element of a process. */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { filled, writtenAttribute } from '../data/xml/source-text.ts';
@@ -143,7 +143,7 @@ function bindTask(context: DialectContext, draft: ElementDraft): void {
   } else if (isBound(draft) && /^(?:channel|registered|decision):/.test(attribute?.value ?? '')) {
     return;
   }
-  // A task that only maps data has no work. Without leave the reader says what is missing.
+  // A task that only maps data has no work. If the package allows no unbound tasks, the BPMN reader reports the task.
   if (context.unboundTasks === 'refuse' || mapsData(draft)) return;
   const at =
     attribute === null
@@ -158,7 +158,7 @@ function mapsData(draft: ElementDraft): boolean {
   return draft.bpmn('dataInputAssociation').length + draft.bpmn('dataOutputAssociation').length > 0;
 }
 
-/** Without a message it waits, in Camunda 7, until somebody triggers it: what a user task does here. */
+/** In Camunda 7, a receive task without a message waits until somebody triggers it, as a user task does here. */
 function receive(context: DialectContext, draft: ElementDraft): void {
   if (draft.hasQ('source')) return;
   const message = messageOf(context, draft.base);

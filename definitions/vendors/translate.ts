@@ -47,7 +47,7 @@ export interface Translation {
   readonly listenerTasks?: ReadonlyMap<string, ListenerTask>;
 }
 
-/** What the author of a package allows. Default: nothing. */
+/** These options come from `package.yaml`. By default no code is left to a worker, and no listener is left out. */
 export interface TranslateOptions {
   readonly unboundTasks?: UnboundTasks;
   readonly listeners?: Listeners;

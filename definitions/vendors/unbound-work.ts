@@ -8,14 +8,14 @@ import { type DialectContext, isCorrected, labelOf, made } from './dialect-conte
 import type { ElementDraft } from './element-draft.ts';
 import { makeCall, silence } from './task-drafts.ts';
 
-/** What the work of a task is in the author's file. */
+/** Describes a task's work as the author's file gives it. */
 export interface UnboundWork {
-  /** As `camunda:class "org.example.Pay"`. */
+  /** Findings name the work with this text, such as `class "org.example.Pay"`. */
   readonly what: string;
   readonly at: Written;
   /** The channel on which a worker does it; null: one named after the process and the element. */
   readonly channel: Written | null;
-  /** What the worker is told. Absent: the file says nothing. */
+  /** Describes the code to the worker. It is absent if the file names no code. */
   readonly code?: () => WrittenCode;
   /** The variable that takes the value of the code. */
   readonly result?: Written | null;
@@ -54,7 +54,7 @@ export function ownChannel(context: DialectContext, draft: ElementDraft): Writte
   return made(context, draft.base, ids.join('.'));
 }
 
-/** The channel of a class or of a bean: its name. Null: it is an expression that says more. */
+/** Names a channel after a class or a bean. It returns null for an expression that is more than a bean's name. */
 export function channelOfCode(code: Written): Written | null {
   const name = trimmed(code);
   if (/^[\w$.-]{1,255}$/.test(name.text)) return name;

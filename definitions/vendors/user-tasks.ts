@@ -18,7 +18,7 @@ import { isJuel, tryJuel } from './juel/written.ts';
 import { camundaAttribute, ownAttribute, zeebeElement } from './vendor-settings.ts';
 import { feelOfZeebe } from './zeebe/expressions.ts';
 
-/** A text as it was written: a value, FEEL after `=`, or JUEL. */
+/** A setting comes with its text as written, which is a value, FEEL after `=`, or JUEL. */
 type Source = readonly [UserTaskSetting, Written | null];
 
 const ZEEBE: readonly (readonly [UserTaskSetting, element: string, attribute: string])[] = [
@@ -141,7 +141,7 @@ function itemsOf(list: Written): readonly Written[] {
     .filter(({ text }) => text !== '');
 }
 
-/** The text as `q:userTask` has it. Null: it is left out (U1). */
+/** Translates a setting for `q:userTask`, or returns null if it is left out (U1). */
 function readSetting(
   context: DialectContext,
   task: XmlElement,
@@ -167,7 +167,7 @@ function readSetting(
 /** A method, or a function other than those that ask who is logged in, which no worker can know. */
 const OWN_CALL = /(?<!\w)(?!currentUser(?:Groups)?\()\w+\(/;
 
-/** As `tryJuel`, but the worker of a `code-channel` computes what needs the application's code. */
+/** Translates a setting's JUEL. With a `code-channel`, a worker computes a setting that needs the application's code. */
 function feelOfSetting(context: DialectContext, task: XmlElement, juel: Written): Written | string {
   const site =
     context.codeChannel === null ? null : ({ node: task, side: 'before', parameter: task } as const);

@@ -1,6 +1,6 @@
 /**
- * The priority that a vendor's file gives the tasks of a call: the header `priority` of the task, which is what the
- * channel's own priority is read from (channels/implicit-channels.ts).
+ * Puts the priority that a vendor's file gives a call into the task's header `priority`. The channel reads the priority of
+ * its tasks from that header (channels/implicit-channels.ts).
  */
 import { shown } from '../data/xml/shown.ts';
 import { joined, stringLiteral, trimmed, type Written } from '../data/xml/source-text.ts';

@@ -80,12 +80,11 @@ export function parameters(
   });
 }
 
-/** Whether it says with `camunda:in` or `camunda:out` what goes in or comes out. */
 export function hasCallMapping(call: XmlElement): boolean {
   return camundaElements(call, 'in').length + camundaElements(call, 'out').length > 0;
 }
 
-/** `camunda:in`, `camunda:out` and what is called. Without a mapping nothing goes in, or comes out. */
+/** Translates a call's binding, `camunda:in` and `camunda:out`. Without a mapping, no variable goes in or comes out. */
 export function mapCall(context: DialectContext, draft: ElementDraft): void {
   const { make } = context;
   const type = camundaAttribute(context, draft.base, 'calledElementType');
@@ -134,7 +133,7 @@ export function translateCalled(context: DialectContext, draft: ElementDraft): v
   );
 }
 
-/** What `camunda:in` or `camunda:out` say. `all`: everything, and what is mapped besides. */
+/** Translates a call's mappings in one direction. It returns `all` if all variables pass, with or without named ones. */
 function mapDirection(
   context: DialectContext,
   draft: ElementDraft,
@@ -276,7 +275,7 @@ function inheritedKey(context: DialectContext, draft: ElementDraft): readonly Va
   return source === null ? [] : [{ target, source, element: draft.base }];
 }
 
-/** `camunda:in`, `camunda:out` and what is like them; null when it was reported. */
+/** Reads one `camunda:in`, `camunda:out` or similar element. It returns null if that names no variable or is invalid. */
 export function callMapping(context: DialectContext, element: XmlElement): VariableMapping | null {
   const key = ownAttribute(context, element, 'businessKey');
   if (key !== null) {

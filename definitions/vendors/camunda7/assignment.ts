@@ -9,7 +9,7 @@ import { inBraces, juelCallOf } from './code-work.ts';
 
 const START = /^\s*[$#]\{\s*execution\.(?:setVariable\(\s*(['"])([^'"`\\]+)\1\s*,|(setProcessBusinessKey)\()/;
 
-/** `${execution.setVariable('name', value)}` as the whole text. False: it is something else, and the draft is unchanged. */
+/** Translates an expression that only sets a variable into a script. For any other it returns false and changes nothing. */
 export function bindAssignment(context: DialectContext, draft: ElementDraft, expression: Written): boolean {
   const [start, , name = 'businessKey'] = START.exec(expression.text) ?? [];
   const end = expression.text.lastIndexOf(')');
@@ -40,7 +40,7 @@ const STATEMENT = new RegExp(
   'gy',
 );
 
-/** A Groovy or JavaScript script whose statements all set a variable to a literal. False: as `bindAssignment`. */
+/** Translates a Groovy or JavaScript script that only sets variables to literals. For any other it returns false. */
 export function bindLiteralScript(
   context: DialectContext,
   draft: ElementDraft,

@@ -10,7 +10,7 @@ import type { DialectContext } from '../dialect-context.ts';
 export const BEAN_CALL = /^\s*[$#]\{\s*(?!execution\b)(\w+)\.\w+\(/;
 const DELEGATE = /^\s*[$#]\{\s*(\w+)\s*\}/;
 const NAMED_AS_BEAN = /(?:Bean|Service|Delegate|Helper|Utils?|Resolver|Repository)$/;
-/** A text in quotes, or a name with a property or a method. */
+/** The pattern finds a name with a property or method. It also matches quoted strings, so that their content is skipped. */
 const MEMBER = /'[^']*'|"[^"]*"|(?<![\w.])(\w+)\.\w+(\()?/g;
 
 interface Names {

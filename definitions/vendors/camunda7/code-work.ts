@@ -1,4 +1,4 @@
-/** What a worker is told of the code that its task stands for (engine/core/data/code-work.ts). */
+/** Describes to a worker the code that its task stands for (engine/core/data/code-work.ts). */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { joined, part, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
 import { JuelFault } from '../../feel/camunda/juel/fault.ts';
@@ -19,7 +19,7 @@ export interface WrittenOperand {
   readonly group: CodeOperand['group'];
   readonly name: string;
   readonly text: string;
-  /** Null: it is code itself. */
+  /** The translation is null if only the worker can evaluate the operand. */
   readonly feel: Written | null;
 }
 
@@ -57,7 +57,7 @@ function isLeftToWorker({ listener }: DialectContext, { group, text }: WrittenOp
   return /(?<![\w.])task\b/.test(code) || (listener.event === 'delete' && !/^\s*[\w.]*\s*$/.test(code));
 }
 
-/** `${target.method(…)}` and nothing else. Null: the text is something else. */
+/** Splits an expression of the exact form `${target.method(…)}` into its parts. Any other text gives null. */
 export function juelCallOf(
   juel: Written,
 ): { target: string; method: string; args: readonly Written[] } | null {
@@ -129,7 +129,7 @@ interface OnlyCall {
   readonly args: readonly JuelNode[];
 }
 
-/** `new Payment().charge(…)`, also with the object in a local variable, is what most scripts are. */
+/** Recognises a script that only calls `new Payment().charge(…)`, as most do. The object may be in a local variable. */
 function onlyCallOf({ statements }: Script): OnlyCall | null {
   const [first, second, third] = statements.filter((each) => each.kind !== 'import');
   const last = second ?? first;
@@ -146,7 +146,7 @@ function onlyCallOf({ statements }: Script): OnlyCall | null {
   return { className, local: local ?? name.value, method, args };
 }
 
-/** Of several fields with one name the last counts, as it is injected last. */
+/** If several fields have the same name, the last one counts, because Camunda injects it last. */
 export function fieldsOf(holder: XmlElement): ReadonlyMap<string, XmlElement> {
   const fields = [...camundaElements(holder, 'field'), ...ownChildren(holder, 'field')];
   return new Map(fields.map((field) => [attributeOf(field, 'name') ?? '', field]));

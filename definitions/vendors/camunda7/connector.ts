@@ -51,7 +51,7 @@ function byName(elements: readonly XmlElement[], attribute: string): ReadonlyMap
   return new Map(elements.map((element) => [attributeOf(element, attribute) ?? '', element]));
 }
 
-/** By their names in lower case. */
+/** Lists the connector's headers by their names in lower case. */
 function headersOf(inputs: ReadonlyMap<string, XmlElement>): ReadonlyMap<string, XmlElement> {
   const entries = byName(inputs.get('headers')?.children[0]?.children ?? [], 'key');
   return new Map([...entries].map(([name, entry]) => [name.trim().toLowerCase(), entry]));
@@ -62,7 +62,7 @@ function contentTypeOf(inputs: ReadonlyMap<string, XmlElement>): string {
   return holder === undefined || !inputs.has('payload') ? 'text/plain' : holder.text.trim();
 }
 
-/** Why the request is left to a worker. Null: the engine can send it. */
+/** Returns the reason why a worker must send the request, or null if the engine can. */
 function obstacleOf(
   context: DialectContext,
   inputs: ReadonlyMap<string, XmlElement>,
@@ -114,7 +114,7 @@ function bindRequest(
   becomeCall(context, draft, channel);
 }
 
-/** Null: the host is computed. */
+/** Returns null if the URL's host is computed or invalid. */
 function originOf(url: string): string | null {
   const [start] = /^https?:\/\/[^/?]*/i.exec(url) ?? [];
   return start === undefined || isJuel(start) || !URL.canParse(start) ? null : new URL(start).origin;

@@ -12,7 +12,7 @@ import { camundaElements } from '../vendor-settings.ts';
 
 const WHOLE_NUMBER = /^-?\d+$/;
 
-/** By the type's name in `itemSubjectRef`: what its values look like. They are FEEL as they stand. */
+/** Each type in `itemSubjectRef` has a pattern for its values. A value that matches is valid FEEL as it stands. */
 const LITERALS: ReadonlyMap<string, RegExp> = new Map([
   ['int', WHOLE_NUMBER],
   ['long', WHOLE_NUMBER],
@@ -44,7 +44,7 @@ export function mapDataObjects(context: DialectContext, draft: ElementDraft): vo
   if (!isProcess && faults.length === 0) addInputs(context, draft, values);
 }
 
-/** For a start event of `process`. A variable that the instance is started with wins over the initial value. */
+/** Lets a start event set the process's data objects. A variable that the instance is started with wins over the initial value. */
 export function setInitialValues(context: DialectContext, draft: ElementDraft, process: XmlElement): void {
   if (!hasBehaviour(context, 'data-object-values')) return;
   const values = initialValues(context, process).filter(({ source }) => source.text !== '');

@@ -34,7 +34,7 @@ export function takeEventInputs(
   return [];
 }
 
-/** The texts of an event that may name a variable. Null: it may read any. */
+/** Collects the texts of an event that may name a variable. It returns null if the event may read any variable. */
 function codeIn(context: DialectContext, element: XmlElement): string | null {
   const { localName, attributes, children, text } = element;
   if (/^(?:inputParameter|incoming|outgoing|documentation)$/.test(localName)) return '';

@@ -1,4 +1,4 @@
-/** What a process keeps of its file for the clients of Camunda 7. */
+/** Adds the facts of a file that Camunda 7's clients rely on to its compiled processes. */
 import { deepFreeze } from '../../../base/deep-freeze.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import type { ProcessDefinition } from '../../model/model.ts';

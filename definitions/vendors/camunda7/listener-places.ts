@@ -1,4 +1,4 @@
-/** Where an execution listener of Camunda 7 can run when no task can stand directly beside its element. */
+/** Finds a place for an execution listener of Camunda 7 when no task can stand directly beside its element. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { hasBehaviour } from '../../edition.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
@@ -48,7 +48,7 @@ export function leavesEventGateway(scope: ElementDraft, flow: XmlElement): boole
   return scope.bpmn('eventBasedGateway').some((gateway) => attributeOf(gateway, 'id') === sourceId);
 }
 
-/** Null: there is none. */
+/** Returns null if the listener has no other place to run. */
 export function otherPlaceOf(scope: ElementDraft, node: XmlElement, event: string): ListenerPlace | null {
   const [incoming, outgoing] = [flowsAt(scope, node, 'targetRef'), flowsAt(scope, node, 'sourceRef')];
   const has = (kind: string): boolean => bpmnChildren(node, `${kind}EventDefinition`).length > 0;

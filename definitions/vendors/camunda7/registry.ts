@@ -1,4 +1,4 @@
-/** What Camunda 7 and its forks (Activiti, Flowable, Operaton) write. */
+/** Lists the extensions of Camunda 7 and of the related engines Activiti, Flowable and Operaton. */
 import { type DialectRegistry, refusedUnless, rows } from '../registry.ts';
 import { forkRows } from './forks-registry.ts';
 

@@ -19,7 +19,7 @@ const JUEL_SCRIPT = /^\s*juel\s*$/i;
 export interface WrittenScript {
   readonly format: string;
   readonly text: Written;
-  /** Where the script is reported. */
+  /** Findings about the script point to this place. */
   readonly at: Written;
   /** The file that holds the script. */
   readonly resource: Written | null;
@@ -39,7 +39,7 @@ export function bindScriptTask(context: DialectContext, draft: ElementDraft): vo
     attribute?.value ?? (resource !== null || isDefaultJuel(context, draft, text) ? 'juel' : 'feel');
   if (resource === null && isFeelLanguage(format)) {
     if (result !== null) draft.addExtension(context.make.q('output', result, { variable: result }));
-    // In a file of ours the reader says what is wrong.
+    // In a file that is not Camunda 7's, the BPMN reader reports an unknown language itself.
   } else if (resource !== null || context.isCamunda7 || context.unboundTasks !== 'refuse') {
     bindScript(context, draft, { format, text, at, resource, result });
   }

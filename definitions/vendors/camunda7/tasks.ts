@@ -1,4 +1,4 @@
-/** Camunda 7: what does the work of a task. */
+/** Translates the implementation of a Camunda 7 task: an external task, a decision, an expression or code. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import {
@@ -46,7 +46,7 @@ import { bindConnector } from './connector.ts';
 import { hasDecisionResult, keepRows } from './decision-rows.ts';
 import { feelOfHolder } from './values.ts';
 
-/** Service, send and business rule tasks, and what an event with a message definition does. True: it is bound now. */
+/** Binds a service, send or business rule task, or a message throw event, to its implementation. It returns whether it did. */
 export function bindCamundaWork(context: DialectContext, draft: ElementDraft): boolean {
   const holder = workHolder(draft);
   const type = said(context, camundaAttribute(context, holder, 'type'));
@@ -123,7 +123,7 @@ function bindExternal(
   return true;
 }
 
-/** That of the process is for the tasks that say nothing themselves. */
+/** A task without a priority of its own takes the priority of its process. */
 function addTaskPriority(
   context: DialectContext,
   draft: ElementDraft,
@@ -143,7 +143,7 @@ function addHeader(context: DialectContext, draft: ElementDraft, name: Written, 
   if (value !== null) draft.addExtension(context.make.q('header', text, { name, value }));
 }
 
-/** What a class would have been given by injection goes to the worker, but for what is code itself where the class is. */
+/** Passes injected fields to the worker as headers. If the task is code, a field without a translation gets a warning instead. */
 function addFields(
   context: DialectContext,
   draft: ElementDraft,
@@ -167,7 +167,7 @@ function addFields(
   }
 }
 
-/** Why a value is code: it has no translation. Null when it has one, or is a text. */
+/** Returns the reason why a value has no translation, or null if it has one or is plain text. */
 function codeOf(context: DialectContext, value: Written): string | null {
   const feel = isJuel(value.text) ? tryJuel(context, value) : value;
   return typeof feel === 'string' ? feel : null;
@@ -189,7 +189,7 @@ function addThrows(context: DialectContext, draft: ElementDraft, holder: XmlElem
   }
 }
 
-/** Flowable says what a worker gets and gives beside the variables. */
+/** Translates Flowable's input and output parameters of an external worker. */
 function addWorkerParameters(context: DialectContext, draft: ElementDraft, holder: XmlElement): void {
   const read = (name: string): readonly VariableMapping[] =>
     camundaElements(holder, name).flatMap((element) => callMapping(context, element) ?? []);
@@ -239,7 +239,7 @@ function bindDecision(context: DialectContext, draft: ElementDraft, decision: Wr
   return true;
 }
 
-/** Without the rows, the name would be null. */
+/** Refuses an output parameter that reads `decisionResult` where the task does not keep it, because it would read null. */
 function refuseDecisionResult(context: DialectContext, { base }: ElementDraft): void {
   if (resultVariable(context, base)?.text === 'decisionResult') return;
   for (const parameter of camundaElements(base, 'inputOutput').flatMap((io) =>
@@ -264,7 +264,7 @@ function addResult(context: DialectContext, draft: ElementDraft, holder: XmlElem
 }
 
 /**
- * The class, bean or expression of a task or an execution listener. False: it has none.
+ * Binds a task or an execution listener to its class, bean, expression or connector. It returns false if there is none.
  * @param attribute reads the holder's attributes, which on a listener have no prefix
  */
 export function bindCode(
@@ -317,7 +317,7 @@ export function bindExpression(
   result: Written | null,
 ): void {
   if (result === null && bindAssignment(context, draft, expression)) return;
-  // As the whole work of a task, a method is that of a bean, even if a string or a getter has its name.
+  // A method call that is a task's whole work is taken for a call of a bean, even if strings have such a method too.
   const callsBean =
     hasBehaviour(context, 'camunda7-assignments') &&
     (result === null ? BEAN_CALL : GETTER_CALL).test(expression.text);
@@ -356,7 +356,7 @@ export function makeValue(
   makeScript(context, draft, isDropped ? joined(feel, ['[', feel, ']']) : feel, result);
 }
 
-/** Whether a task of BPMN says itself what it does. */
+/** Tells whether BPMN's own `implementation` attribute names the task's work. */
 export function isBound(draft: ElementDraft): boolean {
   const implementation = attributeOf(draft.base, 'implementation');
   return implementation !== null && !/^(?:|##unspecified|##WebService)$/i.test(implementation);

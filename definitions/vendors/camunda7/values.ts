@@ -26,7 +26,7 @@ import { feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
 import { tryScript } from '../script/translate.ts';
 import { ownAttribute } from '../vendor-settings.ts';
 
-/** What an `inputParameter`, `outputParameter` or `entry` holds; null when it was reported. */
+/** Translates the value of a parameter or map entry. It returns null after an error, or if a worker sets the output itself. */
 export function feelOfHolder(context: DialectContext, holder: XmlElement): Written | null {
   const [inner] = holder.children;
   return inner === undefined ? feelOfText(context, holder) : feelOfElement(context, inner);
@@ -62,7 +62,7 @@ function feelOfElement(context: DialectContext, element: XmlElement): Written | 
   }
 }
 
-/** Null: it was reported, or sets an output by itself. */
+/** Translates a script that gives a value. It returns null after an error, or if a worker sets the output itself. */
 export function feelOfScript(
   context: DialectContext,
   format: string,
@@ -93,7 +93,7 @@ function feelOfList(context: DialectContext, list: XmlElement): Written | null {
   return joined(made(context, list, ''), ['[', ...listed, ']']);
 }
 
-/** Of entries with one key the last counts. */
+/** If several entries have the same key, the last one counts. */
 function feelOfMap(context: DialectContext, map: XmlElement): Written | null {
   const at = made(context, map, '');
   const entries = map.children.flatMap((entry) => {

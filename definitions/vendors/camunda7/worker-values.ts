@@ -29,7 +29,7 @@ import { feelOfHolder } from './values.ts';
 
 const LOOP = 'multiInstanceLoopCharacteristics';
 
-/** The site of an expression element of BPMN. Null: it is evaluated where no task can come first. */
+/** Finds where a task could compute a BPMN expression ahead of its use. It returns null if there is no such place. */
 export function siteOfExpression(element: XmlElement, around: readonly XmlElement[]): ValueSite | null {
   const [scope, node, parent] = around.slice(-3);
   const find = (holder: XmlElement | undefined, id: string | null): XmlElement | undefined =>
@@ -86,7 +86,7 @@ function isForEachItem(scope: ElementDraft, { site: { node, side, parameter } }:
   return isLooped && side === 'before' && parameter !== undefined && scopeObstacleOf(scope, node) === null;
 }
 
-/** None if the value is refused. `node` is the value's element as it now stands in `scope`. */
+/** Makes the task that computes a value, or none if it is refused. `node` is the value's element as it now stands in `scope`. */
 function taskOf(
   context: DialectContext,
   scope: ElementDraft,
@@ -144,7 +144,7 @@ export function mentions(text: string, name: string | null): boolean {
   return text.split(/[^\p{L}\p{N}_]+/u).includes(name ?? ' ');
 }
 
-/** The inputs of the element that the code may read, which its task then has too. A text: why it cannot have them. */
+/** Lists the element's inputs that the code may read, so that its task gets them too. A string says why it cannot get them. */
 function inputsFor(
   context: DialectContext,
   { site: { node, side, parameter }, code, isResource }: WorkerValue,

@@ -11,7 +11,6 @@ import type { ElementDraft } from '../element-draft.ts';
 import { feelOfValue } from '../juel/written.ts';
 import { isJuelExpression } from '../translate-expression.ts';
 
-/** What its modelers declare. */
 export const JBPM_NAMESPACE = 'http://www.jboss.org/drools';
 
 /** The assignments of a `dataInputAssociation` that has no source. */
@@ -27,7 +26,7 @@ export function readConstants(context: DialectContext, draft: ElementDraft): voi
   );
 }
 
-/** What begins with `#{` is an expression as in any other file, and is FEEL by now. */
+/** A value that begins with `#{` is an expression, as in any other file, and has already been translated into FEEL. */
 function isText(element: XmlElement): boolean {
   return (
     element.namespace === BPMN_NAMESPACE &&

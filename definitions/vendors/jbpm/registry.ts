@@ -1,4 +1,4 @@
-/** What jBPM's modelers write. */
+/** Lists the extensions that jBPM's modelers write. */
 import { type DialectRegistry, refusedUnless, rows } from '../registry.ts';
 import { JBPM_NAMESPACE } from './constants.ts';
 

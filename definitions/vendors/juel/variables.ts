@@ -92,7 +92,7 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
   }
 }
 
-/** What FEEL has of the same name as a variable, besides its functions. */
+/** These names have a meaning of their own in the engine's expressions, and could hide a variable. */
 const SHADOWING = /^(?:header|event|payload|numberOf\w*Instances)$/;
 
 /** V1, V4. @param node a name, or a method of `execution` that takes one in quotes */

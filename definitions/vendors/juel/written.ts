@@ -18,7 +18,7 @@ export function isJuel(text: string): boolean {
   return JUEL.test(text);
 }
 
-/** What those engines call what is called otherwise here. Their `loopCounter` counts from 0, that of BPMN from 1. */
+/** These names of Camunda 7 are spelled differently here. Its `loopCounter` counts from 0, and BPMN's from 1. */
 const RENAMED = [
   ['loopCounter', 'loopCounter - 1'],
   ['execution.processBusinessKey', 'businessKey'],
@@ -65,7 +65,7 @@ export function feelOfJuel(
   return null;
 }
 
-/** As `feelOfJuel`; a text: why it has no translation, which is not reported. */
+/** Translates JUEL into FEEL. If there is no translation, it returns the reason as a string and reports nothing. */
 export function tryJuel(
   context: DialectContext,
   juel: Written,

@@ -21,7 +21,7 @@ import { type ScriptLanguage, unsupported } from './tokens.ts';
 
 type NodeOf<Kind extends JuelNode['kind']> = Extract<JuelNode, { readonly kind: Kind }>;
 
-/** What the statements so far have done. A value stands in the FEEL wherever it is used. */
+/** Records the effects of a script's statements so far. The FEEL text of a value is copied to each place that uses it. */
 export interface ScriptState {
   readonly locals: ReadonlyMap<string, FeelText>;
   readonly variables: ReadonlyMap<string, FeelText>;
@@ -115,7 +115,7 @@ export class ScriptExpressions {
     return this.#asInJuel(node);
   }
 
-  /** Undefined: the script has not set it. */
+  /** Returns the value that the script has given a process variable, or undefined if it has not set it. */
   #variable(name: string | null, offset: number): FeelText | undefined {
     const { variables, computed } = this.#state;
     if (computed !== null || (name === null && variables.size > 0))

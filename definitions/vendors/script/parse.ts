@@ -18,7 +18,7 @@ export type Statement =
 
 export interface Script {
   readonly statements: readonly Statement[];
-  /** Where each argument of a call was written. */
+  /** Each argument of a call has its start and end in the script's text here. */
   readonly spans: ReadonlyMap<JuelNode, readonly [start: number, end: number]>;
 }
 
@@ -192,7 +192,7 @@ class ScriptParser {
     return operation(isMap ? 'map' : 'list', offset, ...items.flat());
   }
 
-  /** Null: no parenthesis follows. */
+  /** Reads the arguments of a call, or returns null if no parenthesis follows. */
   #args(): readonly JuelNode[] | null {
     if (this.#token().text !== '(') return null;
     this.#refuseLineBreak();

@@ -1,4 +1,4 @@
-/** Words and signs that Groovy and JavaScript share. Anything else is a fault, and the script is left to a worker. */
+/** Splits a script into the words and signs that Groovy and JavaScript share. A script with any other is not translated. */
 import { shown } from '../../data/xml/shown.ts';
 import { JuelFault } from '../../feel/camunda/juel/fault.ts';
 
@@ -12,7 +12,7 @@ export interface ScriptToken {
   readonly text: string;
   readonly offset: number;
   readonly beginsLine: boolean;
-  /** Of a string. */
+  /** Only a string token has parts. */
   readonly parts: readonly StringPart[];
 }
 

@@ -36,7 +36,7 @@ const MAX_UNITS = 500_000;
 const MAX_STATEMENTS = 200;
 const UNTYPED = /^(?:def|var|let|const|Object)$/;
 
-/** A string: why the script has no translation, which is not reported. */
+/** Translates a script into FEEL. If there is no translation, it returns the reason as a string and reports nothing. */
 export function tryScript(
   context: DialectContext,
   format: string,
@@ -192,7 +192,7 @@ class ScriptPaths {
       : [];
   }
 
-  /** Null: the node does not set a variable. */
+  /** Returns the state after a call of `execution.setVariable`, or null if the node is no such call. */
   #afterSetting(node: JuelNode, state: ScriptState, { of }: ScriptExpressions): ScriptState | null {
     if (node.kind !== 'method' || node.method !== 'setVariable' || !isExecution(node.base)) return null;
     const [name, value, more] = node.args;

@@ -13,7 +13,7 @@ import { feelOfZeebe } from './expressions.ts';
 
 const OLD_RULES = "its variables do not follow all of Camunda 8's rules of scope";
 
-/** What an output element can name without making it a local variable. */
+/** A loop's output element can be one of these names without making it a local variable. */
 const NO_LOCALS = ['loopCounter', 'null', 'true', 'false'];
 
 /** Gives the process of a Camunda 8 file that engine's rules for variables. */

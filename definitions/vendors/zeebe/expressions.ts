@@ -12,7 +12,7 @@ export function feelOfZeebe(written: Written): Written {
   return isZeebeExpression(written) ? part(written, written.text.indexOf('=') + 1) : stringLiteral(written);
 }
 
-/** The text, or the string that an expression without variables gives. Null: it is only known at run time. */
+/** Returns plain text, or the string that an expression without variables gives. It returns null for any other expression. */
 export function constantText(written: Written): Written | null {
   if (!isZeebeExpression(written)) return written;
   try {

@@ -54,7 +54,7 @@ function addRetries(context: DialectContext, draft: ElementDraft, retries: Writt
   draft.addExtension(context.make.semantics('jobRetries', retries, { expression }));
 }
 
-/** Of two headers with the same key the later one counts. */
+/** If two headers have the same key, the later one counts. */
 function addHeaders(
   context: DialectContext,
   draft: ElementDraft,

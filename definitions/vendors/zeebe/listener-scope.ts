@@ -31,7 +31,7 @@ export function writtenIdOf(id: string): string {
   return id.endsWith(SCOPE_SUFFIX) ? writtenIdOf(id.slice(0, -SCOPE_SUFFIX.length)) : id;
 }
 
-/** Why the sub-process would change what the activity does; null: it would not. */
+/** Returns the reason why a sub-process around the activity would change its meaning, or null if it would not. */
 export function scopeObstacleOf(scope: ElementDraft, node: XmlElement): string | null {
   const io = zeebeElement(node, 'ioMapping');
   const targets = (kind: string): readonly (string | undefined)[] =>

@@ -1,4 +1,4 @@
-/** Zeebe: what does the work of a task, and what a call activity calls. */
+/** Translates the jobs, scripts and calls of a Camunda 8 file. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { joined, trimmed, type Written } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
@@ -12,7 +12,7 @@ import { zeebeMappings } from './data.ts';
 import { constantText, feelOfZeebe } from './expressions.ts';
 import { bindJob } from './jobs.ts';
 
-/** The job of a task, or of an event. True: it is bound now. */
+/** Binds a task or an event to the work that Zeebe's extensions name, and returns whether it did. */
 export function bindZeebeWork(context: DialectContext, draft: ElementDraft): boolean {
   const holder = [draft.base, ...draft.base.children.filter(isMessageDefinition)].find(
     (element) => zeebeElement(element, 'taskDefinition') !== null,

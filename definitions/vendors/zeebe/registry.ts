@@ -1,4 +1,4 @@
-/** What Camunda 8 (Zeebe) writes. */
+/** Lists the extensions of Camunda 8 (Zeebe). */
 import { type DialectRegistry, refusedUnless, rows } from '../registry.ts';
 
 const JOBS =

@@ -11,7 +11,7 @@ import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
 import { constantText } from './expressions.ts';
 import { bindJob } from './jobs.ts';
 
-/** What the events were called before Camunda 8.8. */
+/** The events had these names before Camunda 8.8. */
 const EARLIER_NAMES: ReadonlyMap<string, TaskListenerEvent> = new Map([
   ['create', 'creating'],
   ['assignment', 'assigning'],
