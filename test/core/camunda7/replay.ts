@@ -111,7 +111,9 @@ function linesOf({ calls, userTasks, externalTasks, variables, ended }: Observat
     ...calls.map((call) => `${call.class} sees ${listed(call.variables)}`),
     `tasks ${String(tasks.map(({ element }) => element).sort())}`,
     `${ended ? 'ended' : 'running'} with ${listed(variables)}`,
-    ...tasks.map((task) => `${task.element} ${task.assignee ?? ''} sees ${listed(task.variables)}`).sort(),
+    ...tasks
+      .map((task) => `${task.element} ${JSON.stringify(task.assignee)} sees ${listed(task.variables)}`)
+      .sort(),
   ];
 }
 

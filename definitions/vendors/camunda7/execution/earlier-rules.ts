@@ -45,6 +45,7 @@ const EARLIER_RULES: readonly (readonly [Test, effect: string])[] = [
     ({ id }, _, { inlineIds: [firstId] }) => id === firstId,
     'a BPMN error of this or any other code in the process is an incident if nothing catches it',
   ],
+  [computesAssignee, 'this task is unassigned if its assignee is an empty string'],
   [throwsUncaught, 'this error is an incident if nothing catches it'],
   [
     meetsOtherHandler,
@@ -179,4 +180,9 @@ function isSequentialLoop(node: FlowNode): boolean {
     loop.isSequential &&
     (loop.collection ?? loop.completionCondition) !== null
   );
+}
+
+function computesAssignee(node: FlowNode): boolean {
+  const settings = node.kind === 'userTask' ? [...(node.details?.settings ?? [])] : [];
+  return settings.some(([setting, source]) => setting === 'assignee' && typeof source !== 'string');
 }
