@@ -18,7 +18,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { Poll } from '../../base/wake-loop.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
 import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
-import { READ_BY_PEOPLE } from '../../definitions/package/layout.ts';
+import { READ_BY_PEOPLE, CHANNELS_FILE } from '../../definitions/package/layout.ts';
 import { packageIdOf } from '../../definitions/package/package.ts';
 import { standardFileName, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import type { Service } from '../ports/service.ts';
@@ -176,7 +176,9 @@ async function listPackages(dir: string): Promise<Listing> {
       if (entry.isDirectory() || entry.isSymbolicLink()) names.push(entry.name);
       else if (!READ_BY_PEOPLE.test(entry.name)) fileNames.push(entry.name);
     }
-    return (await isItselfPackage(dir, names)) ? { names: ['.'], fileNames: [] } : { names, fileNames };
+    return (await isItselfPackage(dir, names, fileNames))
+      ? { names: ['.'], fileNames: [] }
+      : { names, fileNames };
   } catch (cause) {
     throw new EngineError(
       'SUTRA.DEPLOYMENT.DIR_UNREADABLE',
@@ -186,9 +188,14 @@ async function listPackages(dir: string): Promise<Listing> {
   }
 }
 
-/** It has a folder of models, and none of its sub-folders has labels. */
-async function isItselfPackage(dir: string, folders: readonly string[]): Promise<boolean> {
-  if (!folders.some((name) => /^(?:bpmn|flows|rules)$/i.test(name))) return false;
+/** A package has a folder of models or, if it is only for jobs, a file of channels. None of its sub-folders has labels. */
+async function isItselfPackage(
+  dir: string,
+  folders: readonly string[],
+  files: readonly string[],
+): Promise<boolean> {
+  const hasChannels = [...files, ...folders].some((name) => standardFileName(name) === CHANNELS_FILE);
+  if (!hasChannels && !folders.some((name) => /^(?:bpmn|flows|rules)$/i.test(name))) return false;
   for (const name of folders) {
     const inside = await readdir(join(dir, name)).catch(() => []);
     const hasLabels = inside.some((file) => standardFileName(file) === PACKAGE_FILE);

@@ -8,6 +8,7 @@ import { compilePackage } from '../../definitions/package/package.ts';
 import { insertDeployment } from '../../engine/store/deployments.ts';
 import { anyDatabase } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
+import { statesByVersion } from './states.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sutra-saved-'));
 after(() => rmSync(root, { recursive: true, force: true }));
@@ -40,6 +41,15 @@ for (const target of anyDatabase()) {
     assert.ok((await startStatus(engine, 'b')) < 300);
     assert.match(lines.join('\n'), /deployment-warnings .*notes\.txt is not read/);
     assert.doesNotMatch(lines.join('\n'), /deployment-refused/);
+  });
+
+  test('a watched folder that is itself a package of channels for jobs is deployed', async (context) => {
+    const forJobs = {
+      'package.yaml': "labels: { tenant: acme, module: ledger, version: '1' }",
+      'channels.yaml': 'channels: [{ name: book, transport: pull, task: { effect: once } }]',
+    };
+    const { engine } = await started(context, folderWith(forJobs));
+    assert.deepEqual(await statesByVersion(engine, 'ledger'), { 1: 'active' });
   });
 
   test('a package in a folder named flows is one of several, and a file beside it is named', async (context) => {
