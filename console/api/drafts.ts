@@ -1,10 +1,10 @@
-/** What a person has typed into a task and not yet sent. It is kept for this tab only, like the credential. */
+/** A draft holds the input that a person has typed into a task and not yet sent. Like the credential, it is kept for this tab only. */
 
 const PREFIX = 'sutra.draft.';
 
 export interface Draft {
   read(): string | null;
-  /** Null discards it. */
+  /** Writing null discards the draft. */
   write(text: string | null): void;
 }
 

@@ -1,4 +1,4 @@
-/** Who is using the console, and what the engine allows them. The engine checks every request again. */
+/** The session holds the console's user and their permissions. The engine checks every request again. */
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import { ApiError, get, hasCredential, setCredential } from './client.ts';
@@ -24,7 +24,7 @@ export interface RoleGrant {
 }
 
 export interface Me {
-  /** Null: authentication is off. */
+  /** The name is null while authentication is off. */
   name: string | null;
   permissions: readonly Permission[];
 }
@@ -32,9 +32,9 @@ export interface Me {
 export interface Session {
   isAuthRequired: boolean;
   oidc: OidcClient | null;
-  /** Null: the user must sign in. */
+  /** It is null until the user has signed in. */
   me: Me | null;
-  /** Why the last attempt to sign in failed. */
+  /** The error of the last attempt to sign in. */
   refusal?: Error;
 }
 
@@ -61,7 +61,7 @@ export function useCan(permission: Permission): boolean {
   return useContext(MeContext).permissions.includes(permission);
 }
 
-/** Null: authentication is off. */
+/** Returns the user's name, or null while authentication is off. */
 export function useName(): string | null {
   return useContext(MeContext).name;
 }

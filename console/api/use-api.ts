@@ -29,7 +29,7 @@ export function useLoad<Data>(
   updates: Updates = 'live',
 ): Resource<Data> {
   const [state, setState] = useState<Resource<Data> & { key: string }>();
-  // Before the browser lays out and paints, so that the engine works meanwhile.
+  // The request starts before the browser lays out and paints, so that the engine works meanwhile.
   useLayoutEffect(() => {
     if (key === null) return undefined;
     let timer: number | undefined;

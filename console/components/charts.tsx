@@ -39,7 +39,7 @@ export function TimeChart({
   series: readonly Series[];
   from: string;
   intervalMs: number;
-  /** Absent: the values are counts. */
+  /** Without a unit, the values are counts. */
   unit?: string;
 }) {
   const top = axisTop(Math.max(...series.flatMap(({ values }) => values)));

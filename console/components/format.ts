@@ -33,7 +33,7 @@ export function formatDuration(ms: number): string {
   return `${Math.max(0, Math.floor(ms / size))} ${unit}`;
 }
 
-/** With a decimal place where it matters, for times that are compared. */
+/** Formats a duration with a decimal place where it matters, so that measured times can be compared. */
 export function formatMeasured(ms: number): string {
   const [unit, size] = unitOf(ms);
   return `${Number((ms / size).toFixed(size > 1 && ms < 100 * size ? 1 : 0))} ${unit}`;

@@ -9,10 +9,10 @@ import { formatInstant, plural } from './format.ts';
 import { Problem } from './loaded.tsx';
 import { PagedTable, Table, type Column } from './table.tsx';
 
-/** Without a further click. Each takes the engine up to half a second. */
+/** A search sends at most this many requests for one click. Each takes the engine up to half a second. */
 const MAX_REQUESTS = 20;
 
-/** For `Filters`. */
+/** The inputs of a search by value. They belong inside `Filters`. */
 export function SearchFields() {
   const { value, variable } = query();
   return (
@@ -34,7 +34,7 @@ interface ListProps<Row> {
   filter: Query;
   columns: readonly Column<Row>[];
   empty: string;
-  /** What a row is, such as `instance`. */
+  /** The word for one row, such as `instance`. */
   noun: string;
 }
 
@@ -46,7 +46,7 @@ export function SearchableTable<Row extends object>(props: ListProps<Row>) {
 
 interface Progress<Row> {
   rows: readonly Row[];
-  /** Of all requests so far. */
+  /** The search's report, summed over all requests so far. */
   search?: ValueSearch;
   cursor: string | null;
   requestsLeft: number;

@@ -10,7 +10,7 @@ import type { Decoration, DiagramViewer } from './viewer.ts';
 
 interface DiagramProps extends Decoration {
   diagram: ProcessDiagram;
-  /** Null: the click was not on a flow node. */
+  /** The id is null if the click was not on a flow node. */
   onSelect: (elementId: string | null) => void;
 }
 
@@ -21,7 +21,7 @@ const KEY_STEPS: Readonly<Record<string, readonly [number, number]>> = {
   ArrowDown: [0, -60],
 };
 
-/** For a page that will show a diagram, so that the viewer loads while the page waits for its data. */
+/** Starts to load the diagram viewer while the page still waits for its data. */
 export function usePreloadedViewer(): void {
   // `Canvas` imports it again, and reports a failure.
   useLayoutEffect(() => void import('./viewer.ts').catch(() => {}), []);

@@ -113,7 +113,7 @@ export class DiagramViewer {
   }
 }
 
-/** Where the view begins on one axis. It is centred on the diagram if that fits, and otherwise on the focus. */
+/** Returns the start of the view on one axis. The view is centred on the diagram if that fits, and otherwise on the focus. */
 function edgeOf(start: number, size: number, shown: number, focus: number): number {
   if (shown >= size + PADDING) return start + (size - shown) / 2;
   return Math.min(Math.max(focus + PADDING - shown / 2, start - PADDING), start + size + PADDING - shown);

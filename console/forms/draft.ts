@@ -2,7 +2,7 @@
 import type { Draft } from '../api/drafts.ts';
 import { fieldsOf, isList, isSame, setAt, valueAt, type Component, type Data } from './data.ts';
 
-/** By a field's dotted path. A list also has the rows that it began with. */
+/** The entries of a draft, by each field's dotted path. The entry of a list also has the rows that the list began with. */
 type Entries = Record<string, { value: unknown; before?: unknown }>;
 
 export function saveEntries(draft: Draft, schema: Component, initial: Data, data: Data): void {

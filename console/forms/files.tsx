@@ -20,7 +20,7 @@ export interface FileRegistry {
 
 const stored = new WeakMap<File, unknown>();
 
-/** Null: the value is no list of stored files. */
+/** Returns null unless the value is a list of stored files. */
 export function filesOf(value: unknown): File[] | null {
   if (!Array.isArray(value) || value.length === 0) return null;
   const files = value.map((item: unknown) => {

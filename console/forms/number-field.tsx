@@ -12,7 +12,7 @@ import {
 import { Decimal } from 'decimal.js';
 import { useState } from 'preact/hooks';
 
-/** As many as the engine keeps. */
+/** The engine keeps this many digits of a number. */
 const MAX_DIGITS = 34;
 const NUMBER = /^-?(?:\d+\.?\d*|\.\d+)$/;
 const Exact = Decimal.clone({ precision: 100 });
@@ -52,7 +52,7 @@ function valueOf(text: string, { serializeToString }: NumberSettings): NumberVal
   return new Exact(text).equals(Number(text)) ? Number(text) : plainDigits(text);
 }
 
-/** Null: the value is empty, or a number that the engine can store. */
+/** Returns the error to show, or null if the value is empty or a number that the engine can store. */
 export function numberFault(value: unknown, { serializeToString }: NumberSettings): string | null {
   if (typeof value !== 'string') return null;
   if (!NUMBER.test(value)) return 'Enter a number, such as 1234.5, without separators for thousands.';
@@ -62,7 +62,7 @@ export function numberFault(value: unknown, { serializeToString }: NumberSetting
 
 export function NumberField({ field, value = null, domId, errors, disabled, readonly, ...on }: NumberProps) {
   const [typed, setTyped] = useState('');
-  // What was typed, such as `1.0`, stays for as long as it spells the value.
+  // The typed text, such as `1.0`, stays for as long as it spells the value.
   const text =
     valueOf(typed, field) === value ? typed : typeof value === 'number' ? plainDigits(value) : (value ?? '');
   const enter = (entered: string): void => {

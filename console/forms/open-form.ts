@@ -34,7 +34,7 @@ export interface FormSource {
 }
 
 export interface OpenForm {
-  /** What of the draft could not be restored, or ''. */
+  /** A note about the parts of the draft that could not be restored. It is empty if all were. */
   draftNote: string;
   /** @throws Error if a field is invalid, which the form marks, or if a list has changed in the engine since the form opened */
   submission(readVariables: () => Promise<Data>): Promise<Submission>;

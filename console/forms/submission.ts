@@ -18,12 +18,12 @@ import {
 import { checkSize, filesOf, toStored, type FileRegistry } from './files.tsx';
 import { plainDigits } from './number-field.tsx';
 
-/** In each row of the form's data: its position in the task's variables. A new row has none. */
+/** Under this key, each row of the form's data has its position in the task's variables. A new row has none. */
 const ORIGIN = 'sutra:row';
 
 export interface Prepared {
   data: Data;
-  /** By their key in `data`. */
+  /** The files, by their key in `data`. */
   files: Map<string, File[]>;
   /** The numbers that are text in `data`. */
   longNumbers: Set<unknown>;

@@ -1,5 +1,5 @@
+/** The page of the audit log, which shows each request with its actor and its outcome. */
 import * as lists from '../../base/operate/list-filters.ts';
-/** Who asked for which change, and how it ended. */
 import type { AuditEntry } from '../api/responses.ts';
 import { Field, Filters } from '../components/fields.tsx';
 import { formatInstant } from '../components/format.ts';

@@ -1,5 +1,5 @@
-import * as lists from '../../base/operate/list-filters.ts';
 /** Inputs that the engine refused permanently: look at one, correct it, and replay or discard it. */
+import * as lists from '../../base/operate/list-filters.ts';
 import { path, post, request } from '../api/client.ts';
 import { formatJson, hasWithheldPart } from '../api/json.ts';
 import type { DeadLetter, Payload } from '../api/responses.ts';

@@ -1,5 +1,5 @@
-import * as lists from '../../base/operate/list-filters.ts';
 /** Deployed packages: their processes, channels and findings. */
+import * as lists from '../../base/operate/list-filters.ts';
 import { path, request, withQuery } from '../api/client.ts';
 import type { Deployment, DeploymentDetail, Finding } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';

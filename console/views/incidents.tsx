@@ -1,5 +1,5 @@
-import * as lists from '../../base/operate/list-filters.ts';
 /** Open incidents: grouped by cause, and one by one. */
+import * as lists from '../../base/operate/list-filters.ts';
 import { path, withQuery } from '../api/client.ts';
 import type {
   Incident,

@@ -1,5 +1,5 @@
-import * as lists from '../../base/operate/list-filters.ts';
 /** Operations on sets of instances: the list, and one with its progress, its failures and its controls. */
+import * as lists from '../../base/operate/list-filters.ts';
 import { path, post } from '../api/client.ts';
 import type { Operation, OperationItem } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';

@@ -1,4 +1,4 @@
-/** What needs a person now, and how the work flows. */
+/** The overview page shows the problems that need a person now, and how the work flows. */
 import { withQuery } from '../api/client.ts';
 import type { IncidentSummary, ProcessList, QueueList, Throughput } from '../api/responses.ts';
 import { useApi, type Resource } from '../api/use-api.ts';

@@ -1,5 +1,5 @@
-import * as lists from '../../base/operate/list-filters.ts';
 /** The tasks that wait for workers, by channel: who holds them, and why they do not move. */
+import * as lists from '../../base/operate/list-filters.ts';
 import { path } from '../api/client.ts';
 import type { Queue, QueueList, Service, Task, Throughput, Backlog } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';

@@ -1,5 +1,5 @@
-import * as lists from '../../base/operate/list-filters.ts';
 /** Runs: work that a program enqueues step by step, without a model. */
+import * as lists from '../../base/operate/list-filters.ts';
 import { path, post, withQuery } from '../api/client.ts';
 import type { Run, Step } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';

@@ -1,5 +1,5 @@
-import type { Setting } from '../api/responses.ts';
 /** The settings of the replica that answers, read only. */
+import type { Setting } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
 import { Card, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';

@@ -1,4 +1,4 @@
-/** What is slow in a process: a heat map on its diagram, the figures of each element, and a trend. */
+/** Shows where a process is slow, with a heat map on its diagram, the figures of each element, and a trend. */
 import { withQuery } from '../api/client.ts';
 import { namesOf } from '../api/models.ts';
 import type { Deployment, ElementTiming, ProcessDiagram, Timing, Timings } from '../api/responses.ts';

@@ -1,5 +1,5 @@
+/** Lists the locked tasks with their holders, and the workers that have registered or asked for tasks. */
 import * as lists from '../../base/operate/list-filters.ts';
-/** Who holds which task, and the workers that have registered or asked for tasks. */
 import { path, post } from '../api/client.ts';
 import type { Page as ListPage, Task, Worker } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';

@@ -60,12 +60,12 @@ export class CallerTasks {
     return (async () => this.fetchInPlace(demand, signal))().finally(free);
   }
 
-  /** One of the tenant's places for fetches. Returns the function that frees it. @throws EngineError SUTRA.TENANT.FETCHES_FULL */
+  /** Takes one of the tenant's places for fetches, and returns the function that frees it. @throws EngineError SUTRA.TENANT.FETCHES_FULL */
   takePlace(): (() => void) | undefined {
     return this.#deps.fetchPlaces?.take(this.#scope);
   }
 
-  /** For a stream, which holds one place for all its fetches. */
+  /** Fetches without taking a place, because a stream holds one place for all its fetches. */
   fetchInPlace(demand: Omit<FetchDemand, 'access'>, signal: AbortSignal): ReturnType<TaskService['fetch']> {
     const startedAt = performance.now();
     return this.#fetch(demand, signal).then((fetched) => {
@@ -197,7 +197,7 @@ export class CallerTasks {
     return this.#deps.workers.identify(workerId, { principalId: this.#principalId, scope: this.#scope });
   }
 
-  /** For a call that may end locks, and so make room for the worker's waiting fetches. */
+  /** Runs a call that may end locks, and so make room for the worker's waiting fetches. */
   async #asRegistered<Done>(workerId: string, act: () => Promise<Done>): Promise<Done> {
     await this.#identify(workerId);
     const done = await act();
@@ -231,7 +231,7 @@ export class CallerTasks {
     });
   }
 
-  /** In the order of `proofs`, which all name the same worker. */
+  /** The results are in the order of `proofs`, which must all name the same worker. */
   async #many<Proof extends LockProof, Done>(
     proofs: readonly Proof[],
     act: (owned: readonly Proof[]) => Promise<readonly PromiseSettledResult<Done>[]>,
@@ -260,7 +260,7 @@ export class CallerTasks {
     });
   }
 
-  /** Those of the tasks that are out of scope, and that the caller has not held either. */
+  /** Returns the ids of the tasks that are out of the caller's scope, and that the caller has not held either. */
   async #hidden(ids: readonly string[]): Promise<ReadonlySet<string>> {
     const hidden = new Set(ids);
     for (const place of await readTaskPlaces(this.#deps.database, ids)) {

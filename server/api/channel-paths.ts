@@ -16,7 +16,7 @@ const DOT_SEGMENT = /\/(?:\.|%2e){1,2}(?:\/|$)/i;
 
 interface Obstacle {
   readonly reason: string;
-  /** False: only once an API is switched on. */
+  /** It is false if the conflict would arise only once an API is switched on. */
   readonly isPresent: boolean;
 }
 
@@ -31,7 +31,7 @@ export class ChannelPaths {
     this.#services = services;
   }
 
-  /** For the answer to a deployment. It also considers the APIs that are off. */
+  /** Returns the warnings for the answer to a deployment. They also consider the APIs that are off. */
   warnings(model: PackageModel): readonly Finding[] {
     return this.#find(model).map(({ message, place }) => ({
       code: CODE,

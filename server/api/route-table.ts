@@ -45,7 +45,7 @@ import { guardScope } from './scope-guard.ts';
 import type { Services } from './services.ts';
 import { weaveRoutes } from './weave/index.ts';
 
-/** Each with its setting below `sutra.compat`. */
+/** Each of these APIs is switched on by the setting of its name below `sutra.compat`. */
 export const OPTIONAL_APIS = [
   ['camunda7', camunda7Routes],
   ['camunda8', camunda8Routes],

@@ -20,7 +20,7 @@ import type { Route } from './http/route.ts';
 /** @param given the path's parameter. One that is no id passes, and the handler refuses it. */
 type Check = (database: Database, scope: Scope, given: string) => Promise<void>;
 
-/** Null: the text is no id. */
+/** Such a function returns null if the text is not an id. */
 type ReadId = (given: string) => string | null;
 
 const uuid: ReadId = (given) => (isUuid(given) ? given.toLowerCase() : null);

@@ -1,4 +1,4 @@
-/** What operators see of services and change about them. A service exists while a live deployment has a pull channel of it. */
+/** Lets operators read and change services. A service exists while a live deployment has a pull channel of it. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
@@ -28,7 +28,7 @@ export interface ServiceCommandOptions {
   readonly log: Log;
 }
 
-/** Null: any. */
+/** A field that is null matches every service. */
 export interface ServiceFilter {
   readonly scope: Scope;
   readonly tenant: string | null;
@@ -168,7 +168,7 @@ async function change(
     return changeService(transaction, service, decide);
   });
   log.info(event, { tenant: service.tenant, module: service.module, service: name });
-  // Only a hint: the other replicas poll.
+  // The notification is only a hint, because the other replicas poll too.
   await database.notify(DEPLOYMENTS_CHANGED, '').catch(() => undefined);
   await afterCommit(registry.services.refresh());
   if (database.kind !== 'embedded') await delay(spreadMs);

@@ -46,7 +46,7 @@ export interface Services {
   readonly presence: Pick<Presence, 'catchUp'>;
   readonly backlog: Pick<Backlog, 'read' | 'openEnded' | 'beforeScrape'>;
   readonly ceilingUse: Pick<CeilingUse, keyof CeilingUse>;
-  /** Null: the settings have not been read again. */
+  /** Returns null if the settings have never been reloaded. */
   readonly lastReload: () => Reload | null;
   readonly instances: Pick<InstanceCommands, keyof InstanceCommands>;
   /** The loop that takes the steps of operations on sets. */
@@ -70,7 +70,7 @@ export interface Services {
   readonly fetchPlaces: FetchPlaces | null;
   readonly transports: readonly Pick<Transport, 'name' | 'health' | 'connections'>[];
   readonly metrics: Metrics;
-  /** Undefined: this process is alone behind its port. */
+  /** It is undefined if this process is alone behind its port. */
   readonly siblings?: Siblings | undefined;
   readonly log: Log;
   /** Has everything started, and is nothing stopping? The database is probed beside this. */

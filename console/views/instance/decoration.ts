@@ -1,4 +1,4 @@
-/** What the diagram of an instance shows: its state now, or after a step of its history. */
+/** Marks an instance's diagram with its present state, or with its state after a step of its history. */
 import type { HistoryEntry, InstanceDetail, ProcessDiagram, Token } from '../../api/responses.ts';
 import type { Decoration, Mark } from '../../diagram/viewer.ts';
 

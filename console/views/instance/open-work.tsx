@@ -1,4 +1,4 @@
-/** What an instance is waiting for: tasks, deliveries, timers, messages and people. */
+/** Lists the tasks, deliveries, timers, messages and people that an instance is waiting for. */
 import { path, post, withQuery } from '../../api/client.ts';
 import type { NameOf } from '../../api/models.ts';
 import type { Delivery, InstanceDetail, Wait } from '../../api/responses.ts';

@@ -1,5 +1,5 @@
-import * as lists from '../../../base/operate/list-filters.ts';
 /** The open user tasks. */
+import * as lists from '../../../base/operate/list-filters.ts';
 import { path, type Query } from '../../api/client.ts';
 import type { UserTask } from '../../api/responses.ts';
 import { useCan, useName } from '../../api/session.ts';
@@ -113,7 +113,7 @@ function TaskTable({ filter }: { filter: Query }) {
   );
 }
 
-/** For the overview. It shows nothing while no user task is open. */
+/** Shows the user tasks that are due first on the overview, or nothing while none is open. */
 export function TasksDueFirst() {
   const tasks =
     useApi<{ userTasks: readonly UserTask[] }>('/sutra/user-tasks?order=due&limit=3').data?.userTasks ?? [];

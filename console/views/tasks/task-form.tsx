@@ -10,7 +10,7 @@ import type { FormSource, OpenForm } from '../../forms/open-form.ts';
 interface TaskFormProps {
   /** Only the first value is used, so that a refresh never overwrites what was typed. */
   source: FormSource;
-  /** Why the user cannot fill it in, or null. */
+  /** The reason why the user cannot fill in the form, or null if they can. */
   lock: string | null;
   readVariables: () => Promise<Variables>;
   complete: (submission: object) => Promise<string>;

@@ -34,7 +34,7 @@ const MAX_TARGET_CHARACTERS = 2_000;
 const MAX_REFUSED_TARGET_CHARACTERS = 200;
 /** A refusal waits so long for its entry. */
 const REFUSAL_WAIT_MS = 1_000;
-/** After a write: until its link is sealed, and until the refusals that were left out are summed up. */
+/** This long after a write, its link is sealed and the refusals that got no entry are summed up. */
 const SETTLE_MS = 2_000;
 
 type Target = Pick<Exchange, 'path' | 'query'>;
@@ -42,10 +42,10 @@ type Target = Pick<Exchange, 'path' | 'query'>;
 export interface AuditLogOptions {
   readonly database: Database;
   readonly log: Log;
-  /** Who passes an admin route while authentication is off. Null: the routes are open. */
+  /** The actor who is recorded for an admin route while authentication is off. It is null if those routes are open. */
   readonly keyHolder: Principal | null;
   readonly hasReads: boolean;
-  /** Of the live deployments. */
+  /** Returns the tenants of the live deployments. */
   readonly liveTenants: () => readonly string[];
 }
 
@@ -137,7 +137,7 @@ export class AuditLog implements Service {
     const parameters = new URLSearchParams(route.query === null ? '' : query);
     const target = targetOf(route, path, parameters).slice(0, MAX_TARGET_CHARACTERS);
     const detail = route.auditDetail?.(call) ?? {};
-    // Before the handler, which may delete what the ids name.
+    // The owners are read before the handler runs, because it may delete the rows that the ids name.
     const owners = await this.#ownersOf(route, call, {
       params: call.params,
       query: Object.fromEntries(parameters),
@@ -173,7 +173,7 @@ export class AuditLog implements Service {
     return ownersOf(this.#options.database, concerns, isKnown ? {} : parts);
   }
 
-  /** For a request that names no owner. Never rejects. */
+  /** Finds the owners in the answer to a request that named none. It never rejects. */
   async #ownersIn(answer: Answer, route: Route, call: Call): Promise<readonly Owner[]> {
     const parts = { answer: jsonOf(answer), answerHeaders: answer.headers };
     const owners = await this.#ownersOf(route, call, parts).catch(() => []);
@@ -193,7 +193,7 @@ export class AuditLog implements Service {
   }
 }
 
-/** Where the principal has any role. */
+/** Returns the tenants and modules in which the principal has any role. */
 function scopeOf(principal: Principal | null): Scope {
   return principal?.grants ?? null;
 }

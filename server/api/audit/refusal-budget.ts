@@ -5,9 +5,9 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Principal } from '../http/access.ts';
 
-/** Of one caller, in a minute. All requests without a principal share one budget. */
+/** One caller's refusals get this many entries a minute. All requests without a principal share one budget. */
 export const REFUSALS_PER_MINUTE = 60;
-/** In a minute. The refusals of further principals are counted with those that have none. */
+/** This many principals have a budget in one minute. The refusals of others are counted with the anonymous ones. */
 export const MAX_REFUSED_CALLERS = 100;
 
 export interface LeftOut {
@@ -21,7 +21,7 @@ export class RefusalBudget {
   readonly #leftOut = new Map<string, LeftOut>();
   #endsAt = 0;
 
-  /** False: the refusal gets no entry, and is counted. */
+  /** Returns false if the refusal gets no entry of its own. It is then only counted. */
   take(principal: Principal | null): boolean {
     if (performance.now() >= this.#endsAt) {
       this.#taken.clear();

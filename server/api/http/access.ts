@@ -1,4 +1,4 @@
-/** What the request pipeline needs to know about callers. `server/api/identity` implements it. */
+/** The request pipeline's interface to callers. `server/api/identity` implements it. */
 import type { IncomingMessage } from 'node:http';
 import type { RoleGrant } from '../../../config/roles.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
@@ -26,13 +26,13 @@ export type Authority =
     };
 
 export interface Caller {
-  /** Null: authentication is off, or the route is public. */
+  /** There is no principal while authentication is off, nor on a public route. */
   readonly principal: Principal | null;
-  /** Null where `principal` is. */
+  /** It is null whenever `principal` is. */
   readonly authority: Authority | null;
   /** @throws EngineError with status 401 or 403, unless the caller has the grant somewhere */
   authorize(grant: Grant): void;
-  /** Where the caller has the grant. Call `authorize` first for a grant that is not the route's own. */
+  /** Returns the scope in which the caller has the grant. Call `authorize` first for a grant that is not the route's own. */
   scope(grant: Grant): Scope;
 }
 
@@ -44,9 +44,9 @@ export interface Session extends Caller {
   signalWith(disconnected: AbortSignal): AbortSignal;
 }
 
-/** What a route says about its callers. */
+/** A route's requirements of its callers. */
 export interface Guard {
-  /** What the caller needs. There is no default, so that no route is open by accident. */
+  /** The caller needs this grant. There is no default, so that no route is open by accident. */
   readonly grant: Grant;
   /** The route needs a principal even while authentication is off. */
   readonly isAuthRequired?: true;

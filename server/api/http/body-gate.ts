@@ -6,7 +6,7 @@ import { MemoryGate } from '../../../base/memory-gate.ts';
 /** Smaller bodies never wait: `sutra.intake.max-in-flight` bounds their number. */
 export const UNCOUNTED_BODY_BYTES = 1_024;
 
-/** One for the process, as the heap is. */
+/** All servers of a process share one gate, because they share one heap. */
 const gate = new MemoryGate(heapLimits.requestBytes);
 
 /** A body up to this size is always received, so that a few slow uploads cannot keep ordinary requests out. */
@@ -18,7 +18,7 @@ let arrivingBytes = 0;
 export class ArrivingBody {
   #bytes = 0;
 
-  /** Null: there is room for the body to have grown to `bytes`. A body that is alone always has room. */
+  /** Returns null if there is room for the body to grow to `bytes`, and otherwise the refusal. A body that is alone always has room. */
   grow(bytes: number): EngineError | null {
     if (bytes <= ALWAYS_RECEIVED_BYTES) return null;
     arrivingBytes += bytes - this.#bytes;

@@ -21,7 +21,7 @@ export function channelRoute(
 ): Route<{ path: string }> {
   return {
     method: 'POST',
-    // Not the real path: authors choose that, and a metric's labels must stay few.
+    // The label is not the real path, because authors choose paths and a metric's labels must stay few.
     path: 'http-channel',
     concerns: { ids: ['answer.instanceId', 'answer.messageId', 'answerHeaders.sutra-instance-id'] },
     grant,

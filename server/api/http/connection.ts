@@ -2,11 +2,11 @@
 import { setMaxListeners } from 'node:events';
 
 export class Connection<Open = unknown> {
-  /** In the order in which they came; more than one only when the client pipelines. */
+  /** The open requests in the order of their arrival. There are several only if the client pipelines. */
   readonly open: Open[] = [];
   #controller: AbortController | null = null;
   #isClosed = false;
-  /** What had been read at the last look; null: a request was under way. */
+  /** The number of bytes read at the last check, or null if a request was under way then. */
   #idleAtBytes: number | null = null;
   #idleCount = 0;
 
@@ -14,21 +14,21 @@ export class Connection<Open = unknown> {
   get closed(): AbortSignal {
     if (this.#controller === null) {
       this.#controller = new AbortController();
-      // As many as there are requests under way, which the server bounds.
+      // Each request under way adds a listener, and the server already bounds their number.
       setMaxListeners(0, this.#controller.signal);
       if (this.#isClosed) this.#controller.abort();
     }
     return this.#controller.signal;
   }
 
-  /** False: it was not under way any more. */
+  /** Returns false if the request was no longer under way. */
   remove(open: Open): boolean {
     const index = this.open.indexOf(open);
     if (index !== -1) this.open.splice(index, 1);
     return index !== -1;
   }
 
-  /** One look. Gives for how many intervals between looks in a row nothing was read and no request was under way. */
+  /** Checks the connection, and returns for how many intervals in a row nothing was read and no request was under way. */
   countIdle(bytesRead: number): number {
     this.#idleCount = bytesRead === this.#idleAtBytes ? this.#idleCount + 1 : 0;
     this.#idleAtBytes = this.open.length === 0 ? bytesRead : null;

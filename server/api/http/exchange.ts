@@ -81,7 +81,6 @@ export class Exchange {
   commonHeaders: HeaderList;
   /** Words the refusals. */
   readonly protocol: Protocol;
-  /** By the monotonic clock. */
   readonly startedAt = performance.now();
   readonly #connection: Connection;
   readonly #options: ExchangeOptions;
@@ -135,7 +134,7 @@ export class Exchange {
       answer.upgrade(this.request);
       return;
     }
-    // Before the state changes: a value that JSON cannot hold must still be answered, as our own fault.
+    // The body is serialised before the state changes, so that a value that JSON cannot hold is still answered, as an internal error.
     let content: string | Uint8Array;
     try {
       content = contentOf(answer.body);

@@ -35,7 +35,7 @@ export interface HttpServerOptions {
   readonly port: number;
   readonly router: Router;
   readonly origins: Origins;
-  /** Null: plain HTTP. */
+  /** Without these files, the server speaks plain HTTP. */
   readonly tls: TlsFiles | null;
   readonly log: Log;
   readonly meter: Meter;
@@ -52,7 +52,7 @@ export interface HttpTimeouts {
 }
 
 export const DEFAULT_TIMEOUTS: HttpTimeouts = { headersMs: 15_000, requestMs: 60_000, keepAliveMs: 75_000 };
-/** How often Node looks for requests past their time. */
+/** Node checks for requests that have timed out at this interval. */
 const TIMEOUT_CHECK_MS = 1_000;
 /** Looks for idle connections within `keepAliveMs`: one lives for up to a tenth longer. */
 const IDLE_CHECKS = 10;
@@ -72,7 +72,7 @@ export class HttpServer {
   readonly #options: HttpServerOptions;
   readonly #server: Server;
   readonly #connections = new Map<Socket, Connection<Exchange>>();
-  /** Of the application's own server, which decides when they are closed. */
+  /** These connections belong to the application's own server, which decides when they are closed. */
   readonly #mounted = new Map<Socket, Connection<Exchange>>();
   /** Constants for the meter, by route: as many as there are routes, methods and statuses. */
   readonly #labels = new Map<string, readonly RequestLabels[]>();

@@ -7,7 +7,7 @@ const MEDIA_TYPE =
 const CHARSET = /;[ \t]*charset="?([^;"]*)"?/i;
 const TEXT_SUBTYPES: readonly string[] = ['xml', 'yaml', 'x-yaml', 'csv', 'x-www-form-urlencoded'];
 
-/** Null: the text is not a media type. Text in another charset than UTF-8 counts as bytes. */
+/** Returns null if the string is not a media type. Text in a charset other than UTF-8 counts as bytes. */
 export function bodyFormOf(contentType: string): BodyForm | null {
   if (contentType === 'application/json') return 'json';
   const match = MEDIA_TYPE.exec(contentType);

@@ -11,7 +11,7 @@ import { responseToHandshake } from './upgrade.ts';
 export interface RequestHandler {
   /** Answers a request below the prefix. Any other goes to `next`, or gets 404 without one. */
   (request: IncomingMessage, response: ServerResponse, next?: () => void): void;
-  /** For the server's `upgrade` event, which brings workers' streams. It leaves other paths to other listeners. */
+  /** Handles the server's `upgrade` event, which brings workers' streams. It leaves other paths to other listeners. */
   readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 }
 

@@ -45,7 +45,7 @@ export class Origins {
     });
   }
 
-  /** Null: the request may go on. */
+  /** Returns null if the request may go on. */
   refusalOf({ method, url, headers }: IncomingMessage): EngineError | null {
     const isListed = this.corsHeaders(headers) !== null;
     const isChecked = !isListed && isBrowser(method, headers);

@@ -90,7 +90,7 @@ function kindOf(value: unknown): string {
   return typeof value === 'object' ? 'a long number' : `a ${typeof value}`;
 }
 
-/** False for an exact decimal, the only other kind of object that our JSON reader makes. */
+/** Returns false for an exact decimal, which is the only other kind of object that our JSON reader makes. */
 export function isJsonObject(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null) return false;
   const prototype: unknown = Object.getPrototypeOf(value);

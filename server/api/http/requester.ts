@@ -2,7 +2,7 @@ import { traceOf } from '../../../base/trace-context.ts';
 import type { Requester } from '../../../engine/intake/process-starts.ts';
 import type { Call } from './route.ts';
 
-/** What an instance keeps of the request that starts it. */
+/** Returns the actor and the trace that an instance keeps of the request that starts it. */
 export function requesterOf({ caller, headers }: Pick<Call, 'caller' | 'headers'>): Requester {
   return { actor: caller.principal, trace: traceOf(headers) };
 }

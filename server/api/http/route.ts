@@ -13,9 +13,9 @@ export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
 /** An authorised and parsed request. */
 export interface Call<Params = unknown, Query = unknown, Body = unknown> {
-  /** For a check that depends on data; the route's own grant is checked already. */
+  /** A handler uses it for checks that depend on data. The route's own grant has been checked already. */
   readonly caller: Caller;
-  /** Where the caller has the route's grant. The handler treats anything outside it as not found. */
+  /** The scope in which the caller has the route's grant. The handler treats anything outside it as not found. */
   readonly scope: Scope;
   readonly params: Params;
   readonly query: Query;
@@ -25,7 +25,7 @@ export interface Call<Params = unknown, Query = unknown, Body = unknown> {
   readonly headers: IncomingHttpHeaders;
   /** Aborts when the client hangs up, or its credential is revoked, expires or gets other grants. */
   readonly signal: AbortSignal;
-  /** For a route without a `body`, whose handler decides whether to read it and how much. */
+  /** The handler of a route without a `body` calls it, and so decides whether to read the body and how much. */
   readBody(maxBytes: number, unpack?: Unpack): Promise<Buffer>;
   /**
    * Drops `body`, and gives its room in the heap to the next request (`body-gate.ts`). A handler calls it before it waits
@@ -43,7 +43,7 @@ export interface BodyReader<Body> {
 
 export interface Route<Params = unknown, Query = unknown, Body = unknown> extends Guard {
   readonly method: Method;
-  /** With parameters in braces: `/sutra/instances/{id}`. Also the route's label in metrics. */
+  /** The path has its parameters in braces, as in `/sutra/instances/{id}`. It is also the route's label in metrics. */
   readonly path: string;
   /** There is no default, so that no route escapes the audit log or the hiding of sensitive values by accident. */
   readonly concerns: Concerns;
@@ -61,7 +61,7 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
   /** Gets the query parameters by name, a repeated one as an array. Null: the query is ignored. */
   readonly query: ZodType<Query> | null;
   readonly body: BodyReader<Body> | null;
-  /** What the audit log keeps of the request beside its path. Never a payload or a secret. */
+  /** Selects the facts that the audit log keeps beside the request's path. They must include no payload and no secret. */
   auditDetail?(call: Call<Params, Query, Body>): Readonly<Record<string, unknown>>;
   /** Whether this call of a worker's route does an operator's work. It is then recorded for a worker too. */
   isRepair?(call: Call<Params, Query, Body>): boolean;

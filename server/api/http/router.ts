@@ -49,7 +49,7 @@ export class Router {
   readonly #channelRoute: Route;
   readonly #guardedChannelRoute: Route;
   readonly #exact = new Map<string, HotPath>();
-  /** By what stands before the parameter, then by what follows it. */
+  /** The hot paths with a parameter, by the text before the parameter and then by the text after it. */
   readonly #parametric = new Map<string, Map<string, HotPath>>();
   /** A router and no application, which would change the prototypes of Node's request and response. */
   readonly #express = (commonJs('express') as typeof Express).Router({ caseSensitive: true, strict: true });
@@ -64,7 +64,7 @@ export class Router {
     this.#guardedChannelRoute = channelRoute(options.channels, 'public');
     for (const route of options.routes.toSorted((one, other) => literalCount(other) - literalCount(one))) {
       if (route.isHot === true) this.#addHot(route);
-      // For all methods, or Express would answer HEAD and OPTIONS by itself.
+      // The route is registered for all methods, because Express would otherwise answer HEAD and OPTIONS itself.
       this.#express.all(route.path.replace(PATH_PARAMETER, ':$1'), (request, _response, next) => {
         const routing = this.#routings.get(request);
         if (routing !== undefined && request.method === route.method) {

@@ -18,10 +18,10 @@ export interface Denial {
   readonly path: string;
   readonly params: unknown;
   readonly concerns: Concerns;
-  /** Of the connection's other end. */
+  /** The remote address of the connection. */
   readonly address: string | null;
   readonly principal: Principal | null;
-  /** Absent: it lacked the credential or the role. */
+  /** There is no call if the request lacked the credential or the role. */
   readonly call?: Call | undefined;
 }
 
@@ -34,7 +34,7 @@ export interface Pipeline {
   /** Gets each error before it is answered, and writes a refusal of access into the audit log. Never rejects. */
   readonly denied: (denial: Denial, error: unknown) => Promise<void>;
   readonly heldRefusals: HeldRefusals;
-  /** Those at a tenant's limit, which are held even if the thread has time to spare: it is the other tenants'. */
+  /** Refusals at a tenant's limit are held even if the thread has time to spare, because that time belongs to other tenants. */
   readonly tenantRefusals: HeldRefusals;
   readonly maxPayloadBytes: number;
 }
@@ -140,7 +140,7 @@ class ExchangeCall implements Call {
   query: unknown;
   body: unknown;
   sentBody: unknown;
-  /** As the body has it, valid or not. */
+  /** The worker's name as the body has it, whether or not it is valid. */
   workerId: unknown;
   readonly #exchange: Exchange;
   readonly #route: Route;

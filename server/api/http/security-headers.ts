@@ -11,12 +11,12 @@ const FOR_BROWSERS = {
   'referrer-policy': 'no-referrer',
 };
 
-/** For a year. Subdomains are not ours to decide on. */
+/** Browsers keep to TLS for a year. Subdomains are left out, because they may belong to other services. */
 const FOR_TLS = { 'strict-transport-security': 'max-age=31536000' };
 
 export type HeaderList = readonly (readonly [name: string, value: string])[];
 
-/** For the workers' calls, whose answers are JSON and frequent. */
+/** Workers' calls get only these headers, because their answers are JSON and frequent. */
 export const WORKER_HEADERS: HeaderList = Object.entries(FOR_PROGRAMS);
 
 export function securityHeaders(hasTls: boolean): HeaderList {

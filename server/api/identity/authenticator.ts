@@ -33,7 +33,7 @@ export const ADMIN_KEY_PRINCIPAL: Principal = {
 /** A credential that is genuine, and may or may not still stand for somebody. */
 interface Credential {
   readonly authority: Authority;
-  /** By the directory as it is now. A string is the reason why there is none. */
+  /** Looks the principal up in the present directory. A string is the reason why there is none. */
   readonly principal: () => Principal | string;
   readonly hasExpired: () => boolean;
   /** Monotonic. After it, the credential's signature is checked again. */
@@ -55,7 +55,7 @@ export class Authenticator {
   readonly #anonymous: (request: IncomingMessage) => Session;
   readonly #adminDigest: string | null;
   readonly #adminSession = new PrincipalSession(ADMIN_KEY_PRINCIPAL, { kind: 'adminKey' });
-  /** By the credential's digest, oldest first. */
+  /** The sessions by their credential's digest, oldest first. */
   readonly #sessions = new Map<string, { credential: Credential; readonly session: PrincipalSession }>();
 
   constructor({ settings: { admin, auth }, database, provider, log }: AuthenticatorOptions) {
@@ -82,7 +82,7 @@ export class Authenticator {
     return this.#admit(given);
   }
 
-  /** Who stands behind the credential now. Null: nobody. A token's expiry does not count, for it only ends a login. */
+  /** Returns the credential's present principal, or null. A token's expiry does not count, because it only ends a login. */
   async principalBy(authority: Authority): Promise<Principal | null> {
     if (authority.kind === 'adminKey') return this.#adminDigest === null ? null : ADMIN_KEY_PRINCIPAL;
     const lookUp = (): Principal | null => {

@@ -5,7 +5,7 @@ type Claims = Readonly<Record<string, unknown>>;
 
 /** Subject and groups of a further issuer begin with its name, so that no issuer can speak for another. */
 export interface TokenHolder {
-  /** Absent: the issuer of `sutra.auth.oidc.issuer`. */
+  /** It is absent for the issuer that `sutra.auth.oidc.issuer` names. */
   readonly issuerName?: string;
   readonly subject: string;
   readonly name: string;

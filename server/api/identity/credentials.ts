@@ -1,4 +1,4 @@
-/** Where a request carries its credential, and what keys look like. No credential ever reaches a response or the log. */
+/** Finds the credentials in a request, and defines the form of keys. No credential ever reaches a response or the log. */
 import { hash, randomBytes } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 

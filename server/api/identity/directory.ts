@@ -62,7 +62,7 @@ export class PrincipalDirectory {
     return performance.now() - this.#readAt < FRESH_MS;
   }
 
-  /** By the database's clock. */
+  /** The present time by the database's clock. */
   get nowMs(): number {
     return performance.now() + this.#clockOffsetMs;
   }
@@ -92,7 +92,7 @@ export class PrincipalDirectory {
     return next;
   }
 
-  /** After a change on this replica: its very next request must see it. Never rejects. */
+  /** Refreshes the directory after a change on this replica, whose very next request must see it. It never rejects. */
   async catchUp(): Promise<void> {
     if (this.#listening === null) return;
     await this.refresh().catch(() => {

@@ -16,7 +16,7 @@ export interface IdentityOptions {
   /** Reaches the identity provider. */
   readonly fetch: typeof fetch;
   readonly log: Log;
-  /** Of the live deployments. Default: none. */
+  /** Returns the tenants of the live deployments. By default there are none. */
   readonly liveTenants?: () => readonly string[];
 }
 
@@ -66,7 +66,7 @@ export class Identity implements Service {
     await this.authenticator.directory.stop();
   }
 
-  /** How a browser logs in. @throws EngineError SUTRA.AUTH.PROVIDER_UNAVAILABLE */
+  /** Tells a browser how to log in. @throws EngineError SUTRA.AUTH.PROVIDER_UNAVAILABLE */
   async login(): Promise<{ readonly isAuthRequired: boolean; readonly oidc: BrowserLogin | null }> {
     const { isRequired } = this.authenticator;
     return {

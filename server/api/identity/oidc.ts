@@ -10,7 +10,7 @@ import type { OidcSettings } from '../../../config/settings.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { holderOf, lacksGroups, type TokenHolder } from './claims.ts';
 
-/** How long signing keys, and a token that they verified, are trusted without another look. */
+/** Signing keys, and a token that they verified, are trusted this long before they are checked again. */
 export const TRUST_MS = 300_000;
 /** A token with an unknown key id, or a provider that is down, causes at most one request in this time. */
 const COOLDOWN_MS = 1_000;
@@ -20,7 +20,7 @@ export interface VerifiedToken {
   readonly holder: TokenHolder;
   /** The provider has left its groups out. */
   readonly lacksGroups: boolean;
-  /** By this process's clock, with the tolerance added. */
+  /** The token's expiry by this process's clock, with the tolerance added. */
   readonly expiresAtMs: number;
 }
 
@@ -39,7 +39,7 @@ const discoveryDocument = z.object({
 });
 type Discovery = z.output<typeof discoveryDocument>;
 
-/** What a browser needs for the authorization code flow with PKCE. */
+/** The settings that a browser needs for the authorization code flow with PKCE. */
 export interface BrowserLogin {
   readonly issuer: string;
   readonly clientId: string;
@@ -99,7 +99,7 @@ export class OidcProviders {
     }
   }
 
-  /** Null: no client is configured, or the provider has no login. @throws EngineError SUTRA.AUTH.PROVIDER_UNAVAILABLE */
+  /** Returns null if no client is configured, or the provider has no login. @throws EngineError SUTRA.AUTH.PROVIDER_UNAVAILABLE */
   async browserLogin(): Promise<BrowserLogin | null> {
     const { issuer, clientId, scope, audience } = this.#settings;
     if (clientId === null) return null;

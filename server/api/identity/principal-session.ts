@@ -11,7 +11,7 @@ export class PrincipalSession implements Session {
   readonly principal: Principal;
   readonly authority: Authority | null;
   readonly #scopes = new Map<Grant, Scope>();
-  /** One for each open connection that asked for a signal, because a signal is too costly to make for each request. */
+  /** Each open connection shares one AbortSignal, because making one for each request is too costly. */
   readonly #signals = new Map<AbortSignal, { readonly signal: AbortSignal; readonly abort: () => void }>();
   #hasEnded = false;
 

@@ -72,7 +72,7 @@ export class Principals {
     });
   }
 
-  /** With its keys. */
+  /** Removes the principal together with its keys. */
   remove(scope: Scope, id: string): Promise<PrincipalRow> {
     return this.#change(async (transaction) => {
       const before = await requirePrincipal(transaction, scope, id);

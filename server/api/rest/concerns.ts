@@ -1,4 +1,4 @@
-/** What the routes of our own API concern, by resource. Each row of a route names one of these. */
+/** Declares the ids, tenants and free text of each resource of our own API. Each route's row names one of these. */
 import type { Concerns } from '../http/concerns.ts';
 
 export { nothing } from '../http/concerns.ts';

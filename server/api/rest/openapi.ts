@@ -8,7 +8,7 @@ import type { RestBody, RestRoute } from './rest-route.ts';
 import { answerSchemas } from './schemas/operator.ts';
 import { schemaRef, type Schema } from './schemas/parts.ts';
 
-/** What any route can answer. */
+/** Any route can answer with these codes. */
 const COMMON_CODES = [
   'SUTRA.HTTP.QUERY_INVALID',
   'SUTRA.HTTP.URL_INVALID',
@@ -143,7 +143,7 @@ function requestBody({ name, isRequired, binaryType }: RestBody<unknown>): Schem
   return { required: isRequired, content: { ...binary, 'application/json': { schema: schemaRef(name) } } };
 }
 
-/** By name; a part with an `id` in its metadata is a component of its own. */
+/** Returns the schemas of request bodies by name. A part with an `id` in its metadata is a component of its own. */
 function requestSchemas(routes: readonly RestRoute[]): Schema {
   const schemas: Record<string, unknown> = {};
   for (const { body } of routes) {
@@ -154,7 +154,7 @@ function requestSchemas(routes: readonly RestRoute[]): Schema {
   return JSON.parse(JSON.stringify(schemas).replaceAll('#/$defs/', '#/components/schemas/')) as Schema;
 }
 
-/** What a client may send. */
+/** Describes the schema's input, which is the form that a client may send. */
 export function jsonSchemaOf(schema: z.ZodType): z.core.JSONSchema.BaseSchema {
   const { $schema: _dialect, ...described } = z.toJSONSchema(schema, {
     io: 'input',
@@ -178,7 +178,7 @@ function successes(route: RestRoute): Schema {
   return Object.fromEntries(answers);
 }
 
-/** One response a status, with the codes that have it. */
+/** Makes one response for each status, with the codes that have that status. */
 function failures(codes: readonly string[]): Schema {
   const byStatus = new Map<number, string[]>();
   for (const code of codes) {

@@ -14,7 +14,7 @@ export function pathParameter(isValid: (given: string) => boolean, wanted: strin
   });
 }
 
-/** In lower case, as the database writes it. */
+/** The id is converted to lower case, as the database writes it. */
 export function uuidOf(what: string): z.ZodString {
   return pathParameter(isUuid, `${what}, which is a UUID`).toLowerCase();
 }

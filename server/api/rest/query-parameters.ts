@@ -10,7 +10,7 @@ const MAX_CHARACTERS = 1_000;
 const INSTANT = /^(\d{4}-\d{2}-\d{2})T\d{2}:\d{2}(?::\d{2}(?:\.\d{1,9})?)?(?:Z|[+-]\d{2}:\d{2})$/;
 
 interface Kind<Value> {
-  /** Undefined: the string is no such value, and `wanted` says what is. */
+  /** Returns undefined if the string is not a valid value. `wanted` then describes one. */
   readonly read: (given: string) => Value | undefined;
   readonly wanted: string;
   readonly maxLength?: number;
@@ -43,7 +43,7 @@ export function uuid(description: string): z.ZodType<string | null> {
   return orNull(parameter({ read, wanted: 'a UUID' })).meta({ description, type: 'string', format: 'uuid' });
 }
 
-/** As many ids as a page has rows fit into it. */
+/** The parameter has room for the ids of one full page. */
 function uuids(description: string): z.ZodType<readonly string[] | null> {
   const read = (given: string): string[] | undefined => {
     const ids = given.toLowerCase().split(',');

@@ -55,7 +55,7 @@ export function text(maxLength: number): z.ZodString {
     .meta({ minLength: 1, maxLength });
 }
 
-/** From 1 to `maxItems` entries, counted before any is read. `maxKey`: the setting behind the bound, if there is one. */
+/** A list of at least one entry and at most `most`. The entries are counted before any of them is parsed. */
 export function list<Item>(item: z.ZodType<Item>, most: number | Limit): z.ZodType<Item[]> {
   const counted = (value: unknown, context: z.core.ParsePayload): unknown => {
     const { max: maxItems, maxKey } = typeof most === 'number' ? { max: most, maxKey: null } : most;

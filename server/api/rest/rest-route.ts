@@ -66,7 +66,7 @@ export function defineRoute<Params extends z.ZodRawShape, Query extends z.ZodRaw
 }
 
 export interface BodyOptions {
-  /** What an empty body stands for. Default: it is refused. */
+  /** The value that an empty body stands for. Without one, an empty body is refused. */
   readonly whenEmpty?: unknown;
   /** Characters that cannot be stored are replaced, not refused. */
   readonly isFailureReport?: boolean;
@@ -91,7 +91,7 @@ export function jsonBody<Body>(
   };
 }
 
-/** For an object whose fields are all optional. */
+/** These options let a caller leave out a body whose fields are all optional. */
 export const OPTIONAL: BodyOptions = { whenEmpty: {} };
 
 function fieldRefusal({ field: given, reason, isUnknown }: FieldError): EngineError {

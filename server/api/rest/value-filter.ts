@@ -2,7 +2,7 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import type { ValueQuery } from '../views/value-search.ts';
 
-/** Null: the list is not searched. @throws EngineError SUTRA.HTTP.QUERY_INVALID */
+/** Returns null if the request does not search by value. @throws EngineError SUTRA.HTTP.QUERY_INVALID */
 export function valueQueryOf({
   variable,
   value,

@@ -1,4 +1,4 @@
-/** What a person needs to do a user task: its description, the variables that it sees, and its form. */
+/** Reads a user task for the person who does it: its description, the variables that it sees, and its form. */
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
 import { findForm } from '../../../definitions/notations/forms/read-forms.ts';
@@ -19,7 +19,7 @@ export interface TaskReading extends FormData {
   readonly loopVariables: Context;
 }
 
-/** Null: the task is no longer open. */
+/** Returns null if the task is no longer open. */
 export async function readTask(
   { database, deployments }: Pick<Services, 'database' | 'deployments'>,
   { instanceId, tokenId, partId, deploymentId, processId, elementId, formKey }: UserTaskRow,
@@ -53,7 +53,7 @@ export async function readTask(
   let shown: Context = {};
   let stored: Context = {};
   const around = [];
-  // From the inside out. A called process does not see its caller's variables.
+  // The scopes are read from the inside out. A called process does not see its caller's variables.
   for (
     let scope = scopes.get(token.scopeId);
     scope !== undefined;

@@ -48,11 +48,11 @@ export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'inst
 
 export interface Completion {
   readonly variables: Context;
-  /** Where the rows of the form's lists were before the person removed, added or moved some. */
+  /** The positions that the rows of the form's lists had before the person removed, added or moved some. */
   readonly rows?: RowOrigins;
   /** Camunda 7's records of the variables' types. They are written beside the variables, and are no fields. */
   readonly notes?: Context;
-  /** Who the request says that it is from. */
+  /** The user from whom the request claims to come. */
   readonly user?: string | null;
   /** Camunda checks no form when a task is completed, so its APIs check it only for callers who cannot set variables anyway. */
   readonly isFormOptional?: boolean;

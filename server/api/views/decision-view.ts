@@ -4,10 +4,10 @@ import type { DecisionTable, SourceText } from '../../../definitions/dmn/model.t
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { TimelineEntry } from './timeline.ts';
 
-/** Of a longer table only the matched rules are shown. A guess at what a person scrolls through. */
+/** A longer table is shown with its matched rules only. The number is a guess at how far a person scrolls. */
 const MAX_RULES_SHOWN = 200;
 
-/** As `engine/core/data/decision-record.ts` writes it. It has none of these fields if it was too large to keep. */
+/** The record that `engine/core/data/decision-record.ts` writes. It has none of these fields if it was too large to keep. */
 interface DecisionRecord {
   readonly inputs?: readonly object[];
   readonly steps?: readonly StepRecord[];

@@ -15,10 +15,10 @@ import { listNumberedDeployments } from '../../../engine/store/queries/deploymen
 import type { SensitiveDeps } from './sensitive-data.ts';
 
 export interface Evaluation {
-  /** Null if it has failed. */
+  /** The value is null if the decision has failed. */
   readonly value: Value;
   readonly steps: readonly DecisionStep[];
-  /** Why it has no result. The message names a place in the model, and no data. */
+  /** The reason why the decision has no result. The message names a place in the model, and no data. */
   readonly failure: { readonly code: string; readonly message: string } | null;
 }
 

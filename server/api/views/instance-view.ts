@@ -23,11 +23,11 @@ export function summaryView(row: InstanceSummary): Record<string, unknown> {
   return { ...rest, elementIds, failure };
 }
 
-/** Null: the deployment's model cannot be read here. */
+/** Such a function returns null if this replica cannot read the deployment's model. */
 export type ProcessOf = (deploymentId: string, processId: string) => ProcessDefinition | null;
 
 export interface SnapshotView {
-  /** Of the process itself. Null: withheld. */
+  /** The process's own variables, or null if they are withheld. */
   readonly variables: Context | null;
   readonly hiddenVariables: readonly string[];
   readonly areVariablesWithheld: boolean;
@@ -81,7 +81,7 @@ function scopesOf({ scopes, parts = [] }: Snapshot): readonly Scope[] {
   return [...scopes, ...parts.flatMap((part) => part.scopes)];
 }
 
-/** What stands under a sensitive name anywhere in the instance. */
+/** Collects the values that stand under a sensitive name anywhere in the instance. */
 export function sensitiveValuesOf(snapshot: Snapshot, processOf: ProcessOf): SensitiveValues {
   const scopes = scopesOf(snapshot);
   const sensitive = new SensitiveNames(snapshot, scopes, processOf);
@@ -122,7 +122,7 @@ export function tellsOfSensitive(
   return isDerived ? values.mask(value, new Set(), name) !== value : values.has(value, name);
 }
 
-/** Which names are sensitive in which scope. */
+/** Works out the sensitive names of each scope. */
 class SensitiveNames {
   readonly #scopes: ReadonlyMap<number, Scope>;
   readonly #processOf: ProcessOf;
@@ -135,7 +135,7 @@ class SensitiveNames {
     this.#root = sensitiveNames(processOf(deploymentId, processId));
   }
 
-  /** Null: not known, so everything is. */
+  /** Returns null if the names are unknown. Every variable then counts as sensitive. */
   of(scope: Scope): ReadonlySet<string> | null {
     let names = this.#known.get(scope.id);
     if (names === undefined) {
@@ -177,11 +177,11 @@ export interface ScopeView {
   readonly parentId: number | null;
   readonly elementId: string;
   readonly kind: NonNullable<Scope['kind']> | null;
-  /** Of a run of a loop: which one. */
+  /** The number of the loop's run, from 0, if the scope is such a run. */
   readonly index: number | null;
   readonly called: NonNullable<Scope['called']> | null;
   readonly partId: number | null;
-  /** Null: withheld. */
+  /** The variables are null if they are withheld. */
   readonly variables: Context | null;
   readonly hiddenVariables: readonly string[];
 }

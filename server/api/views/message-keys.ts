@@ -12,7 +12,7 @@ interface Place {
   readonly module: string | null;
 }
 
-/** For one request. The result gives a key of a message as the caller may see it. */
+/** Returns a function, valid for one request, that shows a message's key as the caller may see it. */
 export function messageKeyView(
   deps: SensitiveDeps,
   administered: Scope,

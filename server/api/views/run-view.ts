@@ -1,4 +1,4 @@
-/** How steps, contracts and replay previews are shown. */
+/** Builds the views of steps, contracts and replay previews. */
 import { isUtf8 } from 'node:buffer';
 import { formatDuration } from '../../../base/iso8601.ts';
 import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';

@@ -1,4 +1,4 @@
-/** What is sensitive in one instance, read for a view of something else: a task, an incident, an error message. */
+/** Reads the sensitive values of one instance, so that the view of a task, an incident or an error message can hide them. */
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
@@ -22,7 +22,7 @@ export interface SensitiveDeps {
   };
 }
 
-/** As many of an instance's open parts as operators are shown at once. */
+/** This equals the number of an instance's open parts that operators are shown at once. */
 const MAX_PARTS_READ = 100;
 
 export class SensitiveData {
@@ -48,7 +48,7 @@ export class SensitiveData {
     return this.#values.mask(value, this.#names);
   }
 
-  /** In the place of data that cannot be searched. It names the first sensitive variable. */
+  /** Returns the placeholder for data that cannot be searched. It names the first sensitive variable. */
   withheld(): Context {
     const [first = ''] = this.#names;
     return { withheld: first };

@@ -8,7 +8,7 @@ import type { ServiceName, ServiceSettings } from '../../../engine/store/service
 export interface ServiceReading extends ServiceName {
   readonly channels: readonly string[];
   readonly settings: ServiceSettings;
-  /** Null: it has never had a policy or a pause. */
+  /** A service that has never had a policy or a pause has no gate. */
   readonly gate: GateState | null;
 }
 

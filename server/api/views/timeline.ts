@@ -19,11 +19,11 @@ export interface TimelineEntry {
 }
 
 export interface TimelinePage {
-  /** In order. */
+  /** The turns are in order, oldest first. */
   readonly turns: readonly HistoryTurnRow[];
   readonly openTasks: readonly TaskSummary[];
   readonly incidents: readonly InstanceIncidentRow[];
-  /** In milliseconds; facts that no turn wrote are those after this and not after `until`. */
+  /** The page has the events that no turn wrote if they happened after this time and not after `until`, both in milliseconds. */
   readonly after: number;
   readonly until: number;
 }
@@ -31,10 +31,10 @@ export interface TimelinePage {
 /** An error message is a line or two; more is in the task or the incident while it is there. */
 const MAX_ERROR_CHARACTERS = 500;
 
-/** What a turn says of a task that its worker has ended. */
+/** A turn writes one of these events for a task that has ended. */
 const ENDED_TASK: ReadonlySet<string> = new Set(['taskCompleted', 'taskBpmnError', 'taskResolved']);
 
-/** Of an entry around an audited value. */
+/** An entry may be nested this deeply, because it wraps an audited value. */
 const MAX_ENTRY_DEPTH = 2 * MAX_VALUE_DEPTH;
 
 /** Oldest first. */
@@ -52,7 +52,7 @@ export function timelineOf({ turns, openTasks, incidents, after, until }: Timeli
   );
 }
 
-/** What one turn wrote, with what it knows of the task that it completed. */
+/** Returns the entries of one turn, with those for the parking and locking of the task that it completed. */
 export function entriesOf(row: HistoryTurnRow): TimelineEntry[] {
   const parsed = parseExactJsonText(row.entries, { ...defaultJsonLimits, maxDepth: MAX_ENTRY_DEPTH });
   const entries: readonly unknown[] = parsed.ok && Array.isArray(parsed.value) ? parsed.value : [];
@@ -115,7 +115,7 @@ function openTaskEntries(task: TaskSummary, hasIncident: boolean): TimelineEntry
   });
 }
 
-/** What an operator did about it, or a turn that had no more use for it, is not kept: only that it is over. */
+/** An incident records only that it was resolved, and not whether an operator or a turn resolved it. */
 function incidentEntries(incident: InstanceIncidentRow): TimelineEntry[] {
   const { kind, elementId, subjectId, code, message, createdAt, resolvedAt } = incident;
   const isTask = kind === 'task-terminal';

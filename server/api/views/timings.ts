@@ -21,7 +21,7 @@ import { Visits, type Measure, type OnMeasured } from './visits.ts';
 
 /** With 2,000 values, the 95th percentile of the sample is nearly always between the 94th and the 96th of all. */
 export const SAMPLE_SIZE = 2_000;
-/** Of history. A guess at what is read and parsed in a quarter of a second. */
+/** At most this much history is read. It is a guess at the amount that is read and parsed in a quarter of a second. */
 const MAX_CHARACTERS = 12_000_000;
 
 /** Milliseconds, by the interval in which they ended. */

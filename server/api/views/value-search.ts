@@ -36,12 +36,12 @@ import { sensitiveValuesOf, snapshotView } from './instance-view.ts';
 import { processesOf, withParts, type SensitiveDeps } from './sensitive-data.ts';
 
 export interface ValueQuery {
-  /** Null: any variable at any depth, the business key, or an alias. */
+  /** Null searches every variable at any depth, the business key and the aliases. */
   readonly variable: string | null;
   readonly value: string;
 }
 
-/** What a page of results says about its search. `ValueSearch` in the OpenAPI document describes the fields. */
+/** The report that comes with each page of results. `ValueSearch` in the OpenAPI document describes the fields. */
 export interface SearchReport extends ValueQuery {
   readonly indexedPaths: readonly string[];
   readonly isHidden: boolean;
@@ -51,7 +51,7 @@ export interface SearchReport extends ValueQuery {
 }
 
 export interface SearchPage<Row> extends Page<Row> {
-  /** Absent: the list was not searched by value. */
+  /** It is absent unless the list was searched by value. */
   readonly search?: SearchReport;
 }
 
@@ -59,18 +59,18 @@ export interface SearchPage<Row> extends Page<Row> {
 export interface SearchedList<Row extends Candidate, Result> {
   /** Whether instances of the deployment can be behind its rows. */
   readonly concerns: (deployment: Omit<SearchedDeployment, 'searchable'>) => boolean;
-  /** Null: the list is so short that it is only scanned. */
+  /** It is null for a list that is so short that it is only scanned. */
   readonly indexed: ((lookup: Lookup, page: PageRequest) => Promise<Candidates<Row>>) | null;
   /** @param deploymentIds only their instances need to be read; null: all */
   readonly scanned: (deploymentIds: readonly string[] | null, page: PageRequest) => Promise<Candidates<Row>>;
   readonly cursorAfter: (row: Row) => string;
-  /** For a row whose instance matches. Null: it is not listed all the same. */
+  /** Makes the result for a row whose instance matches. Returning null leaves the row out. */
   readonly resultOf: (row: Row, instance: InstanceSummary) => Promise<Result | null> | Result;
 }
 
 /** A request begins no further chunk after this time, so that a page comes within a second. */
 const BUDGET_MS = 500;
-/** The same once an index has found something, which should not wait for the scan. */
+/** This shorter budget applies once an index has found something, because that result should not wait for the scan. */
 const BUDGET_AFTER_HIT_MS = 50;
 /** The engine's thread parses one batch between other work. A guess: some milliseconds. */
 const BATCH_ROWS = 250;
@@ -85,7 +85,7 @@ interface Position {
 }
 
 interface Plan {
-  /** Null: no index applies. */
+  /** It is null if no index applies. */
   readonly lookup: Lookup | null;
   readonly indexedPaths: readonly string[];
   /** The deployments whose instances must be scanned. Null: all. */
@@ -94,9 +94,9 @@ interface Plan {
 
 const SCAN_ALL: Plan = { lookup: null, indexedPaths: [], unindexed: null };
 
-/** What the search has learnt when it has passed a position. */
+/** The search's findings up to one position. */
 interface Step<Result> {
-  /** Null: the end. */
+  /** The position is null at the end of the list. */
   readonly after: Position | null;
   readonly result?: Result | null;
   readonly isScanned?: boolean;
@@ -293,7 +293,7 @@ async function matching(
   return shown.some(({ variables }) => hasValue(variables, query)) ? summary : null;
 }
 
-/** For `SearchedList.concerns`: the deployments in a scope, narrowed by a list's filters. */
+/** Makes the test for `SearchedList.concerns`: a deployment must be in the scope, and match the list's filters. */
 export function deploymentsWithin(
   scope: Scope,
   filter: {

@@ -13,7 +13,7 @@ import { claimRequest, proof, type Proof } from './requests.ts';
 
 type LeasedTask = Pick<HeldTask, 'channel' | 'idempotencyKey' | 'contentType' | 'body' | 'lockExpiresAt'>;
 
-/** For a release that was admitted through the native API, on a channel without a timeout. A lease must have a deadline. */
+/** A lease must have a deadline. This one applies to a release that was admitted through the native API, on a channel without a timeout. */
 const DEFAULT_ATTEMPT_MS = 86_400_000;
 
 export const claimRoute = weaveRoute({

@@ -1,4 +1,4 @@
-/** Where one instance is now, as Camunda sees it: a tree of the elements that have a token. It holds no variables. */
+/** Describes an instance's position as Camunda does, by a tree of the elements that have a token. It holds no variables. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import type { Snapshot, Token } from '../../../../engine/core/state/snapshot.ts';
@@ -25,7 +25,7 @@ export interface Subscription {
 }
 
 export interface ActiveElements {
-  /** Each after its parent. */
+  /** Each element comes after its parent. */
   readonly elements: readonly ActiveElement[];
   /** The element that has the scope's variables. Null: the process. */
   readonly ownerOf: (scopeId: number) => ActiveElement | null;

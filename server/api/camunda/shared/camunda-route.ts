@@ -88,7 +88,7 @@ export function tooWide(message: string): EngineError {
   return new EngineError('SUTRA.COMPAT.SEARCH_TOO_WIDE', message);
 }
 
-/** Null, an empty list or an empty map: what generated clients send for a field that the application has not set. */
+/** Generated clients send null, an empty list or an empty map for a field that the application has not set. */
 export function isUnset(value: unknown): boolean {
   if (Array.isArray(value)) return value.length === 0;
   return value === null || (isJsonObject(value) && Object.keys(value).length === 0);

@@ -111,7 +111,7 @@ async function deployJoined(
   }
 }
 
-/** Where the models run differently than in Camunda, or than before. Few clients show a response's warnings, so they are logged too. */
+/** Returns the warnings that a model runs differently than in Camunda, or than before. Few clients show them, so they are logged too. */
 export function differencesOf({ warnings }: Deployed): readonly string[] {
   return warnings
     .filter(({ code }) => Object.hasOwn(dialectCodes, code) || code === 'SUTRA.PACKAGE.MEANING_CHANGED')

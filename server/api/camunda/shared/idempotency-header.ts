@@ -4,7 +4,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 
 const MAX_CHARACTERS = 255;
 
-/** Null: there is none. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID */
+/** Returns the request's idempotency key, or null if it has none. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID */
 export function idempotencyHeaderOf(headers: IncomingHttpHeaders): string | null {
   const header = headers['idempotency-key'];
   if (header === undefined) return null;

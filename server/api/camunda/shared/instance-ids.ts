@@ -11,7 +11,7 @@ import { callOfKey } from '../../../../engine/turns/implicit-key.ts';
 
 export { calledInstanceId as clientIdOf, type InstanceRef };
 
-/** Of the instance in which an external task or a delivery was made. */
+/** Returns the id that clients use for the instance in which an external task or a delivery was made. */
 export function clientIdOfTask(task: {
   readonly instanceId: string;
   readonly idempotencyKey: string;

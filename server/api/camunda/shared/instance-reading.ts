@@ -24,34 +24,34 @@ import { calledAmong, type InstanceRef } from './instance-ids.ts';
 
 /** One instance at its last commit: a root, or a called instance. */
 export interface InstanceReading {
-  /** Where commands for it go. */
+  /** The root and the call to which commands for this instance go. */
   readonly ref: InstanceRef;
-  /** Of its caller; null: it is a root. */
+  /** The id of the calling instance. A root has none. */
   readonly parentId: string | null;
   readonly summary: InstanceSummary;
-  /** Undefined: the model cannot be read. */
+  /** It is undefined if this replica cannot read the model. */
   readonly process: ProcessDefinition | undefined;
-  /** Of the process itself, without those that the model calls sensitive. Null: withheld, the model cannot be read. */
+  /** The process's own variables, without the sensitive ones. All are withheld, as null, if the model cannot be read. */
   readonly variables: Context | null;
-  /** For a view: drops the variables that hold a sensitive value. A starter's result needs them. */
+  /** Drops the variables that hold a sensitive value. Views call it, but the result of a start keeps those variables. */
   readonly withoutCopies: (variables: Context) => Context;
   /** Replaces the sensitive values in a text, such as a computed name. */
   readonly redact: (text: string) => string;
   /** Whether nobody may find the instance by this variable. */
   readonly isSecret: (name: string) => boolean;
-  /** In sub-processes, loops and called processes that are no instances, those of parts that are shown included. */
+  /** The scopes of sub-processes, loops and called processes that are no instances, including those in the parts that were read. */
   readonly scopes: readonly ScopeView[];
   /** One entry for each message wait of the root and of all called instances in it. */
   readonly messageWaits: readonly MessageWaitReading[];
   readonly active: () => ActiveElements;
-  /** How many scopes were read for it, those of other calls included. */
+  /** The number of scopes that were read, including those of other calls in the same root. */
   readonly scopeCount: number;
 }
 
 interface MessageWaitReading {
   readonly channel: string;
   readonly callId: number;
-  /** Whose process it is in: the instance's own, or one that it has called. */
+  /** The deployment of the waiting process, which is the instance's own or one that it has called. */
   readonly deploymentId: string;
 }
 
@@ -60,7 +60,7 @@ type ReadingDeps = Pick<Services, 'database' | 'deployments'>;
 /** Bounds the text that one statement reads. */
 const INSTANCES_PER_READ = 25;
 
-/** Undefined: there is none of that id. @param maxParts default: as many as operators are shown */
+/** Returns undefined if no instance has the id. @param maxParts default: as many as operators are shown */
 export async function readInstanceState(
   deps: ReadingDeps,
   id: string,
@@ -70,7 +70,7 @@ export async function readInstanceState(
   return undefined;
 }
 
-/** One instance at a time, so that the variables of a thousand are not in the heap together. @param ids as clients know them */
+/** Yields one instance at a time, so that the variables of a thousand are not in the heap together. @param ids as clients know them */
 export async function* instanceStates(
   deps: ReadingDeps,
   ids: readonly string[],
@@ -167,7 +167,7 @@ function messageWaits(
   });
 }
 
-/** Whose process runs in the scope. */
+/** Returns the id of the deployment whose process runs in the scope. */
 function deploymentOf(
   { deploymentId }: Snapshot,
   scopes: ReadonlyMap<number, Scope>,

@@ -17,18 +17,17 @@ import { packageSteps } from '../../../../definitions/package/package.ts';
 import { manifestOf, versionOf } from './package-of-files.ts';
 
 export interface JointPackage {
-  /** With a `package.yaml`. */
+  /** The files include a `package.yaml`. */
   readonly files: readonly PackageFile[];
   /** The replaced deployments of other modules. */
   readonly supersededIds: readonly string[];
-  /** What the uploader should know. */
   readonly warnings: readonly string[];
 }
 
 /** A process or a decision. */
 interface Definition {
   readonly id: string;
-  /** As messages have it: `process "order"`. */
+  /** The definition's name in error messages, such as `process "order"`. */
   readonly name: string;
   readonly file: string;
 }
@@ -38,7 +37,7 @@ interface Overlap {
   readonly model: PackageModel;
   readonly carried: readonly PackageFile[];
   readonly shared: readonly Definition[];
-  /** What would be neither uploaded nor carried over. */
+  /** These definitions would be neither uploaded nor carried over. */
   readonly lost: readonly Definition[];
 }
 

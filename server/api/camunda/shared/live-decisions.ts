@@ -22,7 +22,7 @@ function decisionsOf(owner: PackageModel, versionNumber: number): readonly Deplo
   }));
 }
 
-/** Of active and draining deployments, the newest first. */
+/** Lists the decisions of active and draining deployments, the newest first. */
 export async function liveDecisions(
   services: Services,
   scope: Scope,
@@ -38,7 +38,7 @@ export async function liveDecisions(
   );
 }
 
-/** Also of a deployment that has retired: an earlier version can still be evaluated. */
+/** The deployment may have retired, because an earlier version of a decision can still be evaluated. */
 export async function decisionsOfDeployment(
   { database, deployments }: Services,
   deploymentId: string,

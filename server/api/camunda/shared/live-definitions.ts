@@ -29,12 +29,12 @@ export interface LiveDefinition {
   readonly isLatest: boolean;
 }
 
-/** What starting needs of a definition: no numbers, which are of all deployments that ever were. */
+/** The part of a definition that a start needs. It has no version number, which would require reading all deployments. */
 export type StartableDefinition = Pick<LiveDefinition, 'process' | 'model'> & {
   readonly deployment: Pick<LiveDeploymentRow, 'id' | 'tenant' | 'module'>;
 };
 
-/** How many deployments a list may be made of; a guess, far above what is ever kept by hand. */
+/** A list reads at most this many deployments. It is a guess, far above the number that people deploy by hand. */
 const MAX_DEPLOYMENTS = 5_000;
 
 /** All deployments, retired ones included, the newest first. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
@@ -52,7 +52,7 @@ export async function allDeployments(database: Database, scope: Scope): Promise<
   );
 }
 
-/** Of active and draining deployments; the newest first, and in each in the order of process ids. */
+/** Lists the definitions of active and draining deployments, the newest deployment first, and each in the order of its process ids. */
 export async function liveDefinitions(
   services: Pick<Services, 'database' | 'deployments'>,
   scope: Scope,
@@ -91,7 +91,7 @@ export async function latestDefinitions(
   return [...latest.values()];
 }
 
-/** By deployment id (D1). `rows`: all deployments, the newest first. */
+/** Returns the version number for each deployment's id (D1). @param rows all deployments, the newest first */
 export function versionNumbers(rows: readonly DeploymentRow[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   const numbers = new Map<string, number>();
@@ -107,7 +107,7 @@ export function versionNumbers(rows: readonly DeploymentRow[]): ReadonlyMap<stri
 /** A guess: long enough that busy workers cost no statement a poll, short enough that nobody waits for a new number. */
 const NUMBERS_KEPT_MS = 5_000;
 
-/** Of each server, by deployment. */
+/** Each server's cache of version numbers, by the deployment's id. */
 const keptNumbers = new WeakMap<Services, { numbers: ReadonlyMap<string, number>; readAtMs: number }>();
 
 /** The version number of all that the deployment has. It may be some seconds out of date. */
@@ -118,6 +118,6 @@ export async function versionNumberOf(services: Services, deploymentId: string):
     kept = { numbers, readAtMs: performance.now() };
     keptNumbers.set(services, kept);
   }
-  // What has a model and no row was deployed by nobody: only a deployment that is being removed.
+  // Only a deployment that is being removed has a model but no row.
   return kept.numbers.get(deploymentId) ?? 1;
 }

@@ -29,7 +29,7 @@ import type { Runner } from '../../../../definitions/vendors/dialect-context.ts'
 import type { TranslateOptions } from '../../../../definitions/vendors/translate.ts';
 
 export interface UploadedFile {
-  /** As the client named it; may hold folders. */
+  /** The name that the client gave, which may include folders. */
   readonly fileName: string;
   readonly content: Uint8Array;
 }
@@ -44,9 +44,9 @@ export interface PackageOfFiles {
   readonly files: readonly PackageFile[];
   /** Its identity, as `tenant--module--version`. */
   readonly folderName: string;
-  /** Null: the files do not compile; deploying them says why. */
+  /** The model is null if the files do not compile. Deploying them then reports the errors. */
   readonly model: PackageModel | null;
-  /** What of the upload is not in the package. */
+  /** The uploaded files that are not in the package. */
   readonly leftOut: readonly LeftOutFile[];
 }
 
@@ -56,7 +56,7 @@ export interface LeftOutFile {
   readonly reason: string;
 }
 
-/** By its ending in lower case: the folder of the package, and the ending there. */
+/** Each row has an uploaded file's ending in lower case, and the folder and the ending that the file gets in the package. */
 const TAKEN: readonly (readonly [ending: string, folder: string, ending: string])[] = [
   ['.bpmn20.xml', 'bpmn', '.bpmn'],
   ['.bpmn', 'bpmn', '.bpmn'],
@@ -224,7 +224,7 @@ export function manifestOf(keys: object, options: readonly TranslateOptions[]): 
   return { path: PACKAGE_FILE, content: new TextEncoder().encode(`${JSON.stringify(manifest, null, 2)}\n`) };
 }
 
-/** Where the file is in the package; null: it is left out. @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
+/** Returns the file's path in the package, or null if the file is left out. @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
 export function packagePathOf(fileName: string): string | null {
   const fault = pathFault(fileName);
   if (fault !== null) throw refused(fileName, fault);

@@ -4,7 +4,7 @@ import type { FoundIncident } from '../../../../engine/store/queries/compat-sear
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from './camunda-route.ts';
 
-/** For a failed instance or a poisoned delivery. A task is repaired by giving it retries. */
+/** Retries a failed instance or a poisoned delivery. A task is repaired by giving it retries instead. */
 export async function repair(
   { instances, database, relay, log }: Services,
   { caller }: Pick<CamundaCall, 'caller'>,

@@ -1,4 +1,4 @@
-/** What `startInstructions` have in common in both versions. */
+/** The handling of `startInstructions` that Camunda 7 and Camunda 8 share. */
 import { MAX_PLACED_ELEMENTS, type Position } from '../../../../engine/core/state/position.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { Call } from '../../http/route.ts';

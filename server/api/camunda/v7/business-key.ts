@@ -8,10 +8,10 @@ import { requestInvalid } from './camunda-request.ts';
 
 export const BUSINESS_KEY = 'businessKey';
 
-/** As long as Camunda's column is. */
+/** This is the length of Camunda's column for the business key. */
 const MAX_CHARACTERS = 255;
 
-/** Null: none is given; an empty one is none. */
+/** Returns null if the request has no business key, or an empty one. */
 export function businessKeyOf(fields: CamundaFields): string | null {
   return fields.raw(BUSINESS_KEY) === '' ? null : fields.text(BUSINESS_KEY, MAX_CHARACTERS);
 }

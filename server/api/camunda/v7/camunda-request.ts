@@ -24,7 +24,7 @@ export function requestInvalid(field: string, reason: string, more: object = {})
   });
 }
 
-/** Null for an empty body, and for the JSON text `null`. @throws EngineError SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
+/** Returns null for an empty body, and for the JSON text `null`. @throws EngineError SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
 function decodeJson(bytes: Buffer, contentType = '', isFailureReport = false): unknown {
   if (bytes.length === 0) return null;
   if (!/^\s*application\/(?:json|[^;/\s]+\+json)\s*(?:;|$)/i.test(contentType)) {
@@ -107,14 +107,14 @@ export class CamundaFields {
     return this.#fields.get(name) ?? null;
   }
 
-  /** Of any length and content. Null: absent. */
+  /** Reads a string of any length and content. An absent field gives null. */
   anyText(name: string): string | null {
     const value = scalarAsText(this.raw(name));
     if (value === null || typeof value === 'string') return value;
     throw this.refuse(name, 'must be a string');
   }
 
-  /** Null: absent. Empty texts are refused: they are never what was meant. */
+  /** An absent field gives null. An empty string is refused, because no caller means it. */
   text(name: string, maxLength = 4_000): string | null {
     const value = this.anyText(name);
     if (value === null) return null;
@@ -124,7 +124,7 @@ export class CamundaFields {
     return value;
   }
 
-  /** Of a body a boolean, of a query its text. */
+  /** Reads a boolean of a body, or its spelling in a query. */
   flag(name: string): boolean | null {
     const value = this.raw(name);
     if (value === null) return null;
@@ -133,7 +133,7 @@ export class CamundaFields {
     throw this.refuse(name, 'must be true or false');
   }
 
-  /** Null: absent. */
+  /** An absent field gives null. */
   anyInteger(name: string): number | null {
     const value = this.raw(name);
     if (value === null) return null;
@@ -151,7 +151,7 @@ export class CamundaFields {
     return number;
   }
 
-  /** Of a body an array of strings, of a query texts with commas between. Null: absent or empty. */
+  /** Reads an array of strings in a body, or a comma-separated list in a query. An absent field or an empty array gives null. */
   texts(name: string): readonly string[] | null {
     const value = this.raw(name);
     if (value === null || (Array.isArray(value) && value.length === 0)) return null;

@@ -1,4 +1,4 @@
-/** What the routes of the Camunda 7 API concern, by resource. */
+/** Declares the ids, tenants and free text of each resource of the Camunda 7 API. */
 import type { Concerns, FieldPath } from '../../http/concerns.ts';
 
 /** A search has its filter in the query of a GET, or in the body of a POST. */

@@ -37,7 +37,7 @@ export function definitionView({
   };
 }
 
-/** Undefined: the version label of the package stands for it. */
+/** Returns undefined if the package's version label is to be shown instead. */
 export function shownVersionTag(process: ProcessDefinition | undefined): string | undefined {
   return hasBehaviour(process, 'camunda7-version-tag') ? process?.versionTag : undefined;
 }

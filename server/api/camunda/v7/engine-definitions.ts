@@ -27,7 +27,7 @@ import { instanceView } from './instance-view.ts';
 import { route } from './protocol.ts';
 import { readVariables, writeVariables } from './variables.ts';
 
-/** How a path names a definition. */
+/** These are the ways in which a path can name a definition. */
 const PATHS = [
   'process-definition/{id}',
   'process-definition/key/{key}',
@@ -199,7 +199,7 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
       definitionKey: process.id,
       tenant,
       businessKey: typeof businessKey === 'string' ? businessKey : null,
-      // One that has gone already was kept for no time at all.
+      // An instance that has been deleted already must have ended, with a retention of zero.
       isEnded: reading === undefined || reading.summary.endedAt !== null,
     }),
     links: [{ method: 'GET', href: hrefOf(request, `process-instance/${instanceId}`), rel: 'self' }],

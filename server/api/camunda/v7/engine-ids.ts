@@ -12,13 +12,12 @@
 import type { PackageIdentity } from '../../../../definitions/model/package-model.ts';
 import type { Call } from '../../http/route.ts';
 
-/** Where the facade is. */
 export const PREFIX = '/engine-rest';
 
 /** The tenant of what is deployed without one. Whatever is its, has no tenant for the clients. */
 export const NO_TENANT = 'default';
 
-/** Null: it has none. */
+/** Camunda's clients see the default tenant as null. */
 export function tenantIdOf(tenant: string): string | null {
   return tenant === NO_TENANT ? null : tenant;
 }
@@ -36,7 +35,7 @@ export function definitionIdOf(
   return `${processId}:${version}:${deploymentId}`;
 }
 
-/** Null: it is no id of a process definition. */
+/** Returns null if the string is not the id of a process definition. */
 export function parseDefinitionId(id: string): (DefinitionKey & { readonly version: string }) | null {
   const [processId = '', version = '', deploymentId = '', ...rest] = id.split(':');
   if (rest.length > 0 || processId === '' || version === '' || !/^dep-[0-9a-f]{24}$/.test(deploymentId))
@@ -49,7 +48,7 @@ export function camundaDate(at: Date): string {
   return at.toISOString().replace('Z', '+0000');
 }
 
-/** What follows the prefix, as a URL under the name by which the client has reached this server. */
+/** Makes a URL for a path below the prefix, with the host name by which the client has reached this server. */
 export function hrefOf({ headers }: Pick<Call, 'headers'>, path: string): string {
   return `http://${headers.host ?? 'localhost'}${PREFIX}/${path}`;
 }

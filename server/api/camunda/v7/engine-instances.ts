@@ -99,7 +99,7 @@ const FILTERS = [
 const LIST = [...FILTERS, 'sorting', 'sortBy', 'sortOrder'];
 
 interface Search {
-  /** Null: nothing can match. */
+  /** The filter is null if no instance can match. */
   readonly filter: LiveInstanceFilter | null;
   readonly conditions: readonly VariableCondition[];
 }
@@ -171,7 +171,7 @@ async function count(
   return jsonAnswer(200, { count: number });
 }
 
-/** Those whose variables fit, too. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
+/** Returns the instances that match the filter and whose variables meet the conditions. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
 async function compared(
   services: Services,
   filter: LiveInstanceFilter,

@@ -171,7 +171,7 @@ async function refuseIfOutOfScope(services: Services, wanted: Correlation): Prom
     requireWholeTenant(scope, row.tenant, channel);
 }
 
-/** Before anything is delivered: the answer holds the variables of all receivers at once. */
+/** The answer holds the variables of all receivers at once, so its size is checked before anything is delivered. */
 function checkAnswerSize(waits: readonly FoundWait[], startCount: number, variables: Context): void {
   const count = waits.length + startCount;
   const bytes = waits.reduce(
@@ -197,7 +197,7 @@ async function deliverToWait(
   return { kind: 'Execution', instanceId: clientIdOf(instanceId, callId), tenant };
 }
 
-/** What the message is correlated by belongs to the instance that it starts. */
+/** The values by which the message is correlated go to the instance that it starts. */
 async function deliverToStart(
   services: Services,
   { row: { tenant, module } }: LiveModel,
@@ -223,7 +223,7 @@ function deliveryOf(
   };
 }
 
-/** What is not there any more is none of all. */
+/** A message for all receivers skips a receiver that has gone meanwhile. */
 async function tryTo(deliver: () => Promise<Result>): Promise<readonly Result[]> {
   try {
     return [await deliver()];

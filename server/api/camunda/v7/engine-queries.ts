@@ -1,3 +1,4 @@
+/** The parameters that all queries share: tenants, paging and sorting. */
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
@@ -6,16 +7,15 @@ import { CamundaFields, queryFields } from './camunda-request.ts';
 import { NO_TENANT } from './engine-ids.ts';
 import { route } from './protocol.ts';
 import { readCamundaDate } from './typed-values.ts';
-/** The parameters that all queries share: tenants, paging and sorting. */
 
 export const TENANT_PARAMETERS = ['tenantIdIn', 'withoutTenantId'] as const;
 export const PAGE_PARAMETERS = ['firstResult', 'maxResults'] as const;
 
-/** As many rows as one answer holds. */
+/** One answer holds at most this many rows. */
 export const MAX_RESULTS = 1_000;
 const MAX_OFFSET = 1_000_000;
 
-/** Null: of any tenant. */
+/** Returns the tenants that the query asks for, or null for all tenants. */
 export function tenantsOf(
   fields: CamundaFields,
   tenants = fields.texts('tenantIdIn'),
@@ -25,7 +25,7 @@ export function tenantsOf(
   return [NO_TENANT];
 }
 
-/** What every one of the filters allows. Null: none of them is given. */
+/** Returns the values that every given filter allows, or null if no filter is given. */
 export function inAll(
   ...filters: (string | readonly string[] | null | undefined)[]
 ): readonly string[] | null {
@@ -37,7 +37,7 @@ export function inAll(
 
 export interface CamundaPage {
   readonly offset: number;
-  /** Null: all there are, which must be no more than an answer holds. */
+  /** Null asks for all rows, which must then fit into one answer. */
   readonly limit: number | null;
 }
 
@@ -59,7 +59,7 @@ export const SORT_PARAMETERS = ['sortBy', 'sortOrder'] as const;
 
 export type SortKeys<Row> = Readonly<Record<string, (row: Row) => string | number>>;
 
-/** By the key that `sortBy` names; as they are without one. */
+/** Sorts the rows by the key that `sortBy` names. Without one they keep their order. */
 function sorted<Row>(fields: CamundaFields, rows: readonly Row[], keys: SortKeys<Row>): readonly Row[] {
   const [order] = readOrders(fields, keys);
   const keyOf = order && keys[order.by];

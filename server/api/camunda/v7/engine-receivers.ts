@@ -26,7 +26,7 @@ export interface Correlation {
   readonly channel: string;
   readonly businessKey: string | null;
   readonly processInstanceId: string | null;
-  /** Null: any. */
+  /** Null stands for any tenant. */
   readonly tenant: string | null;
   readonly keys: Context;
   readonly variables: Context;
@@ -44,7 +44,7 @@ export interface LiveModel {
 
 export interface FoundWait extends InstanceRef {
   readonly tenant: string;
-  /** Of the process that waits, which may be a called one. */
+  /** The module of the waiting process, which may be a called one. */
   readonly module: string;
   /** The length of the instance's variables as JSON if the answer is to show them, else 0. */
   readonly shownBytes: number;
@@ -137,7 +137,7 @@ export async function findWaits(
   );
 }
 
-/** Who may wait. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
+/** Finds the instances that may be waiting for the message. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
 async function candidatesOf(
   { database }: Services,
   deployments: readonly LiveDeploymentRow[],

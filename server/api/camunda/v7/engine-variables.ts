@@ -78,14 +78,14 @@ async function getData(services: Services, call: CamundaCall): Promise<Answer> {
   const { bytes, mimetype, encoding, filename } = file;
   const type = `${mimetype ?? 'application/octet-stream'}${encoding === null ? '' : `; charset=${encoding}`}`;
   const headers = { 'content-disposition': filename === null ? 'attachment' : dispositionOf(filename) };
-  // What a browser wants the answer for.
+  // In this header a browser says how it will use the answer.
   const destination = call.headers['sec-fetch-dest'];
   // Whoever stored the file chose its type. No browser is to run it as a script or a style sheet of our origin.
   const isActive = /script|css/i.test(type) && destination !== undefined && destination !== 'empty';
   return bytesAnswer(200, (isActive ? null : headerText(type)) ?? 'application/octet-stream', bytes, headers);
 }
 
-/** Null: it cannot be a header's value. */
+/** Returns null if the text cannot be the value of a header. */
 function headerText(text: string): string | null {
   return /^[\x20-\x7e]+$/.test(text) ? text : null;
 }
@@ -103,7 +103,7 @@ export function put(body: unknown, name: string): Context {
   return readVariables({ [checkName(name)]: body ?? {} }, 'the body');
 }
 
-/** As long as Camunda's column is. */
+/** This is the length of Camunda's column for a variable's name. */
 const MAX_NAME_CHARACTERS = 255;
 
 /** @throws EngineError SUTRA.COMPAT.REQUEST_INVALID */
@@ -162,7 +162,7 @@ function writing<Body>(changesOf: (body: Body, name: string) => Context) {
 
 interface FoundVariable {
   readonly name: string;
-  /** What it is among. */
+  /** All variables of the scope in which it was found. */
   readonly variables: Context;
   readonly reading: InstanceReading;
 }

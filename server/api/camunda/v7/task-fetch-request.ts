@@ -13,14 +13,14 @@ import { optionalInteger, requiredInteger, requiredText } from './task-request.t
 export interface TopicRequest {
   readonly topicName: string;
   readonly lockDurationMs: number;
-  /** Null: all of them. */
+  /** Null asks for all variables. */
   readonly variables: ReadonlySet<string> | null;
   readonly wantsLocalVariables: boolean;
   readonly wantsProperties: boolean;
   readonly wantsDeserialised: boolean;
-  /** Null: any task of the topic. */
+  /** Null asks for any task of the topic. */
   readonly filter: TopicFilter | null;
-  /** What it was read from: for refusals that name its place. */
+  /** The topic's part of the request, so that an error can name its place. */
   readonly fields: CamundaFields;
 }
 

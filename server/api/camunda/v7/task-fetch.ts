@@ -75,7 +75,7 @@ async function fetchAndLock(services: Services, call: CamundaCall<CamundaFields>
   }
 }
 
-/** Without those that match no filter: their definition became live while the poll waited. */
+/** Unlocks and leaves out the tasks that match no filter. Their definition became live while the poll waited. */
 async function unlockOthers(
   own: CallerTasks,
   { workerId, topics }: TopicFetchRequest,

@@ -23,10 +23,10 @@ import type { CamundaFields } from './camunda-request.ts';
 import { definitionIdOf } from './engine-ids.ts';
 import { inAll, tenantsOf } from './engine-queries.ts';
 
-/** Where a task, or a definition that can make one, is from. */
+/** The origin of a task, or of a definition that can create one. */
 type TaskOrigin = Pick<CompatTask, 'tenant' | 'version' | 'deploymentId' | 'processId'>;
 
-/** Null: not filtered by. Each that is not must match. */
+/** A task must match each field that is not null. */
 export interface TopicFilter {
   readonly tenants: readonly string[] | null;
   readonly definitionIds: readonly string[] | null;
@@ -34,7 +34,7 @@ export interface TopicFilter {
   readonly version: string | null;
 }
 
-/** What says nothing about where a task is from. Cannot be decided before the claim. */
+/** These filters depend on the instance and not on the task's origin, so they cannot be decided before the claim. */
 const OF_INSTANCES = ['businessKey', 'processVariables'] as const;
 
 export const TOPIC_FILTERS = [
@@ -43,7 +43,7 @@ export const TOPIC_FILTERS = [
   ...['processDefinitionVersionTag', 'tenantIdIn', 'withoutTenantId'],
 ] as const;
 
-/** Null: the topic has no filter. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID for one that cannot be kept. */
+/** Returns null if the topic has no filter. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID for a filter that cannot be applied */
 export function readTopicFilter(fields: CamundaFields): TopicFilter | null {
   for (const name of OF_INSTANCES) {
     if (isNothing(fields.raw(name))) continue;
@@ -121,7 +121,7 @@ function canSendTo(process: ProcessDefinition, channel: string): boolean {
   return false;
 }
 
-/** Null: known when it is run. */
+/** A target is null if it is known only at run time. */
 function targetsOf(node: FlowNode): readonly (string | null)[] {
   switch (node.kind) {
     case 'serviceTask':
@@ -157,7 +157,7 @@ function listOf(fields: CamundaFields, name: string): readonly string[] | null {
   return isNothing(fields.raw(name)) ? null : fields.texts(name);
 }
 
-/** What clients send when they ask for nothing. */
+/** Clients send one of these values for a filter that they do not use. */
 function isNothing(value: unknown): boolean {
   if (value === null || value === false || value === '') return true;
   return typeof value === 'object' && Object.keys(value).length === 0;

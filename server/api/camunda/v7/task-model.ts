@@ -1,4 +1,4 @@
-/** What the model of an external task tells a Camunda 7 client, beyond the task's row. */
+/** Reads the facts that a Camunda 7 client needs from the model of an external task, because the task's row lacks them. */
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { isActivity, type ProcessDefinition } from '../../../../definitions/model/model.ts';
@@ -12,7 +12,7 @@ import { noteOf } from './variables.ts';
 type TaskPlace = Pick<CompatTask, 'deploymentId' | 'processId' | 'channel'>;
 
 export interface TaskModel {
-  /** Undefined: this replica cannot read the deployment. */
+  /** It is undefined if this replica cannot read the deployment. */
   readonly process: ProcessDefinition | undefined;
   /** The retries that a task has when nobody has chosen any. Null: its channel declares some, or its edition always shows them. */
   readonly defaultRetries: number | null;

@@ -155,7 +155,7 @@ async function views(services: Services, tasks: readonly CompatTask[]): Promise<
   return tasks.map((task) => taskView(task, modelOf(task), keys.get(clientIdOfTask(task))));
 }
 
-/** Null: nothing can match. */
+/** Returns null if no task can match. */
 async function readFilter(
   database: Services['database'],
   fields: CamundaFields,
@@ -192,18 +192,18 @@ async function readFilter(
   return isImpossible ? null : { ...filter, tenants: withoutDefault(filter.tenants ?? null) };
 }
 
-/** Undefined: the id is of no definition. */
+/** Returns null if the query names no definition, and undefined if its id is malformed. */
 function definitionOf(fields: CamundaFields): ReturnType<typeof parseDefinitionId> | undefined {
   const id = fields.text('processDefinitionId');
   return id === null ? null : (parseDefinitionId(id) ?? undefined);
 }
 
-/** What is in all of the fields that say something. Null: none does. */
+/** Returns the values that all of the named fields allow, or null if none of them is set. */
 function both(fields: CamundaFields, ...names: readonly string[]): readonly string[] | null {
   return inAll(...names.map((name) => (name.endsWith('In') ? fields.texts(name) : fields.text(name))));
 }
 
-/** Without what can be the id of nothing. */
+/** Leaves out the strings that are not UUIDs, since they can match no row. */
 function uuids(list: readonly string[] | null): readonly string[] | null {
   return list?.filter((id) => isUuid(id)) ?? null;
 }

@@ -184,7 +184,7 @@ export const operatorRoutes = [
   command('PUT', 'external-task/{id}/priority', { grant, body: requiredFields(['priority']) }, setPriority),
 ];
 
-/** One after the other: those before a task that cannot be changed are changed. */
+/** The tasks are changed one after the other. If one is refused, those before it stay changed. */
 async function setRetries(
   { tasks, database }: Services,
   { body, caller, scope }: CamundaCall<CamundaFields>,

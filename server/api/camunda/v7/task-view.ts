@@ -5,7 +5,7 @@ import { shownVersionTag } from './definition-view.ts';
 import { camundaDate, definitionIdOf, tenantIdOf } from './engine-ids.ts';
 import type { TaskModel } from './task-model.ts';
 
-/** What fetched and listed tasks have in common. */
+/** Returns the fields that fetched and listed tasks have in common. */
 export function taskView(
   task: CompatTask,
   { process, defaultRetries }: TaskModel,

@@ -48,7 +48,7 @@ const NO_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
 const DATE_TEXT = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}-00:00$/;
 const CAMUNDA_DATE = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,3})?)(?:Z|([+-]\d\d):?(\d\d))$/;
 
-/** By the type in lower case: clients spell types in any case. */
+/** The readers are keyed by the type in lower case, because clients spell types in any case. */
 const readers: ReadonlyMap<string, { readonly type: string; readonly read: Reader }> = new Map(
   Object.entries({
     Null: readNull,
@@ -117,7 +117,7 @@ export interface Mark {
   readonly info: Info;
 }
 
-/** Null: the value is not marked. */
+/** Returns null if the value has no mark of a Camunda type. */
 export function markOf(value: Value | undefined): Mark | null {
   if (!isContext(value) || !Object.hasOwn(value, TYPE_TAG)) return null;
   const { [TYPE_TAG]: type, value: held = null, valueInfo = {}, ...rest } = value;
@@ -135,7 +135,7 @@ function marked(type: string, value: Value, info: Info): TypedValue {
 }
 
 function noted(type: string, value: Value): TypedValue {
-  // What looks like a mark and is none must become one, or it would be read as that.
+  // A user's value that only looks like a mark is wrapped in a real one, or it would later be read as a mark.
   if (type === 'Json' && markOf(value) !== null) return marked('Json', toPlainJson(value), {});
   return { value, note: naturalType(value) === type ? null : `${type} ${toPlainJson(value)}` };
 }
@@ -216,7 +216,7 @@ function readDate(value: Value, at: string): TypedValue {
   throw wrong(at, 'Date', "a text as yyyy-MM-dd'T'HH:mm:ss.SSSZ says, such as 2026-03-01T10:00:00.000+0000");
 }
 
-/** Null: it is no date that clients of Camunda send. */
+/** Returns null unless the text is a date in a form that Camunda's clients send. */
 export function readCamundaDate(text: string): Date | null {
   const [, local = '', hours = '+00', minutes = '00'] = CAMUNDA_DATE.exec(text) ?? [];
   const written = new Date(`${local}Z`);

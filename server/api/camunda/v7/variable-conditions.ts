@@ -32,7 +32,6 @@ const COMPARISONS: Readonly<Record<string, Comparison>> = {
 /** Enough for any query that a person writes; each is held against each instance that is read. */
 const MAX_CONDITIONS = 50;
 
-/** None: the query has none. */
 export function readConditions(fields: CamundaFields, name: string): readonly VariableCondition[] {
   const raw = fields.raw(name) ?? [];
   const list: unknown = typeof raw === 'string' ? raw.split(',') : raw;
@@ -62,7 +61,7 @@ function ofText(fields: CamundaFields, name: string, text: string): VariableCond
   return checked(fields, name, variable, comparison, valueOf(value));
 }
 
-/** What a URL can say of a type: a number, a boolean, else a text. */
+/** A URL has no types, so a value that spells a number or a boolean is read as one. */
 function valueOf(text: string): Value {
   if (text === 'true' || text === 'false') return text === 'true';
   return readNumberLiteral(text) ?? text;
@@ -76,7 +75,7 @@ function ofObject(item: unknown, name: string): VariableCondition {
   if (comparison === undefined)
     throw fields.refuse('operator', `must be one of ${Object.keys(COMPARISONS).join(', ')}`);
   if (variable === null) throw fields.refuse('name', 'is required');
-  // What an exact JSON reader accepts is a plain value.
+  // The cast is safe, because the exact JSON reader returns only plain values.
   const value = fields.raw('value') as Value;
   return checked(fields, 'value', variable, comparison, value);
 }
@@ -115,7 +114,7 @@ function plain(value: Value): Value {
   return value instanceof Temporal ? value.text : value;
 }
 
-/** Null: they have no order. */
+/** Returns null if the two values cannot be ordered. */
 function order(actual: Value, wanted: Value): -1 | 0 | 1 | null {
   const [left, right] = [plain(actual), plain(wanted)];
   if (isFeelNumber(left) && isFeelNumber(right)) return compare(left, right);

@@ -61,13 +61,13 @@ export function writeVariables(
 
 export interface FileContent {
   readonly bytes: Uint8Array;
-  /** Null of a value of the type Bytes. */
+  /** A value of the type Bytes has no file name. */
   readonly filename: string | null;
   readonly mimetype: string | null;
   readonly encoding: string | null;
 }
 
-/** What a value of the types File and Bytes holds. Null: it is none. */
+/** Returns the content of a value of the type File or Bytes, and null for any other value. */
 export function fileOf(value: Value | undefined): FileContent | null {
   const mark = markOf(value);
   if (mark === null || (mark.type !== 'File' && mark.type !== 'Bytes')) return null;

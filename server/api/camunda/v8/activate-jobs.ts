@@ -112,7 +112,7 @@ function namesOrAll(names: readonly string[] | null): readonly string[] | null {
   return names === null || names.length === 0 ? null : [...new Set(names)];
 }
 
-/** Null: all. */
+/** Returns the tenants that the worker asks for, or null for all tenants. */
 function tenantsOf(body: RequestBody): readonly string[] | null {
   const filter = body.optionalText('tenantFilter') ?? 'PROVIDED';
   if (filter !== 'PROVIDED' && filter !== 'ASSIGNED') {

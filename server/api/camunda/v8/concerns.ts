@@ -1,4 +1,4 @@
-/** What the routes of the Camunda 8 API concern, by resource. */
+/** Declares the ids and tenants of each resource of the Camunda 8 API. */
 import type { Concerns } from '../../http/concerns.ts';
 
 export const jobs: Concerns = {

@@ -80,7 +80,7 @@ async function find(
   throw notFound(`Expected to find a decision with id ${quoteText(id)}, but none was found.`);
 }
 
-/** As a deployment gives them out: after those of the processes. */
+/** In a deployment, the keys of decisions follow those of the processes. */
 function keyAt({ owner: { deploymentId, processes } }: DeployedDecision, place: number): string {
   return definitionKeyOf({ deploymentId, index: processes.size + place + 1 });
 }

@@ -82,7 +82,7 @@ function definitionIn(model: PackageModel, processId: string, version: number): 
   };
 }
 
-/** By code units: the same order everywhere. */
+/** The ids are sorted by code units, so that the order does not depend on the locale. */
 function processIdsOf({ processes }: PackageModel): readonly string[] {
   return [...processes.keys()].sort();
 }

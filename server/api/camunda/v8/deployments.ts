@@ -41,7 +41,7 @@ async function deploy(services: Services, call: CamundaCall<readonly FormPart[]>
   return jsonAnswer(200, warnings.length === 0 ? answer : { ...answer, warnings });
 }
 
-/** Of the uploaded files. Their keys follow those of the processes. */
+/** Describes the decisions of the uploaded files. Their keys follow those of the processes. */
 function decisionViews(
   model: PackageModel,
   byPath: ReadonlyMap<string | null, string>,

@@ -1,5 +1,5 @@
-import { nothing } from '../../http/concerns.ts';
 /** The REST API of Camunda 8 at `/v2`. */
+import { nothing } from '../../http/concerns.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { serveResources } from '../shared/camunda-route.ts';

@@ -17,7 +17,7 @@ import { listenerFields } from './listener-jobs.ts';
 export interface JobWording {
   readonly definition: Definition;
   readonly worker: string;
-  /** Null: all. */
+  /** Null asks for all variables. */
   readonly fetchVariables: readonly string[] | null;
   readonly withLease: boolean;
 }
@@ -79,7 +79,7 @@ function storedVariables(contentType: string, body: Uint8Array): StoredVariables
   const parsed = form === 'json' ? parseExactJson(bytes) : null;
   if (parsed?.ok === true) {
     const json = bytes.toString('utf8');
-    // What begins with a brace is an object: a number that no JS number holds is an object of the runtime too.
+    // The text is tested for a brace, because an exact decimal is a JavaScript object too.
     if (/^\s*\{/.test(json)) return { variables: parsed.value as Readonly<Record<string, unknown>>, json };
     return { variables: { payload: parsed.value }, json: null };
   }

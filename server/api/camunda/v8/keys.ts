@@ -32,12 +32,12 @@ export function idOf(key: string): string | null {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }
 
-/** Of an instance's id, or of a variable's or a scope's, which is that and 16 hex digits after a colon. */
+/** Returns the key for an instance's id. The id of a variable or a scope adds a colon and 16 hex digits to that. */
 export function innerKeyOf(id: string): string {
   return keyOf(id.replace(':', ''));
 }
 
-/** Null: nothing has that key. */
+/** Returns null if no id has that key. */
 export function innerIdOf(key: string): string | null {
   if (!/^[1-9]\d{39,57}$/.test(key)) return idOf(key);
   const instanceId = idOf(String(BigInt(key) >> INNER_BITS));
@@ -59,7 +59,7 @@ export function definitionKeyOf({ deploymentId, index }: DefinitionPlace): strin
   return ((BigInt(`0x${deploymentId.slice('dep-'.length)}`) << INDEX_BITS) | place).toString();
 }
 
-/** Null: no deployment makes that key. */
+/** Returns null if no deployment can have that key. */
 export function definitionPlaceOf(key: string): DefinitionPlace | null {
   if (!DIGITS.test(key)) return null;
   const bits = BigInt(key);

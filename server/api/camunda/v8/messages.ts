@@ -47,7 +47,7 @@ interface Message {
   readonly tenant: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
-  /** Of the request, with its credentials. They are no part of the message. */
+  /** The request's headers carry its credentials. They do not become part of the message. */
   readonly requestHeaders: CamundaCall['headers'];
 }
 

@@ -8,7 +8,7 @@ import type { Finding } from '../../../../base/engine-error.ts';
 import { PROBLEM_CONTENT_TYPE, type Problem } from '../../errors/problem.ts';
 import { bytesAnswer, type Answer } from '../../http/answer.ts';
 
-/** What was refused before anything was done, and may be sent again as it is. */
+/** These refusals come before any change, so the same request may be sent again. */
 const SAFE_TO_REPEAT: ReadonlySet<string> = new Set([
   'SUTRA.INTAKE.INSTANCE_BUSY',
   'SUTRA.INTAKE.STOPPING',

@@ -26,7 +26,7 @@ import {
   type Resource,
 } from './search.ts';
 
-/** One that has failed can be repaired and go on: there it is active, with an incident. */
+/** A failed instance can be repaired and go on, so Camunda calls it active, with an incident. */
 const STATES = {
   active: 'ACTIVE',
   completed: 'COMPLETED',

@@ -28,7 +28,7 @@ import { completionPayload } from './listener-jobs.ts';
 import { command } from './protocol.ts';
 import { invalidRequest, optionalBody, requiredBody, type RequestBody } from './request-body.ts';
 
-/** One report a job and outcome: the job itself is what a repetition is recognised by. */
+/** A job has one report for each outcome, so a constant id is enough to recognise a repetition. */
 const COMPLETION_ID = 'camunda8';
 
 /** Optional in Camunda 8, but an incident without a message tells nothing. */
@@ -126,7 +126,7 @@ async function updateJob(services: Services, call: CamundaCall<RequestBody>): Pr
   return tasks.adjust(id, { retries, priority, lockDurationMs: timeoutMs });
 }
 
-/** In whose name the report is made (P1). */
+/** Returns the lock in whose name the report is made (P1). */
 async function lockOf(services: Services, taskId: string, body: RequestBody): Promise<LockProof> {
   return (await heldTask(services, taskId, body)).lock;
 }

@@ -75,7 +75,7 @@ export class RequestBody {
     }
   }
 
-  /** Null: absent, or null. */
+  /** Returns null for a field that is absent. */
   raw(name: string): unknown {
     return (Object.hasOwn(this.#fields, name) ? this.#fields[name] : null) ?? null;
   }
@@ -92,7 +92,7 @@ export class RequestBody {
     return value;
   }
 
-  /** Not blank. */
+  /** Reads a required string, and refuses a blank one. */
   text(name: string): string {
     const value = this.optionalText(name);
     if (value === null || value.trim() === '') throw this.refusal(name, 'is required and must not be blank');

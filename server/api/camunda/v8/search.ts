@@ -38,7 +38,7 @@ export interface Resource<Row> {
   readonly listing: Listing<Row>;
   readonly filters: Readonly<Record<string, Filter<Row>>>;
   readonly orders: Readonly<Record<string, FieldOf<Row>>>;
-  /** What the id of a row looks like. */
+  /** The id of each row matches this pattern. */
   readonly idShape: RegExp;
   readonly view: (row: Row, services: Services) => Promise<object> | object;
 }
@@ -119,7 +119,7 @@ export function time<Field extends string>(field: Field): FieldFilter<Field> {
   };
 }
 
-/** For a text that the database does not have. It also takes `$like`. */
+/** Makes a test for a text that the database cannot compare. It also takes `$like`. */
 export function textTest(filter: RequestBody, name: string): (text: string | null) => boolean {
   const operators = operatorsOf(filter, name, [...EQUALITY, '$like']);
   const conditions = equalities(operators, name, (text) => [text]);

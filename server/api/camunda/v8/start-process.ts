@@ -46,7 +46,7 @@ const MAX_VARIABLES = 1_000;
 interface Wanted {
   readonly processId: string;
   readonly tenant: string;
-  /** Null: whichever has it. */
+  /** Null stands for whichever module has the process. */
   readonly module: string | null;
   readonly scope: Scope;
 }
@@ -54,7 +54,7 @@ interface Wanted {
 interface Begun {
   readonly instanceId: string;
   readonly definition: Definition;
-  /** Null: the caller does not wait for the end. */
+  /** It is null if the caller does not wait for the instance's end. */
   readonly waitMs: number | null;
   readonly fetchVariables: readonly string[];
 }
@@ -107,7 +107,7 @@ function refuseWhatIsNotDone(body: RequestBody): void {
   body.refuseUnlessEmpty('tags', 'are not kept here: put them into a variable');
 }
 
-/** Null: not to wait. */
+/** Returns how long to wait for the instance's end, or null if the caller does not wait. */
 function waitOf({ settings }: Services, body: RequestBody): number | null {
   const requestTimeoutMs = body.optionalInteger('requestTimeout') ?? 0;
   if (body.optionalBoolean('awaitCompletion') !== true) return null;
@@ -165,7 +165,7 @@ async function latestOf(
   );
 }
 
-/** In several modules: in that whose package became active last, as there the latest version has the id alone. */
+/** If several modules have the process, the one that became active last starts it, as Camunda starts the latest version. */
 async function startWanted(
   services: Services,
   wanted: Wanted,

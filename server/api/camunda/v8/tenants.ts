@@ -17,7 +17,7 @@ export function tenantOf(field: string, tenantId: string): string {
   return tenantId;
 }
 
-/** Without one it is `<default>`, as there. */
+/** As in Camunda, a request without a tenant is for `<default>`. */
 export function tenantOfRequest(tenantId: string | null): string {
   return tenantId === null ? DEFAULT_HERE : tenantOf('tenantId', tenantId);
 }

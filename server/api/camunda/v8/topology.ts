@@ -2,7 +2,7 @@
 import { jsonAnswer } from '../../http/answer.ts';
 import { route } from './protocol.ts';
 
-/** Whose REST API this is; clients choose by it what they may ask for. */
+/** The version of Camunda whose REST API is served. Clients decide by it which calls they may make. */
 const API_VERSION = '8.8.0';
 
 const BODY = {

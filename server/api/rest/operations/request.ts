@@ -1,4 +1,4 @@
-/** What an operation is asked to do: the body of its request, which is stored and parsed again for each step. */
+/** Parses the body of an operation's request. The body is stored, and parsed again for each step. */
 import { z } from 'zod';
 import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
 import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
@@ -92,7 +92,7 @@ export type OperationRequest = z.output<typeof schema> & { readonly json: string
 
 const body = jsonBody('OperationRequest', schema);
 
-/** Each step and each row of the list reads it again. Room for a map of 1,000 elements. */
+/** The request is kept small, because each step and each row of the list reads it again. A map of 1,000 elements fits. */
 const MAX_REQUEST_BYTES = 256 * 1024;
 
 export const operationBody = {
@@ -118,7 +118,7 @@ export function isApplicable({ action, deploymentId }: OperationRequest, instanc
 /** The filters that hold users' data. */
 const DATA_FILTERS: ReadonlySet<string> = new Set(['key', 'aliasValue', 'value']);
 
-/** What others may read of a request. It needs no schema, so a replica also shows the requests of a newer release. */
+/** Returns the part of a request that others may read. It needs no schema, so a replica also shows the requests of a newer release. */
 export function shownRequest(json: string, showsData: boolean): Readonly<Record<string, unknown>> {
   const given = requireJson(parseExactJsonText(json)) as Record<string, object | undefined>;
   const { filter = {}, reason = null, deploymentId = null, moves = null } = given;

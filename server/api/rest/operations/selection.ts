@@ -5,14 +5,14 @@ import type { Services } from '../../services.ts';
 import { findInstances } from '../instance-list.ts';
 import { isApplicable, type OperationRequest } from './request.ts';
 
-/** One call ends after so many instances, or with the first page after so long. Guesses: it takes some 100 ms. */
+/** One call ends after this many instances, or with the first page after `MAX_MS`. Both are guesses; a call takes some 100 ms. */
 const MAX_IDS = 10_000;
 const MAX_MS = 1_000;
 const PAGE_ROWS = 1_000;
 
 export interface SelectionStart {
   readonly nextCursor: string | null;
-  /** How many were selected before it. */
+  /** The number of instances that were selected before the cursor. */
   readonly matched: number;
 }
 

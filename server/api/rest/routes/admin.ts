@@ -70,7 +70,7 @@ const drainRoute = defineRoute({
   codes: ['SUTRA.DEPLOYMENT.NOT_FOUND'],
   handle: async ({ params }, services) => {
     const before = await requireDeployment(services, params.id);
-    // What drains or has retired already is what was asked for.
+    // A deployment that drains or has retired is already in the state that the caller wants.
     if (before.state !== 'active') return jsonAnswer(200, before);
     await services.deployments.drain(before.id);
     return jsonAnswer(200, await requireDeployment(services, before.id));

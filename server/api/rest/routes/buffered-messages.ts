@@ -1,5 +1,5 @@
-import * as lists from '../../../../base/operate/list-filters.ts';
 /** Lists and discards buffered messages. See docs/reference/messages.md. */
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { listBufferedMessages } from '../../../../engine/store/queries/buffered-messages.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { messageKeyView } from '../../views/message-keys.ts';

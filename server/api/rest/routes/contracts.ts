@@ -1,4 +1,4 @@
-/** What people do about work that must not run twice: see its attempts, record its outcome, block its instance. */
+/** Routes for work that must not run twice: they show its attempts, record its outcome, and block its instance. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { invalidField, storageViolation } from '../../../../channels/pull/task-limits.ts';
@@ -173,7 +173,7 @@ function outcomeOf(body: z.output<typeof resolveRequest>): TaskResolution['outco
   return { kind: 'completed', result };
 }
 
-/** Without the hashes: only the worker that made a report may compare it. */
+/** The hashes are left out, because only the worker that made a report may compare it. */
 function attemptView(attempt: Attempt): unknown {
   const {
     channel,

@@ -24,7 +24,7 @@ import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../res
 
 const letterParams = { id: uuidOf("a dead letter's id") };
 
-/** As for the header of a message that comes in. */
+/** The header of an incoming message has the same limit. */
 const MAX_CONTENT_TYPE_CHARACTERS = 1_000;
 
 const correction = object({
@@ -43,7 +43,7 @@ const correction = object({
   return contentType === undefined ? null : { body: undefined, contentType };
 });
 
-/** What the inbound path refuses a message for. */
+/** An incoming message can be refused with these codes. */
 const REFUSALS = [
   'SUTRA.INBOUND.CHANNEL_UNKNOWN',
   'SUTRA.INBOUND.NO_SUBSCRIBER',

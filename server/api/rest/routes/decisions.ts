@@ -18,7 +18,7 @@ import { instanceNotFound } from './history.ts';
 
 const LIST = 'decisions';
 const PART = /^\d{1,9}$/;
-/** One page reads so many turns, and ends at so many decisions, each of which brings its tables. Guesses. */
+/** A page is bounded in turns and in decisions, because each decision brings its tables. Both numbers are guesses. */
 const PAGE_TURNS = 1_000;
 const PAGE_DECISIONS = 20;
 

@@ -1,5 +1,5 @@
-import * as lists from '../../../../base/operate/list-filters.ts';
 /** Lists pending and poisoned deliveries. */
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { listDeliveries } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';

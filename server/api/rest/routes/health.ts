@@ -104,7 +104,7 @@ function notReady(reason: string, message: string): EngineError {
   return new EngineError('SUTRA.HEALTH.NOT_READY', message, { attributes: { reason } });
 }
 
-/** One probe at a time, however often readiness is asked: a database that hangs must not collect probes. */
+/** Runs one probe at a time, however often readiness is asked, so that probes do not pile up on a database that hangs. */
 class DatabaseProbe {
   readonly #database: Database;
   #running: Promise<string | null> | null = null;
@@ -113,7 +113,7 @@ class DatabaseProbe {
     this.#database = database;
   }
 
-  /** Why the database cannot take work, or null. */
+  /** Returns the reason why the database cannot take work, or null if it can. */
   problem(limitMs: number): Promise<string | null> {
     this.#running ??= probeDatabase(this.#database)
       .then(

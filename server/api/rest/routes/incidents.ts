@@ -1,5 +1,5 @@
-import * as lists from '../../../../base/operate/list-filters.ts';
 /** Routes that list and summarise incidents. */
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { listOpenIncidents, summarizeOpenIncidents } from '../../../../engine/store/queries/incidents.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';

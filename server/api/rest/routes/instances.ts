@@ -31,7 +31,7 @@ import { historyRoute, instanceNotFound } from './history.ts';
 
 type InstanceDeps = Pick<Services, 'database' | 'deployments' | 'instances'>;
 
-/** How many instances of parallel multi-instance activities one answer shows: a guess at what a person can read. */
+/** One answer shows this many runs of parallel multi-instance activities. It is a guess at how many a person can read. */
 const MAX_PARTS_SHOWN = 100;
 
 export const DEFAULT_REASON = 'cancelled by an operator';
@@ -42,7 +42,7 @@ interface PartsShown {
   readonly next: number | null;
 }
 
-/** With as many of the instance's open parts as are shown at once, and with how many there are. */
+/** Adds one page of the instance's open parts to the snapshot, and counts all of them. */
 async function withParts(
   { database }: InstanceDeps,
   snapshot: Snapshot,

@@ -9,12 +9,12 @@ import { dryRun, object, reason, refuse, text, variables } from '../request-fiel
 import { defineRoute, jsonBody, jsonDoc } from '../rest-route.ts';
 import { answerCommand, COMMAND_CODES } from './instances.ts';
 
-/** As many as a large process has elements; a guess. */
+/** This is a guess at the number of elements in a large process. */
 const MAX_MAPPED_ELEMENTS = 1_000;
 
 const elementId = text(MAX_NAME_LENGTH);
 
-/** Not `z.record`, which drops a key `__proto__`, a legal id of an element. */
+/** `z.record` would drop the key `__proto__`, which is a legal id of an element. */
 const elementMap = variables
   .transform((given, context) => {
     const entries = Object.entries(given);

@@ -1,5 +1,5 @@
-import * as lists from '../../../../base/operate/list-filters.ts';
 /** Registers, lists and revokes workers. See docs/reference/releases.md. */
+import * as lists from '../../../../base/operate/list-filters.ts';
 import { listWorkers } from '../../../../engine/store/queries/workers.ts';
 import { callerOf } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';

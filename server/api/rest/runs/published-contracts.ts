@@ -167,7 +167,7 @@ const testRoute = defineRoute({
         'SUTRA.CONTRACT.NOT_FOUND',
         `the module ${tenant}/${module} has no contract ${quoteText(channel)}`,
       );
-    // Before the run exists, so that a refusal leaves none behind.
+    // The input is checked before the run exists, so that a refusal leaves no run behind.
     runs.check(served, body.input, null);
     const { run } = await runs.create({ tenant, module, name: 'contract-test', idempotencyKey: null });
     const defaults = { idempotencyKey: null, after: null, timeoutMs: null, priority: null };

@@ -1,4 +1,4 @@
-/** What the routes of runs and of contracts share: their fields, and the module that a request means. */
+/** The routes of runs and of contracts share these fields, and the rule for the module that a request means. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';

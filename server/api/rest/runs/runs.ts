@@ -32,7 +32,7 @@ import { headerKeyOf, stepBody } from './step-fields.ts';
 
 type Deps = Pick<Services, 'database' | 'runs' | 'runChannels' | 'tasks' | 'rate'>;
 
-/** Of each step in a run's view, and of one step alone. */
+/** These limit the executions shown for each step of a run, and for a step that is read alone. */
 const LISTED_EXECUTIONS = 10;
 export const MAX_EXECUTIONS = 1_000;
 
@@ -295,7 +295,7 @@ async function shownStep(
   );
 }
 
-/** Null: all channels of the run's module. */
+/** Returns null if the scope covers all channels of the run's module. */
 function channelsIn(scope: Scope, { tenant, module }: RunHead): readonly string[] | null {
   if (scope === null || isInScope(scope, { tenant, module })) return null;
   return scope

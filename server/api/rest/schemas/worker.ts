@@ -32,7 +32,7 @@ function outcomeAnswer(usual: string): Schema {
   });
 }
 
-/** In the order of the request. */
+/** The answer has one entry for each task, in the order of the request. */
 function verdicts(answer: string): Schema {
   return object({ tasks: listOf({ anyOf: [schemaRef(answer), schemaRef('RefusedTask')] }) });
 }

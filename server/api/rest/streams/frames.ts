@@ -33,7 +33,7 @@ const whole = (min: number): z.ZodType<number> => count({ min, max: Number.MAX_S
 const id = whole(0);
 
 const heads = {
-  // Not strict, so that a later version gets the error about versions.
+  // The schema is not strict, so that a frame of a later version gets the error about versions.
   register: z.object({ type: z.literal('register'), version: id, valueCacheBytes: id.default(0) }),
   fetch: object({ type: z.literal('fetch'), id, standing: z.boolean().optional() }),
   room: object({ type: z.literal('room'), total: id }),
@@ -54,7 +54,7 @@ const typed = z.object({ type: z.enum(Object.keys(heads) as [keyof typeof heads]
 
 export type Head = z.output<(typeof heads)[keyof typeof heads]>;
 
-/** Absent and empty mean the same. */
+/** An absent list and an empty one mean the same. */
 function some<Item>(item: z.ZodType<Item>, maxItems: number): z.ZodType<Item[]> {
   const filled = (value: unknown): unknown =>
     Array.isArray(value) && value.length === 0 ? undefined : value;

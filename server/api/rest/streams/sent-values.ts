@@ -10,7 +10,7 @@ import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.t
 import { partsAround, storedIdOf, valueBytes } from '../../../../engine/store/tasks/bodies.ts';
 import { encodeFetchAnswer } from '../tasks/task-json.ts';
 
-/** Of one stream. Each costs the engine about 150 bytes. */
+/** The engine tracks this many values for one stream. Each costs it about 150 bytes. */
 const MAX_VALUES = 1_000;
 
 const NULL = Buffer.from('null');

@@ -15,7 +15,7 @@ import { frameInvalid, readJson, type Head } from './frames.ts';
 
 export type StreamDeps = TaskDeps & Pick<Services, 'streams' | 'identity' | 'log'>;
 
-/** By the last segment of their paths. */
+/** The workers' routes, by the last segment of their paths. */
 export type WorkerRoutes = ReadonlyMap<string, ServedRoute>;
 
 export class StreamCalls {
@@ -63,7 +63,7 @@ export class StreamCalls {
     if (lockToken === null) throw frameInvalid('lockToken is required on a stream');
     const { caller, scope, headers, signal } = this.#opening;
     if (call === 'decline') {
-      // Before the unlock, which would otherwise offer the task to this very stream.
+      // The stream declines before the unlock, which would otherwise offer the task to this very stream.
       const proof = { taskId: params.id, workerId: this.#workerId, lockToken };
       this.#deps.streams.decline(
         this.#stream,

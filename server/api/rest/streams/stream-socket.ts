@@ -27,7 +27,7 @@ import { SentValues } from './sent-values.ts';
 import { StreamCalls, type StreamDeps, type WorkerRoutes } from './stream-calls.ts';
 
 export const REGISTER_WITHIN_MS = 10_000;
-/** What a worker gets to finish its calls and queries on a stream that it is asked to leave. */
+/** A worker that is asked to leave a stream has this long to finish its calls and queries. */
 const CLOSE_GRACE_MS = 5_000;
 const MISSED_PINGS = 2;
 /** Above the largest answer to a fetch. A worker that calls and does not read is cut off here. */
@@ -49,7 +49,7 @@ export class StreamSocket implements Movable {
   readonly #closed: Promise<void>;
   #stream: Stream | null = null;
   #calls: StreamCalls | null = null;
-  /** Null: the worker keeps no values. */
+  /** It is null if the worker keeps no values. */
   #values: SentValues | null = null;
   #fetching: Promise<void> = Promise.resolve();
   #deadline: NodeJS.Timeout;
@@ -91,7 +91,7 @@ export class StreamSocket implements Movable {
     this.#isMoving = true;
     this.#cutOffLater();
     if (this.#stream !== null) this.#track(this.#deps.streams.drain(this.#stream));
-    // After the last tasks, so that the worker names them on its next stream.
+    // The frame follows the last tasks, so that the worker names them on its next stream.
     void this.#fetching.then(() => this.#send({ type: 'reconnect' }));
     return this.#closed;
   }

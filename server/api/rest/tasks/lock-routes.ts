@@ -10,7 +10,7 @@ import { object } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { duration, lockToken, taskBody, taskId, workerId } from './task-requests.ts';
 
-/** Of a progress note as JSON. It is for a person's eyes, and every list of tasks carries it. */
+/** The JSON of a progress note is kept small, because people read it and every list of tasks carries it. */
 export const MAX_PROGRESS_BYTES = 4_096;
 
 export const REGISTRATION_CODES = ['SUTRA.WORKER.REVOKED', 'SUTRA.WORKER.FORBIDDEN'] as const;
@@ -26,7 +26,7 @@ export const LOCK_CODES = [
   'SUTRA.EXTERNAL_TASK.BLOCKED',
 ] as const;
 
-/** What the rows of workers' calls have in common. Their handlers use `tasksFor`, which applies the scope. */
+/** Returns the fields that the rows of workers' calls share. Their handlers use `tasksFor`, which applies the scope. */
 export function workerCall(
   below: string,
   operationId: string,

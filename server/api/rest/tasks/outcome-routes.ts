@@ -31,7 +31,7 @@ import { resultFields, resultOf } from './task-result.ts';
 
 type Deps = TaskDeps & Pick<Services, 'log'>;
 
-/** Of a call that ends a task in a turn of its instance. */
+/** A call that ends a task in a turn of its instance can answer with these codes. */
 const TURN_CODES = [
   ...LOCK_CODES,
   'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT',

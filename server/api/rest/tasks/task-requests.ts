@@ -36,7 +36,7 @@ export function taskRefusal(
   return new EngineError('SUTRA.EXTERNAL_TASK.REQUEST_INVALID', `${named} ${reason}`, options);
 }
 
-/** In lower case, as the database writes it. */
+/** The id is converted to lower case, as the database writes it. */
 export const taskId = z
   .string()
   .check(({ value }) => {
@@ -44,7 +44,7 @@ export const taskId = z
   })
   .toLowerCase();
 
-/** In a body. In a path OpenAPI calls it a plain string, as generated clients expect. */
+/** OpenAPI gives the id its format only in a body. In a path it stays a plain string, as generated clients expect. */
 export const listedTaskId = taskId.meta({ format: 'uuid' });
 
 const nameBounds = { minLength: 1, maxLength: MAX_NAME_LENGTH };

@@ -26,7 +26,7 @@ import { readInstanceState, type InstanceReading } from '../instance-reading.ts'
 
 export type FieldOf<Row> = (keyof Row & string) | InstanceRelation;
 
-/** What a filter asks for. `holds` is for what no field can say, and only for lists that L2 applies to. */
+/** One requirement of a filter. `holds` tests what no field can express, and works only in lists that read their instances (L2). */
 export type Criterion<Row> =
   | Condition<FieldOf<Row>>
   | { readonly holds: (row: Row) => boolean }
@@ -38,7 +38,7 @@ export interface Search<Row> extends Omit<RowSearch, 'conditions'> {
 
 export interface Listing<Row> {
   find(services: Services, search: Search<Row>, offset: number, limit: number): Promise<readonly Row[]>;
-  /** With a `limit` it stops counting there, and where it would have to refuse. */
+  /** With a `limit`, counting stops at that number, and also where a search would be refused as too wide. */
   count(services: Services, search: Search<Row>, limit: number | null): Promise<Counted>;
 }
 
@@ -61,7 +61,7 @@ export const MAX_READ_INSTANCES = 500;
 /** Scopes and history entries that one search reads. The widest loop fits. */
 const MAX_READ_ITEMS = 3 * MAX_RUNS;
 
-/** What one search has read. */
+/** Reads instances for one search, and counts how much that search has read. */
 export class Reader {
   readonly services: Services;
   #itemCount = 0;
@@ -71,7 +71,7 @@ export class Reader {
     this.services = services;
   }
 
-  /** With all its parts. Undefined: it has gone. */
+  /** Reads an instance with all its parts. Returns undefined if it has been deleted. */
   async read(instanceId: string): Promise<InstanceReading | undefined> {
     if (this.#last?.summary.id === instanceId) return this.#last;
     this.#last = await readInstanceState(this.services, instanceId, MAX_READ_ITEMS);
@@ -173,7 +173,7 @@ function compareKeys(orders: RowSearch['orders'], one: readonly Cell[], other: r
   return 0;
 }
 
-/** As the database would judge it. */
+/** Evaluates a condition in memory, with the result that the database would give. */
 export function holds(cell: Cell, condition: Condition): boolean {
   if (condition.operator === 'exists') return (cell !== null) === condition.value;
   if (!(condition.value instanceof Date))
@@ -235,7 +235,7 @@ export const instances = inDatabase<FoundInstance>(
 
 export const incidents = inDatabase<FoundIncident>(incidentTable, 'message');
 
-/** Null: the caller sees none with that id. */
+/** Returns null if no row in the caller's scope matches. */
 export async function findOne<Row>(
   listing: Listing<Row>,
   services: Services,

@@ -23,7 +23,7 @@ interface Visit extends ActivityFacts {
   visitMs: number | null;
   isCanceled: boolean;
   calledId: string | null;
-  /** What the history says of the visit's user task. */
+  /** The history's notes about the visit's user task. */
   task: Partial<UserTaskNote>;
 }
 
@@ -104,7 +104,7 @@ class Visits {
   readonly #instanceId: string;
   /** The present one, then those that the instance was migrated from. */
   readonly #processes: readonly (ProcessDefinition | undefined)[];
-  /** By element, then by the counter of the run. The element as a whole has none. */
+  /** The open visits by element, and then by the counter of their run. The visit of a whole element has no counter. */
   readonly #open = new Map<string, Map<unknown, Visit[]>>();
   /** Failed elements that this turn runs again. Those that are entered again go on with their visit. */
   #retried: TimelineEntry[] = [];
@@ -118,7 +118,7 @@ class Visits {
 
   take(entry: TimelineEntry): void {
     const { event, elementId, detail, at, turn } = entry;
-    // Not found: it is of a called process that is no instance of its own.
+    // An element that is not found belongs to a called process that is no instance of its own.
     const node = this.#processes.map((process) => process?.nodes.get(elementId ?? '')).find(Boolean);
     if (node === undefined) return;
     if (turn !== this.#previous?.turn) this.#retried = [];

@@ -1,7 +1,7 @@
 /** The `activityType` of a flow node. Source: Camunda 7, `org.camunda.bpm.engine.ActivityTypes`. */
 import type { FlowNode } from '../../../../../definitions/model/model.ts';
 
-/** By the kind of the node, then by that of its first event definition. */
+/** Camunda's activity types, by the kind of the node and then by the kind of its first event definition. */
 const EVENT_TYPES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   startEvent: {
     timer: 'startTimerEvent',

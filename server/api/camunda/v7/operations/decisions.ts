@@ -41,7 +41,7 @@ async function find(services: Services, { params, scope }: CamundaCall): Promise
   throw notFound(`No matching decision definition with key: ${key.slice(0, 200)} and ${tenant}`);
 }
 
-/** One object for each matching rule. */
+/** The answer has one object for each matching rule. */
 async function evaluate(services: Services, call: CamundaCall<CamundaFields>): Promise<Answer> {
   const found = await find(services, call);
   const variables = readVariables(call.body.raw('variables'), 'variables');

@@ -30,7 +30,7 @@ const FIELDS = [
 ] as const;
 type Field = (typeof FIELDS)[number];
 
-/** As long as names of packages may be. A guess. */
+/** This is a guess at the longest name that a package needs. */
 const MAX_FIELD_CHARACTERS = 255;
 
 async function create(services: Services, request: CamundaCall<readonly FormPart[]>): Promise<Answer> {
@@ -67,7 +67,7 @@ async function createdView(
     ({ id }) => id === row.id,
   )?.versionNumber;
   const decisions = decisionViews(model, paths, number ?? 1);
-  // As there: what a filter has found to be deployed already is not deployed by this request.
+  // As in Camunda, files that the duplicate filter finds unchanged do not count as deployed by this request.
   const isNothingNew = fields.isFiltering && !deployed.isNew;
   const byId = (views: readonly DefinitionView[]): object | null =>
     isNothingNew || views.length === 0 ? null : Object.fromEntries(views.map((view) => [view.id, view]));
@@ -84,7 +84,7 @@ async function createdView(
     deployedCaseDefinitions: null,
     deployedDecisionDefinitions: byId(decisions),
     deployedDecisionRequirementsDefinitions: null,
-    // Not of Camunda's answer, whose readers pass it over.
+    // Camunda's answer has no such field, and its clients ignore it.
     ...(warnings.length === 0 ? {} : { warnings }),
   };
 }
@@ -156,7 +156,7 @@ class UploadFields {
     this.isFiltering = this.#flag('enable-duplicate-filtering') || this.#flag('deploy-changed-only');
   }
 
-  /** Null: absent, or left empty, as forms do. */
+  /** Returns null for a field that is absent or empty, because forms send unused fields empty. */
   text(field: Field): string | null {
     return this.#texts.get(field) ?? null;
   }

@@ -122,7 +122,7 @@ function inLiveInstances(search: Search<FoundSubscription>): Search<FoundInstanc
   return { ...search, criteria: [exists('endedAt', false), ...search.criteria] };
 }
 
-/** Those of start events come first, unless the search is ordered by tenant, which is its only order. */
+/** The subscriptions of start events come first, unless the search is ordered by tenant, which is the only order. */
 const allSubscriptions: Listing<FoundSubscription> = {
   find: async (services, search, offset, limit) => {
     const waiting = await ofInstances.find(services, inLiveInstances(search), 0, offset + limit);

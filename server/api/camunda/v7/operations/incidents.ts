@@ -98,7 +98,7 @@ async function incidentView(row: FoundIncident, services: Services): Promise<obj
 
 interface FoundJob extends FoundInstance {
   readonly elementId: string | null;
-  /** Null: it has failed. */
+  /** A failed job has no due time. */
   readonly dueAt: Date | null;
   readonly incident: FoundIncident | null;
   /** The wait of a timer. A failed job has none. */

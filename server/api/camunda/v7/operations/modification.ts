@@ -28,7 +28,7 @@ export const modificationRoute = command(
     const given = instructionsOf(body.raw('instructions'), (why) => body.refuse('instructions', why)).map(
       (entry, index) => new CamundaFields(entry, INSTRUCTION_FIELDS, `instructions[${index}].`),
     );
-    // What is cancelled runs no listener and no mapping here, and what is started runs all of them.
+    // A cancelled element runs no listener and no mapping here, and a started one runs all of them.
     const instructions = given.map((fields) => modificationOf(fields, process, summary.id));
     if (body.flag('skipIoMappings') === true && instructions.some(({ action }) => action === 'start'))
       throw body.refuse(
@@ -58,7 +58,7 @@ function modificationOf(fields: CamundaFields, process: ProcessDefinition, insta
     : ['ancestorActivityInstanceId', 'activityInstanceId'];
   if (fields.has(misplaced)) throw fields.refuse(misplaced, 'does not go with this type');
   const named = fields.text(name);
-  // As `activityInstanceIdOf` writes it.
+  // This is the form that `activityInstanceIdOf` writes.
   const [, elementId, ofInstance, token] = /^(.+):([-0-9a-f]{36}):([1-9]\d{0,9})$/.exec(named ?? '') ?? [];
   const isProcess = !isCancel && named === instanceId;
   if (named !== null && !isProcess && ofInstance !== instanceId)

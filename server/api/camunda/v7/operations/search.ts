@@ -34,10 +34,10 @@ type FieldFilter<Field extends string> = (fields: CamundaFields, name: string) =
 export interface Query<Row> {
   readonly path: string;
   readonly listing: Listing<Row>;
-  /** What all its rows are. */
+  /** Every row of the query meets these criteria. */
   readonly always?: readonly Criterion<Row>[];
   readonly filters: Readonly<Record<string, Filter<Row>>>;
-  /** By the value of `sortBy`. */
+  /** The field to sort by, for each value of `sortBy`. */
   readonly orders: Readonly<Record<string, FieldOf<Row>>>;
   /** Finds the row of `GET path/{id}`, if Camunda has that route. */
   readonly byId?: (id: string) => readonly Criterion<Row>[];
@@ -88,7 +88,7 @@ export const TENANT_FILTERS = {
   withoutTenantId: (fields, name) => (fields.flag(name) === true ? [isIn('tenant', NO_TENANT)] : []),
 } satisfies Record<string, FieldFilter<'tenant'>>;
 
-/** For a row inside an instance, whose id has that of the instance in it. */
+/** Finds rows inside instances by their ids, each of which contains the id of its instance. */
 export function insideById(...ids: readonly string[]): readonly Condition<'instanceId' | 'id'>[] {
   const instanceIds = ids.map((id) => /[0-9a-f]{8}-[-0-9a-f]{27}(?=:[^:]*$)/.exec(id)?.[0] ?? '');
   return [isIn('instanceId', ...instanceIds), isIn('id', ...ids)];

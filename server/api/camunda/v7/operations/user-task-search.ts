@@ -48,7 +48,7 @@ export const FILTERS = [
 
 const ORDERS = { created: 'created', id: 'created', dueDate: 'due', priority: 'priority' } as const;
 
-/** So many tasks are compared by their names or variables at most. It is a guess at what takes a fraction of a second. */
+/** At most this many tasks are compared by name or variables. It is a guess at the work of a fraction of a second. */
 const MAX_COMPARED_TASKS = 5_000;
 
 export function readOrder(fields: CamundaFields): Pick<UserTaskPageRequest, 'order' | 'isReversed'> {

@@ -51,7 +51,7 @@ export const variableInstanceRoutes = [
     filters: {
       ...common.filters,
       variableNameIn: is('name'),
-      // What an exact JSON reader accepts is a plain value.
+      // The cast is safe, because the exact JSON reader returns only plain values.
       variableValue: (fields, name) => fitting(equalToAll({ [name]: fields.raw(name) as Value }), name),
       processInstanceId: is('instanceId'),
       processDefinitionId: byDefinition,
