@@ -1,6 +1,6 @@
 export const KAFKA_PORT = '9092';
 export const KAFKA_TOPIC = /^(?!\.\.?$)[\w.-]{1,249}$/;
-/** How long the partitions of a replica that has died wait for another one. */
+/** The partitions of a replica that has died wait this long for another replica. */
 export const DEFAULT_SESSION_TIMEOUT_MS = 30_000;
 
 /** The header in which a delivery names the routing key, subject or topic that its channel has computed. */
@@ -12,11 +12,11 @@ export const KEY_HEADER = 'record-key';
 /** This matches the name that the engine gives to a module's queue or consumer. */
 export const OWN_NAME = /^sutra-[\w-]+-[0-9a-f]{12}$/;
 
-/** Where a channel's messages are on a broker or in a folder. It holds references to secrets, and never a secret. */
+/** An address locates a channel's messages on a broker or in a folder. It holds references to secrets, and never a secret. */
 export interface BrokerAddress {
-  /** The queue, subject, topic or subfolder that the engine consumes. Null: the channel only sends. */
+  /** The engine consumes this queue, subject, topic or subfolder. It is null if the channel only sends. */
   readonly source: string | null;
-  /** The queue, routing key, subject, topic or subfolder that the engine sends to. Null: the channel only receives. */
+  /** The engine sends to this queue, routing key, subject, topic or subfolder. It is null if the channel only receives. */
   readonly target: string | null;
   /** `target` is an expression, and each message names its own. */
   readonly isComputed?: true;
@@ -36,7 +36,7 @@ export interface BrokerAddress {
   readonly isSingleton: boolean;
   /** Messages with the same key are taken one after another. */
   readonly isOrdered: boolean;
-  /** How many messages one replica holds unacknowledged. */
+  /** One replica holds at most this many unacknowledged messages. */
   readonly prefetch: number;
   /** MQTT: a message that matches no subscription is not delivered. */
   readonly needsSubscriber: boolean;
@@ -58,7 +58,7 @@ export interface BrokerAddress {
     readonly offsetReset: 'earliest' | 'latest';
     readonly sessionTimeoutMs: number;
   };
-  /** Which messages are CloudEvents. `typed`: a structured one must have its content type. `structured`: all are. */
+  /** With `typed`, a structured CloudEvent must have its content type. With `structured`, every message is a CloudEvent. */
   readonly events?: 'none' | 'typed' | 'structured';
   /** References to PEM texts. */
   readonly tls: Readonly<Partial<Record<'ca' | 'cert' | 'key', string>>>;

@@ -9,7 +9,7 @@
  */
 
 export interface DatabaseHost {
-  /** A name, an address or the folder of a Unix socket. Empty: the driver's default. */
+  /** The host is a name, an address or the folder of a Unix socket. If it is empty, the driver's default applies. */
   readonly host: string;
   readonly port: number | null;
   /** `hostaddr`: connect here, and use `host` only to check the certificate. */
@@ -17,7 +17,7 @@ export interface DatabaseHost {
 }
 
 export interface DatabaseUrl {
-  /** At least one, in the order in which they are tried. */
+  /** There is at least one host. They are tried in this order. */
   readonly hosts: readonly DatabaseHost[];
   readonly user: string | null;
   readonly password: string | null;
@@ -41,7 +41,7 @@ const KNOWN = new Set([
   ...['host', 'hostaddr', 'port', 'dbname', 'user', 'password', 'options', 'target_session_attrs'],
   ...['application_name', 'connect_timeout', 'channel_binding', 'sslmode', 'sslnegotiation'],
   ...['sslrootcert', 'sslcert', 'sslkey', 'sslpassword', 'sslcrl', 'ssl_min_protocol_version'],
-  // Not libpq's, but common in URLs for other drivers.
+  // libpq does not know these, but they are common in URLs for other drivers.
   ...['ssl', 'uselibpqcompat', 'pgbouncer', 'search_path'],
   ...['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'query_timeout'],
 ]);

@@ -20,7 +20,7 @@ export type ParsedKeys =
   | { readonly ok: true; readonly keys: readonly [EncryptionKey, ...EncryptionKey[]] }
   | { readonly ok: false; readonly message: string };
 
-/** @param text null: no keys */
+/** @param text is null if no keys are configured */
 export function parseEncryptionKeys(text: string | null): ParsedKeys {
   const entries = (text ?? NO_KEY.id).trim().split(/\s*,\s*|\s+/);
   if (entries.length > MAX_KEYS) return refuse(`has ${entries.length} entries, and may have ${MAX_KEYS}`);

@@ -17,7 +17,7 @@ export interface CodeRow {
 /** A folder's codes. Declare with `as const satisfies CodeTable` so that keys stay literal types. */
 export type CodeTable = Readonly<Record<string, CodeRow>>;
 
-/** Where in an author's or operator's file something is wrong. Lines and columns start at 1. */
+/** A place locates an error in an author's or operator's file. Lines and columns start at 1. */
 export interface Place {
   readonly file?: string;
   readonly line?: number;

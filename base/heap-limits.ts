@@ -12,7 +12,7 @@ import { runInNewContext } from 'node:vm';
 export interface HeapLimits {
   /** The values of one JSON text, as `jsonSize` estimates them, and its different keys. */
   readonly jsonBytes: number;
-  /** The same for any text but a message's body. Its values may be held twice, as a request and as what is made of it. */
+  /** This replaces `jsonBytes` for any JSON but a message's body, because its values may be held twice: as a request and as its result. */
   readonly copiedJsonBytes: number;
   /** Different keys in one JSON text. Each costs V8 some microseconds, so a million stall the process for seconds. */
   readonly jsonKeyCount: number;

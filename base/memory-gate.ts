@@ -13,7 +13,7 @@ interface Share {
 export class MemoryGate {
   readonly #capacityBytes: number;
   readonly #held = new Set<Share>();
-  /** In order of arrival, each with the function that lets it in. */
+  /** The waiting shares are in order of arrival, each with the function that admits it. */
   readonly #waiting = new Map<Share, () => void>();
   #heldBytes = 0;
   #waitingBytes = 0;

@@ -13,7 +13,7 @@ import { findYamlMishap } from './file-text.ts';
 export interface YamlFault {
   readonly kind: 'syntax' | 'too-deep' | 'alias';
   readonly message: string;
-  /** From the beginning of the text. */
+  /** The offset counts from the beginning of the document. */
   readonly offset: number;
 }
 

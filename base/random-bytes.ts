@@ -4,7 +4,7 @@ import { randomFillSync } from 'node:crypto';
 const pool = Buffer.alloc(4_096);
 let used = pool.length;
 
-/** At most 4,096. They are given to nobody else, and are to be used before the next draw, which may overwrite them. */
+/** Returns at most 4,096 bytes that no other caller gets. Use them before the next call, which may overwrite them. */
 export function drawRandom(count: number): Buffer {
   if (used + count > pool.length) {
     randomFillSync(pool);

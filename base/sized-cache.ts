@@ -26,7 +26,7 @@ export class SizedCache<Entry extends { readonly length: number }> {
     return entry;
   }
 
-  /** Returns the keys that were evicted for it. Null: it is larger than the cache, and is not kept. */
+  /** Returns the keys that were evicted, or null if the entry is larger than the cache and is not kept. */
   set(key: string, entry: Entry): readonly string[] | null {
     if (entry.length > this.#maxLength) return null;
     this.delete(key);

@@ -1,7 +1,7 @@
 /** A position in a distributed trace, as the two headers that carry it. Source: W3C Trace Context, section 3. */
 
 export type TraceContext = {
-  /** Always of version 00. */
+  /** The header always has version 00. */
   readonly traceparent: string;
   readonly tracestate?: string;
 };

@@ -14,7 +14,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout, clearTimeout } from 'node:timers';
 import { backoffDelayMs } from './backoff.ts';
 
-/** After a failed pass. The cap bounds how late work resumes after an outage; both are guesses. */
+/** A loop backs off like this after a failed pass. The cap bounds how late work resumes after an outage; both numbers are guesses. */
 const RECOVERY = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as const;
 
 /** A timer may fire a fraction of a millisecond early, and would then find nothing due. */

@@ -14,7 +14,7 @@ export type AllowList<Subject> = (owner: Owner, subject: Subject) => boolean;
 
 const ENTRY = /^(?:([A-Za-z0-9._-]+)(?:\/([A-Za-z0-9._-]+))?=)?(.*)$/s;
 
-/** An entry is `pattern`, `tenant=pattern` or `tenant/module=pattern`. Null: it is none of these. */
+/** An entry is `pattern`, `tenant=pattern` or `tenant/module=pattern`. Anything else gives null. */
 export function parseEntry<Subject>(entry: string, parse: ParsePattern<Subject>): AllowList<Subject> | null {
   const [, tenant, module, pattern = ''] = ENTRY.exec(entry) ?? [];
   const matches = parse(pattern);

@@ -50,14 +50,14 @@ export function formatCeiling(key: CeilingKey, amount: number): string {
 /** The outcome of reading the settings again. Plain data, because it is sent to other processes. */
 export interface Reload {
   readonly at: string;
-  /** Why nothing was changed. Empty: the file is valid. */
+  /** The errors say why nothing was changed. A valid file has none. */
   readonly errors: readonly string[];
   readonly changed: readonly (SettingEntry & { readonly key: CeilingKey; readonly amount: number })[];
   /** Settings that differ from the running ones, and that only a start reads. */
   readonly needRestart: readonly SettingKey[];
 }
 
-/** All that another process needs to run with the same settings. */
+/** Another process needs only this to run with the same settings. */
 export interface SettingsState extends Pick<LoadedSettings, 'settings' | 'entries'> {
   readonly lastReload?: Reload | null;
 }

@@ -47,7 +47,7 @@ function isForEngine(file: string): boolean {
   const { settings, faults } = readSettingsFile(content, file);
   const keys = settings.map(({ key }) => key);
   if (keys.length === 0 && faults.length > 0) {
-    // Without the zero bytes of UTF-16, and without a byte order mark.
+    // This drops the zero bytes of UTF-16 and any byte order mark.
     const text = content.toString('latin1').replaceAll(/[^\s!-~]/g, '');
     return /^(?:\s*\{\s*)?["']?sutra["']?[.:]/m.test(text);
   }

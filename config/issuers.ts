@@ -3,7 +3,7 @@ import { isLoopback } from '../base/http/loopback.ts';
 
 /** The engine needs these facts to verify and read the tokens of one issuer. */
 export interface Issuer {
-  /** Begins the subjects and groups of its tokens, as `name:`. Null: it is the one of `sutra.auth.oidc.issuer`. */
+  /** The subjects and groups of its tokens get the prefix `name:`. The name is null for the issuer of `sutra.auth.oidc.issuer`. */
   readonly name: string | null;
   readonly issuer: string;
   /** A token must have one of them. */

@@ -35,7 +35,7 @@ export type SettingSource = 'default' | 'file' | 'environment';
 /** One line of `sutra config`. */
 export interface SettingEntry {
   readonly key: SettingKey;
-  /** Canonical text with any password hidden, a secret as its reference; null: not set. */
+  /** The value is in canonical form, with any password hidden and a secret shown as its reference. It is null if the key is not set. */
   readonly value: string | null;
   readonly source: SettingSource;
 }
@@ -55,11 +55,11 @@ export interface LoadedSettings {
 export interface LoadOptions {
   /** Default: the process's own. */
   readonly env?: Environment;
-  /** Where `sutra.yaml` is looked for and relative paths start. Default: the process's own. */
+  /** `sutra.yaml` is looked for in this folder, and relative paths start there. Default: the working directory. */
   readonly cwd?: string;
   /** Wins over `SUTRA_CONFIG`; must exist. */
   readonly configFile?: string;
-  /** Where `secret:NAME` is looked up. Default: `/run/secrets`. */
+  /** `secret:NAME` is looked up in this folder. Default: `/run/secrets`. */
   readonly secretsDir?: string;
 }
 
@@ -96,7 +96,7 @@ export function rememberEntries(settings: object, entries: readonly SettingEntry
   loadedEntries.set(settings, entries);
 }
 
-/** The entries that `loadSettings` returned with these settings. Null: a program built the settings itself. */
+/** Finds the entries that `loadSettings` returned with these settings. Returns null if a program built the settings itself. */
 export function entriesOf(settings: Settings): readonly SettingEntry[] | null {
   return loadedEntries.get(settings) ?? null;
 }
@@ -106,7 +106,7 @@ export function processSecrets(): SecretSource {
   return secretSource(process.env);
 }
 
-/** For a program that starts others: what they are given is made of it. */
+/** Other modules read the environment through this function, for example to build that of a child process. */
 export function processEnvironment(): Environment {
   return process.env;
 }
@@ -115,7 +115,7 @@ const FILE_VARIABLE = 'SUTRA_CONFIG';
 /** Variables of the test programs; the engine does not read them. */
 const TEST_PREFIX = 'SUTRA_TEST_';
 
-/** Where a key's text was found. */
+/** This records where a key's value was written. */
 interface Written {
   readonly text: string;
   readonly source: SettingSource;

@@ -1,4 +1,4 @@
-/** From the text of a setting, wherever it was written, to its value; or the reason why not. */
+/** Parses the value of a setting, wherever it was written, or says why it is invalid. */
 import { parseDatabaseUrl } from '../base/database-url.ts';
 import { formatDuration, parseDuration } from '../base/iso8601.ts';
 import { quoteText } from '../base/quote-text.ts';
@@ -92,7 +92,7 @@ function parseBoundedDuration(row: SettingRow & { readonly kind: 'duration' }, t
 
 function parseList(row: SettingRow & { readonly kind: 'list' }, text: string): ParsedValue {
   const entries = text === 'none' ? [] : text.split(',').map((entry) => entry.trim());
-  // Not quoted: a wrong entry may be a secret in place of its reference, or a URL with a password.
+  // The message does not quote a wrong entry, because it may be a secret in place of its reference, or a URL with a password.
   const wrong = entries.findIndex((entry) => !row.isEntry(entry));
   return wrong === -1
     ? { ok: true, value: entries, shown: entries.join(',') || 'none' }

@@ -15,7 +15,6 @@ export function formatSettings(loaded: LoadedSettings): string {
   return [`file: ${loaded.file ?? 'none'}`, '', ...lines, ''].join('\n');
 }
 
-/** The same for programs. */
 export function formatSettingsJson(loaded: LoadedSettings): string {
   return `${JSON.stringify({ file: loaded.file, settings: loaded.entries }, null, 2)}\n`;
 }

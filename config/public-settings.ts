@@ -15,7 +15,7 @@ export interface Settings {
     readonly port: number;
     readonly host: string;
     readonly maxHoldMs: number;
-    /** Absent or null: plain HTTP. */
+    /** Without this, the engine serves plain HTTP. */
     readonly tls?: {
       readonly certFile: string;
       readonly keyFile: string;
@@ -34,12 +34,12 @@ export interface Settings {
   readonly datasource: {
     readonly url: string | null;
     readonly poolMax: number;
-    /** Absent or null: the URL's `search_path`, else `public`. */
+    /** Default: the URL's `search_path`, else `public`. */
     readonly schema?: string | null;
-    /** Absent: ten seconds. */
+    /** Default: ten seconds. */
     readonly idleInTransactionMs?: number;
   };
-  /** `keys` is the resolved list. Never printed. Absent or null: no encryption. */
+  /** `keys` is the resolved list, and is never printed. Without keys, nothing is encrypted. */
   readonly encryption?: { readonly keys: string | null };
   /** The embedded database's directory, or `memory:`. */
   readonly dataDir: string;
@@ -53,9 +53,9 @@ export interface Settings {
     readonly maxRetries: number;
     readonly retryTimeoutMs: number;
     readonly maxRetryTimeoutMs: number;
-    /** Locks in a row that ran out without an outcome. Null: as many as there are. */
+    /** This limits how many locks in a row may expire without an outcome. Null means that there is no limit. */
     readonly maxAttempts: number | null;
-    /** Absent: false. */
+    /** Default: false. */
     readonly requiresLockToken?: boolean;
   };
   /** These settings concern streams and queries. If they are absent, the defaults apply. */
@@ -66,7 +66,7 @@ export interface Settings {
     readonly maxSlotsPerStream: number;
     readonly maxSlots: number;
   };
-  /** Absent: no credential can be leased. */
+  /** Without this, no credential can be leased. */
   readonly credentials?: { readonly handles: readonly CredentialHandle[] };
   readonly outbox: {
     readonly tickIntervalMs: number;
@@ -84,7 +84,7 @@ export interface Settings {
     readonly retentionSweepIntervalMs: number;
     readonly maxRetentionMs?: number;
   };
-  /** Absent: runs are kept for ever. */
+  /** Without this, runs are kept for ever. */
   readonly run?: { readonly retentionMs: number; readonly idleRetentionMs: number };
   /** `retentionMs` is never less than that of instances. */
   readonly history: { readonly retentionMs: number; readonly maxPayloadBytes: number };
@@ -92,7 +92,7 @@ export interface Settings {
   /** Ceilings on messages that come before an instance waits for them. */
   readonly buffer: { readonly maxDurationMs: number; readonly maxCount: number; readonly maxPerKey: number };
   readonly intake: { readonly maxInFlight: number; readonly maxWaitMs: number };
-  /** Absent or null: no tenant has such a limit. */
+  /** A limit that is absent or null applies to no tenant. */
   readonly tenants?: {
     readonly messagesPerMinute: TenantLimit | null;
     readonly liveInstances: TenantLimit | null;
@@ -106,7 +106,7 @@ export interface Settings {
     readonly listSize: number;
     readonly depth: number;
   };
-  /** Absent: not strict. */
+  /** By default the limits are not strict. */
   readonly limits?: { readonly isStrict: boolean };
   readonly codec: { readonly maxPayloadBytes: number };
   readonly admin: {
@@ -114,31 +114,30 @@ export interface Settings {
     readonly apiKey: string | null;
     readonly isOpen: boolean;
   };
-  /** Absent: authentication is off. */
+  /** Without this, authentication is off. */
   readonly auth?: { readonly mode: 'off' | 'required'; readonly oidc: OidcSettings | null };
-  /** Absent: entries are kept for ever. */
+  /** Without this, entries are kept for ever. */
   readonly audit?: { readonly retentionMs: number; readonly hasReads?: boolean };
-  /** Absent: the default. */
   readonly broker?: { readonly maxWaiting: number };
-  /** Absent: this replica has no MQTT sessions of its own. */
+  /** Without this, the replica has no MQTT sessions of its own. */
   readonly mqtt?: { readonly replicaName: string | null };
-  /** Absent: the web console is served. */
+  /** By default the web console is served. */
   readonly console?: { readonly isEnabled: boolean };
-  /** Absent: `info`. */
+  /** Default: `info`. */
   readonly log?: { readonly level: LogLevel };
-  /** Which facades of other systems are served. */
+  /** These settings say which APIs of other systems are served. */
   readonly compat: {
     readonly camunda7: boolean;
     readonly camunda8: boolean;
     readonly weave?: boolean;
-    /** The name of this installation in the paths of the Weave worker protocol. Absent: `default`. */
+    /** This names the installation in the paths of the Weave worker protocol. Default: `default`. */
     readonly environment?: string;
     readonly runsCodeAsTasks?: boolean;
     readonly ignoresListeners?: boolean;
     readonly usesTimeToLive?: boolean;
     readonly translatesScripts?: boolean;
     readonly translatesConnectors?: boolean;
-    /** Absent or null: each piece of code has a topic of its own. */
+    /** Without this, each piece of code has a topic of its own. */
     readonly codeTopic?: string | null;
   };
 }
@@ -157,7 +156,7 @@ export interface OidcSettings {
   readonly clientId: string | null;
   readonly scope: string;
   readonly moreAudiences?: readonly string[];
-  /** Absent: `aud`. */
+  /** Default: `aud`. */
   readonly audienceClaim?: string;
   readonly moreIssuers?: readonly Issuer[];
 }

@@ -17,7 +17,7 @@ const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
 /** These act on deployments, principals and user tasks, none of which is on a channel. */
 const WITHOUT_CHANNELS: ReadonlySet<Role> = new Set(['admin', 'deployer', 'user']);
 
-/** Why a grant could never apply to anything, or null. The reason follows the grant's name in a message. */
+/** Says why a grant could never apply to anything, or returns null. The reason follows the grant's name in a message. */
 export function grantProblem({ role, tenant, module, channels }: RoleGrant): string | null {
   const label = [tenant, module].find((given) => given !== null && !LABEL.test(given));
   if (typeof label === 'string') return `has ${quoteText(label)}, which no tenant or module can be called`;
@@ -55,7 +55,7 @@ export interface GroupGrant {
   readonly grant: RoleGrant;
 }
 
-/** Reads `group=grant`. Null: it is not one. */
+/** Reads `group=grant`, and returns null for anything else. */
 export function parseGroupGrant(text: string): GroupGrant | null {
   const split = text.lastIndexOf('=');
   const grant = parseGrant(text.slice(split + 1).trim());

@@ -33,7 +33,7 @@ export function secretSource(
     resolve: (reference) => {
       const [, kind, name] = /^(env|secret):(.*)$/s.exec(reference) ?? [];
       if (kind === undefined || name === undefined) {
-        // Not quoted: it may be the secret itself.
+        // The message does not quote the value, because it may be the secret itself.
         return refuse('a secret must be a reference, env:NAME or secret:NAME');
       }
       return kind === 'env' ? fromEnvironment(environment, name) : fromFile(secretsDir, name);

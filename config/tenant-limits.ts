@@ -2,7 +2,7 @@
 
 /** Plain data, because settings are sent to other processes. */
 export interface TenantLimit {
-  /** For a tenant without an entry. Null: no limit. */
+  /** This applies to a tenant without an entry. Null means that there is no limit. */
   readonly fallback: number | null;
   readonly byTenant: Readonly<Record<string, number | null>>;
 }
@@ -29,7 +29,7 @@ export function parseTenantLimit(entries: readonly string[] | null): TenantLimit
   return { fallback, byTenant };
 }
 
-/** Why the entries contradict each other, or null. */
+/** Says how the entries contradict each other, or returns null. */
 export function repeatedTenant(entries: readonly string[] | null): string | null {
   const tenants = entries?.map((entry) => partsOf(entry)[0]) ?? [];
   const twice = tenants.find((tenant, at) => tenants.indexOf(tenant) < at);

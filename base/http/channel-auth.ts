@@ -1,4 +1,4 @@
-/** How a channel's senders prove who they are, or how the engine does to the channel's remote service. */
+/** This says how a channel's senders authenticate, or how the engine authenticates to the channel's remote service. */
 export interface ChannelAuth {
   readonly kind:
     | 'bearer'
@@ -14,11 +14,11 @@ export interface ChannelAuth {
   readonly reference: string;
   /** The secret that a package of the original format has written out. It holds if no reference is set. */
   readonly fallback?: string;
-  /** For `api-key` and `github`: the header's name. For `basic`: the user. */
+  /** This is the header's name for `api-key` and `github`, and the user for `basic`. */
   readonly name: string | null;
-  /** How far the time of a signature may be from ours. */
+  /** The time of a signature may differ from the engine's by this much. */
   readonly toleranceMs?: number;
-  /** For `oauth2`, whose secret is the client's. */
+  /** Only `oauth2` has a client. The channel's secret is then the client secret. */
   readonly client?: OAuthClient;
 }
 

@@ -28,7 +28,7 @@ export function charsetHas(charset: string, character: string): boolean {
   return iconv().decode(iconv().encode(character, charset), charset) === character;
 }
 
-/** In lower case. Null: it names none. */
+/** Returns the charset in lower case, or null if the content type names none. */
 export function namedCharset(contentType: string | null | undefined): string | null {
   if (contentType?.includes(';') !== true) return null;
   return CHARSET.exec(contentType)?.[2]?.toLowerCase() || null;
@@ -39,7 +39,7 @@ export function withCharset(contentType: string, charset: string | null | undefi
   return charset && namedCharset(contentType) === null ? `${contentType}; charset=${charset}` : contentType;
 }
 
-/** In lower case. Null: UTF-8, declared or not. */
+/** Returns the charset in lower case, or null for UTF-8, whether that is declared or not. */
 export function charsetOf(contentType: string | null | undefined): string | null {
   const charset = namedCharset(contentType) ?? '';
   return UTF8.has(charset) ? null : charset;
@@ -50,7 +50,7 @@ export type Transcoded =
   /** `reason` follows "the body". */
   | { readonly ok: false; readonly isUnknown: boolean; readonly reason: string };
 
-/** The same text in UTF-8. A byte order mark wins over the content type. Bytes that are declared as UTF-8 come back unchecked. */
+/** Converts the bytes to UTF-8. A byte order mark wins over the content type. Bytes that are declared as UTF-8 come back unchecked. */
 export function toUtf8(bytes: Uint8Array, contentType: string | null | undefined): Transcoded {
   const declared = charsetOf(contentType);
   const hasUtf16Mark = (bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff);
@@ -74,7 +74,7 @@ export function toUtf8(bytes: Uint8Array, contentType: string | null | undefined
       const text = iconv().decode(Buffer.from(bytes), charset);
       return text.includes('\ufffd') ? notInCharset : { ok: true, bytes: Buffer.from(text) };
     }
-    // Such as `binary` or `utf8mb4`. Of other encodings, only the seven-bit ones are commonly valid UTF-8 too.
+    // Senders use labels such as `binary` or `utf8mb4`. Among other encodings, only the seven-bit ones are commonly valid UTF-8 too.
     if (isUtf8(bytes) && !/utf-?7|2022|^hz|646/.test(charset)) return { ok: true, bytes };
     return { ok: false, isUnknown: true, reason: `has the unknown charset ${shown}; send UTF-8` };
   }
@@ -103,7 +103,7 @@ export function encodeIn(text: string, label: string): Buffer | null {
   return iconv().decode(bytes, charset) === text.replace(/^\ufeff/, '') ? bytes : null;
 }
 
-/** In the charset of the content type if that holds the text. Otherwise in UTF-8, and the content type says so. */
+/** Uses the content type's charset if that can hold the string. Otherwise it uses UTF-8, and changes the content type to say so. */
 export function encodeText(text: string, contentType: string): { contentType: string; body: Uint8Array } {
   const body = encodeIn(text, namedCharset(contentType) ?? 'utf-8');
   if (body !== null) return { contentType, body };

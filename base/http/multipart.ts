@@ -67,7 +67,7 @@ function readParts(body: Buffer, boundary: string): readonly FormPart[] {
   const parts: FormPart[] = [];
   while (!isLast(body, at)) {
     const start = endOfDelimiterLine(body, at);
-    // From the line's own end: a delimiter directly below would otherwise be passed over.
+    // The search includes the line's own end, or it would miss a delimiter on the very next line.
     const end = body.indexOf(delimiter, start - CRLF.length);
     if (end < 0) throw invalid('the last part has no end: the closing boundary is missing', start);
     if (parts.length === MAX_PARTS) throw invalid(`there are more than ${MAX_PARTS} parts`, start);
@@ -99,7 +99,7 @@ function isLast(body: Buffer, at: number): boolean {
   return body[at] === DASH && body[at + 1] === DASH;
 }
 
-/** Where the line of a delimiter that ended at `at` ends; the white space after it is for transports to add. */
+/** Finds the end of the line whose delimiter ended at `at`. A transport may have added white space in between. */
 function endOfDelimiterLine(body: Buffer, at: number): number {
   let end = at;
   while (body[end] === 0x20 || body[end] === 0x09) end += 1;
@@ -140,7 +140,7 @@ function readPart(body: Buffer, start: number, end: number): FormPart {
   };
 }
 
-/** By name in lower case. */
+/** Returns the headers by their names in lower case. */
 function readHeaders(block: Buffer, at: number): ReadonlyMap<string, string> {
   const lines = decodeHeader(block, at).split('\r\n');
   if (lines.length > MAX_HEADERS) throw invalid(`a part has more than ${MAX_HEADERS} headers`, at);
@@ -216,7 +216,7 @@ function readExtended(value: string, at: number): string {
     const text = match === null ? null : decodeURIComponent(match[1] ?? '');
     if (text !== null && !hasControls(text)) return text;
   } catch {
-    // Not UTF-8, which is said below.
+    // The bytes are not UTF-8, and the code below reports that.
   }
   throw invalid(`the parameter filename* of a part is not UTF-8'' and percent escapes of printable text`, at);
 }

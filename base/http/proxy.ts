@@ -1,4 +1,4 @@
-/** Which proxy a request goes through, by `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. This machine is always reached directly. */
+/** Chooses a request's proxy by `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. This machine is always reached directly. */
 import { BlockList, isIP } from 'node:net';
 
 /** Undefined: the variable is not set. */
@@ -15,7 +15,7 @@ export function proxyFor(target: URL, read: ReadVariable): URL | null {
   if (direct.some((entry) => isCoveredBy(entry, target))) return null;
   const written = given.includes('://') ? given : `http://${given}`;
   if (/^https?:/i.test(written) && URL.canParse(written)) return new URL(written);
-  // Without the value, which may hold a password.
+  // The message leaves out the value, which may hold a password.
   throw Object.assign(new Error(`${name} is no http or https URL`), { code: `${name}_INVALID` });
 }
 

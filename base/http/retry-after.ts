@@ -1,6 +1,6 @@
 import { DateTime } from 'luxon';
 
-/** Seconds, or an HTTP date in any of its three forms (RFC 9110 §5.6.7), as milliseconds from `nowMs`. Null: neither. */
+/** Reads seconds, or an HTTP date in any of its three forms (RFC 9110 §5.6.7), as milliseconds from `nowMs`. Anything else gives null. */
 export function parseRetryAfter(header: string | null, nowMs: number): number | null {
   if (header === null) return null;
   const text = header.trim();

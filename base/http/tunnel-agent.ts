@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { hostOf, portOf, proxyCredentials } from './proxy.ts';
 
-/** For a proxy to open a tunnel; as long as the runtime's `fetch` waits for a connection. */
+/** A proxy gets as long to open a tunnel as the runtime's `fetch` waits for a connection. */
 const CONNECT_TIMEOUT_MS = 10_000;
 
 /** An HTTPS agent whose connections are tunnels through a proxy (RFC 9110 §9.3.6). The proxy sees no request. */

@@ -1,4 +1,4 @@
-/** Which APIs are served. */
+/** These settings say which APIs are served. */
 import { type SettingRows } from './row.ts';
 
 export const apiRows = {

@@ -1,4 +1,4 @@
-/** Which secrets workers may lease. */
+/** These settings say which secrets workers may lease. */
 import { HANDLE_FORM, parseHandle } from '../credential-handles.ts';
 import { parsedEntries, type SettingRows } from './row.ts';
 

@@ -1,4 +1,4 @@
-/** How the outbox is delivered. */
+/** These settings say how the outbox is delivered. */
 import { SPAN_MAX_MS, TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 export const outboxRows = {

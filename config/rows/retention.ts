@@ -1,4 +1,4 @@
-/** How long, and how much, the database keeps. */
+/** These settings say how much the database keeps, and for how long. */
 import { SPAN_MAX_MS, TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 export const retentionRows = {

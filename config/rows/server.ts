@@ -1,4 +1,4 @@
-/** Where the engine listens, and where its database and packages are. */
+/** These settings say where the engine listens, and where its database and packages are. */
 import { TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 export const serverRows = {
