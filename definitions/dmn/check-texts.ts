@@ -14,7 +14,7 @@ import type { DmnCode } from './codes.ts';
 import type { ReadText } from './compile/scope.ts';
 import type { ItemType } from './types/item-types.ts';
 
-/** A person corrects tens of faults, not thousands. */
+/** The list is limited, because a person corrects tens of errors and not thousands. */
 const MAX_FINDINGS = 500;
 
 export function* checkTexts(texts: readonly ReadText[]): Steps<readonly Finding[]> {
@@ -23,7 +23,7 @@ export function* checkTexts(texts: readonly ReadText[]): Steps<readonly Finding[
     yield;
     for (const { code, message, from } of checkText(text)) {
       const place = text.source.placeAt(from);
-      // What is compiled in several places is the same text.
+      // One text may be compiled in several places, and must be reported only once.
       findings.set(JSON.stringify([code, place]), { code, severity: 'warning', message, place });
     }
     if (findings.size >= MAX_FINDINGS) return cutOff([...findings.values()]);

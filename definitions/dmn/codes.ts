@@ -32,7 +32,7 @@ export const dmnCodes = {
     'Split the model into several files.',
   ),
 
-  // What is not DMN.
+  // These codes are for content that is not valid DMN.
   'SUTRA.DMN.ELEMENT_UNKNOWN': row('An element of the DMN namespace does not exist in DMN.', CORRECT),
   'SUTRA.DMN.ELEMENT_MISPLACED': row('A DMN element stands where DMN does not allow it.', CORRECT),
   'SUTRA.DMN.ELEMENT_REPEATED': row('A DMN element that may occur once occurs twice.', CORRECT),
@@ -57,7 +57,7 @@ export const dmnCodes = {
     CORRECT,
   ),
 
-  // What is recognised and not executed.
+  // These codes are for valid DMN that the engine does not execute.
   'SUTRA.DMN.LANGUAGE_UNSUPPORTED': row(
     'An expression, or the types of a model, are written in a language other than FEEL.',
     'Write them in FEEL, and take the attribute with the language away.',

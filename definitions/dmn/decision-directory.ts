@@ -30,7 +30,7 @@ export class DecisionDirectory {
   readonly #isComplete: boolean;
   readonly models: readonly DecisionModel[];
 
-  /** @param isComplete no decision model of the package has a fault */
+  /** @param isComplete whether all decision models of the package are free of errors */
   constructor(models: readonly DecisionModel[], isComplete: boolean) {
     this.#isComplete = isComplete;
     this.models = models;
@@ -57,7 +57,7 @@ export class DecisionDirectory {
     return all.length > 0 ? { kind: 'not-callable' } : { kind: 'unknown', known: this.#callableNames() };
   }
 
-  /** The decision that a `q:call` reaches, in Camunda's reading where it has two. Null: none has the id, or several. */
+  /** Finds the decision of a `q:call`, preferring Camunda's reading of it. It returns null unless exactly one has the id. */
   called(id: string): Decision | null {
     const all = [...(this.#byReference.get(normalised(id)) ?? [])];
     const [decision, other] = all.filter((each) => isCallable(each) && each.id === id);
@@ -101,7 +101,7 @@ export class AnyDecision extends DecisionDirectory {
   }
 }
 
-/** As FEEL reads names: the kind and number of blanks between words mean nothing. */
+/** FEEL ignores the kind and number of blanks between the words of a name. */
 function normalised(reference: string): string {
   return reference.trim().replace(/\s+/g, ' ');
 }

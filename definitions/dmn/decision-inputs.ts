@@ -1,4 +1,4 @@
-/** What decisions need from outside, also through others. */
+/** Finds the inputs that a decision needs, directly or through the decisions that it requires. */
 import type { FeelType } from '../feel/compile/conformance.ts';
 import type { Element, Link } from './requirement-graph.ts';
 import { anyItem, type ItemType } from './types/item-types.ts';
@@ -11,7 +11,7 @@ export interface NeededInput {
 /** Types of input data by name; a map: a context of what an imported model needs, by the name of the import. */
 type InputTree = Map<string, ItemType | InputTree>;
 
-/** Of elements one after the other, each after those that it refers to. */
+/** Collects the inputs of elements. Each element must be added after those that it refers to. */
 export class InputCollector {
   readonly #trees = new Map<Element, InputTree>();
 

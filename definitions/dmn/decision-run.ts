@@ -13,7 +13,7 @@ import type { DmnCode } from './codes.ts';
 /** Codes of what is wrong with decisions and their texts. */
 export type DecisionCode = DmnCode | 'SUTRA.FEEL.SYNTAX_INVALID' | 'SUTRA.FEEL.NAME_UNKNOWN';
 
-/** Why there is no value, or none where it was expected. */
+/** Explains why a decision, or an expression in it, gave no value. */
 export interface DecisionProblem {
   /**
    * `error`: the rules say that there is no result: a hit policy is violated, a value is of another type or is not
@@ -95,7 +95,7 @@ export function fail(
   return null;
 }
 
-/** What stands at one place of a file, and has no text of its own. */
+/** Makes a stand-in text for a construct that has a place in the file but no text of its own. */
 export function textAt(place: Place): PlacedText {
   return { placeAt: () => place };
 }

@@ -14,11 +14,11 @@ export interface DecisionNames {
   readonly types: ReadonlyMap<string, ItemType>;
   /** Whether the name may be a variable of the caller that no input data stands for. */
   readonly isOfCaller: (name: string) => boolean;
-  /** Undefined: nothing has the name. */
+  /** Returns undefined for an unknown name. */
   readonly valueOf: (name: string, environment: Environment) => FeelValue | undefined;
 }
 
-/** By the standard a decision sees what it requires, and nothing else. */
+/** The DMN standard lets a decision see only the elements that it requires. */
 export function requiredNames(
   { inputs, knowledge }: Links,
   typeOf: (element: Element) => ItemType,
@@ -35,7 +35,7 @@ export function requiredNames(
   };
 }
 
-/** What is required, by name. */
+/** Maps each visible name to a required element, or to the required elements of an import. */
 export type Visible = ReadonlyMap<string, Link | readonly Link[]>;
 
 /** A list: a context of these. */
@@ -72,7 +72,7 @@ export function typesOf(
   );
 }
 
-/** Undefined: nothing of that name is visible. */
+/** Returns undefined if nothing of that name is visible. */
 export function valueIn(
   visible: Visible,
   name: string,

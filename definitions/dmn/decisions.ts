@@ -52,7 +52,6 @@ export interface DecisionModel {
 
 export interface Decision {
   readonly kind: 'decision' | 'decision-service' | 'knowledge-model';
-  /** Null: it has none. */
   readonly id: string | null;
   readonly name: string;
   readonly place: Place;
@@ -109,7 +108,7 @@ export function* decisionSteps(
   if (marked.length === 0) return { models: byDialect.models, findings: byDialect.findings };
   const byStandard = yield* compileFiles(files, false, maxExpressionLength, true, isOpen);
   const faulty = new Set(byStandard.findings.filter(isError).map(({ place }) => place.file));
-  // A fault of an imported file is one of the importer too.
+  // An error in an imported file also makes the importing file invalid.
   const valid = marked.filter(({ file, imports }) =>
     imports.length === 0 ? !faulty.has(file) : faulty.size === 0,
   );
@@ -178,7 +177,7 @@ function byPlace({ place: one }: Decision, { place: other }: Decision): number {
 
 const kinds = { decision: 'decision', knowledge: 'knowledge-model', service: 'decision-service' } as const;
 
-/** Null: it is nothing that decides. */
+/** Returns null for input data, and for an element that was not compiled. */
 function decisionOf(
   element: Element,
   { known, inputs }: CompiledModels,

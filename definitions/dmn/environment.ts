@@ -12,10 +12,10 @@ import { isFeelContext, propertyOf } from '../feel/value-kind.ts';
 import type { ModelImport } from './model.ts';
 import type { Element, Link } from './requirement-graph.ts';
 
-/** Undefined: it is not given. */
+/** The look-up returns undefined for an input that the caller has not given. */
 export type InputLookup = (name: string) => FeelValue | undefined;
 
-/** What computes an element, in an environment of its model. */
+/** Computes an element's value in an environment of its model. */
 export type Compute = (environment: Environment) => FeelValue;
 
 type Computes = (element: Element) => Compute | undefined;
@@ -45,7 +45,7 @@ export class Environment {
     return via === null ? this.valueOfOwn(element) : this.#of(via).valueOfOwn(element);
   }
 
-  /** Of an element of this model. */
+  /** Returns the value of an element of this model, and computes it at most once. */
   valueOfOwn(element: Element): FeelValue {
     const given = this.#given.get(element);
     if (given !== undefined) return given;

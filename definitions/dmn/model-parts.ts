@@ -19,7 +19,7 @@ function* objectsIn(root: object): Generator<object> {
 }
 
 export interface NamedLogic {
-  /** Of the decision or knowledge model that it is part of. */
+  /** This is the name of the decision or knowledge model that contains the logic. */
   readonly name: string;
   readonly logic: BoxedExpression;
 }

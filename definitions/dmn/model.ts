@@ -17,14 +17,14 @@ export interface SourceText {
 /** A type's name as written, prefix included: `number`, `tLoan`, `feel:string`, `imported.tRate`. */
 export interface TypeReference {
   readonly text: string;
-  /** What the prefix stands for where the file declares it: `feel:string`, `ns1:tLoan`. DMN 1.1 writes QNames. */
+  /** DMN 1.1 writes types as QNames, such as `ns1:tLoan`. This is the prefix's namespace, if the file declares it. */
   readonly namespace?: string;
   readonly place: Place;
 }
 
 /** `#id`, or `namespace#id` of an imported model. */
 export interface ElementReference {
-  /** Null: of the same model. */
+  /** The namespace is null for an element of the same model. */
   readonly namespace: string | null;
   readonly id: string;
   readonly place: Place;
@@ -37,13 +37,13 @@ export interface Variable {
   readonly place: Place;
 }
 
-/** Whose rules a model is read by. The differences are listed in docs/reference/decisions.md. */
+/** The dialect decides by which engine's rules a model is read. docs/reference/decisions.md lists the differences. */
 export type DmnDialect = 'standard' | 'camunda7' | 'camunda8';
 
 export interface DmnModel {
   readonly file: string;
   readonly dialect: DmnDialect;
-  /** Its decisions read the variables of their caller, also without input data. */
+  /** The decisions of an open model read their caller's variables, even without input data. */
   readonly isOpen?: true;
   readonly id: string | null;
   readonly name: string;
@@ -58,7 +58,7 @@ export interface DmnModel {
 
 /** Another decision model. Imports of other languages are none of these. */
 export interface ModelImport {
-  /** Empty: its names are visible as they are. DMN 1.3, 6.3.3. */
+  /** An import with an empty name makes its names visible without a prefix. Source: DMN 1.3, 6.3.3. */
   readonly name: string;
   readonly namespace: string;
   readonly place: Place;
@@ -74,7 +74,7 @@ export interface ItemDefinition {
   /** Unary tests; of a collection for the whole of it. DMN 1.5. */
   readonly typeConstraint: SourceText | null;
   readonly components: readonly ItemDefinition[];
-  /** Of the type of a function. */
+  /** This is set if the item is the type of a function. */
   readonly functionItem: {
     readonly parameters: readonly Variable[];
     readonly result: TypeReference | null;
@@ -82,7 +82,7 @@ export interface ItemDefinition {
 }
 
 interface DrgElement {
-  /** Null: it has none, and cannot be referred to but by name. */
+  /** An element without an id can be referred to only by its name. */
   readonly id: string | null;
   readonly name: string;
   readonly place: Place;
@@ -100,7 +100,7 @@ export interface Requirements {
 
 export interface DecisionElement extends DrgElement {
   readonly requires: Requirements;
-  /** Null: nothing decides, and its value is null. */
+  /** A decision without logic has the value null. */
   readonly logic: BoxedExpression | null;
   readonly versionTag: string | null;
 }
@@ -120,7 +120,7 @@ export interface DecisionService extends DrgElement {
 
 interface Boxed {
   readonly place: Place;
-  /** What the expression itself is declared to give. */
+  /** The expression itself declares this type for its result. */
   readonly type: TypeReference | null;
 }
 
@@ -146,14 +146,14 @@ export interface BoxedContext extends Boxed {
 
 export interface BoxedList extends Boxed {
   readonly kind: 'list';
-  /** Null: an empty one, whose value is null. */
+  /** An empty item is null here, and evaluates to null. */
   readonly items: readonly (BoxedExpression | null)[];
 }
 
 export interface BoxedRelation extends Boxed {
   readonly kind: 'relation';
   readonly columns: readonly Variable[];
-  /** As many cells as columns. Null: an empty cell, whose value is null. */
+  /** Each row has one cell for each column. An empty cell is null here, and evaluates to null. */
   readonly rows: readonly (readonly (BoxedExpression | null)[])[];
 }
 
@@ -206,7 +206,7 @@ export interface TableOutput {
   /** Annotations for a table that validates messages: the code of its issues, and `warning` if they are no errors. */
   readonly code?: string;
   readonly severity?: string;
-  /** Null only where there is one output. */
+  /** The name can be null only in a table with a single output. */
   readonly name: string | null;
   readonly type: TypeReference | null;
   /** In falling priority; unary tests that the output must pass. */
@@ -218,16 +218,16 @@ export interface TableOutput {
 export interface TableRule {
   readonly place: Place;
   readonly id: string | null;
-  /** One for each input: unary tests. Null: a blank cell, which is `-`. */
+  /** The rule has unary tests for each input. A blank cell is null, and matches anything, as `-` does. */
   readonly inputs: readonly (SourceText | null)[];
-  /** One for each output: expressions. Null: a blank cell, whose value is null. */
+  /** The rule has an expression for each output. A blank cell is null, and evaluates to null. */
   readonly outputs: readonly (SourceText | null)[];
 }
 
 export interface DecisionTable extends Boxed {
   readonly kind: 'decision-table';
   readonly hitPolicy: HitPolicy;
-  /** Of COLLECT; null: none. */
+  /** Only the hit policy COLLECT can have an aggregation. */
   readonly aggregation: Aggregation | null;
   readonly inputs: readonly TableInput[];
   /** One or more. */

@@ -15,7 +15,7 @@ export class Report extends FileReport<DmnCode | 'SUTRA.DIALECT.BEHAVIOUR_DIFFER
   }
 }
 
-/** Of what an author sees in the diagram or in the list of types. */
+/** Findings name only the elements that an author sees in the diagram or in the list of types. */
 function ownerIdOf(element: XmlElement): string | null {
   return isDmnNamespace(element.namespace) && OWNERS.has(element.localName)
     ? attributeOf(element, 'id')

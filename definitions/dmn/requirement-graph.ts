@@ -32,16 +32,15 @@ export type ServiceNode = Extract<Element, { readonly kind: 'service' }>;
 /** A reference to an element. */
 export interface Link {
   readonly element: Element;
-  /** The import that it comes by. Null: it is of the same model. */
+  /** The element comes through this import, which is null for an element of the same model. */
   readonly via: ModelImport | null;
   readonly place: Place;
 }
 
-/** What an element refers to. */
 export interface Links {
-  /** Of a decision what it is computed from; of a service its parameters, in order. */
+  /** A decision is computed from these elements. For a service they are its parameters, in order. */
   readonly inputs: readonly Link[];
-  /** Of a service what it gives. */
+  /** A service returns the results of these decisions. */
   readonly outputs: readonly Link[];
   /** Functions that it may call. */
   readonly knowledge: readonly Link[];
@@ -150,7 +149,7 @@ function linksOf(element: Element, directory: Directory): Links {
       };
     }
     case 'knowledge':
-      // What is computed elsewhere is handed to a function.
+      // A knowledge model gets all other values as arguments.
       return { ...none, knowledge: find(element.node.requires.knowledge, 'knowledge', 'service') };
     case 'service': {
       const { outputs, encapsulated, inputDecisions, inputs } = element.node;
@@ -171,7 +170,7 @@ const words: Readonly<Record<Element['kind'], string>> = {
   service: 'decision service',
 };
 
-/** Of several of the same namespace the first. */
+/** If several models have the same namespace, the first one counts. */
 export function modelsByNamespace(models: readonly DmnModel[]): ReadonlyMap<string, DmnModel> {
   return new Map(models.toReversed().map((model) => [model.namespace, model]));
 }
@@ -179,7 +178,7 @@ export function modelsByNamespace(models: readonly DmnModel[]): ReadonlyMap<stri
 /** Finds elements by what refers to them. */
 class Directory {
   readonly elements: readonly Element[];
-  /** By their ids. Of models of the same namespace others see the first. */
+  /** Each model's elements are listed by id. If models share a namespace, other models see only the first. */
   readonly #byModel = new Map<DmnModel, ReadonlyMap<string, Element>>();
   readonly #byNamespace: ReadonlyMap<string, DmnModel>;
   readonly #report: (finding: Finding) => void;
@@ -199,7 +198,7 @@ class Directory {
     this.#byNamespace = modelsByNamespace(models);
   }
 
-  /** Null: there is no such element, which was reported. */
+  /** Returns null if there is no such element. That error is reported once, here or earlier. */
   find(
     { namespace, id, place }: ElementReference,
     from: DmnModel,
@@ -211,11 +210,11 @@ class Directory {
       return this.#refuse(`the namespace ${quoteText(namespace)} is not imported`, place);
     }
     const model = isOwn ? from : this.#byNamespace.get(namespace);
-    // Of an import of no model it was said there.
+    // A missing model has been reported at its import.
     if (model === undefined) return null;
     const element = this.#byModel.get(model)?.get(id);
     if (element !== undefined && kinds.includes(element.kind)) return { element, via, place };
-    // Of what is in the same file it was said when that was read.
+    // A wrong reference within one file was reported when the file was read.
     if (isOwn) return null;
     const wanted = kinds.map((kind) => words[kind]).join(' or ');
     const found = element === undefined ? '' : `; that is of the kind ${words[element.kind]}`;

@@ -21,7 +21,7 @@ import { fail } from '../decision-run.ts';
 import type { TypeReference } from '../model.ts';
 import { anyItem } from '../types/item-types.ts';
 
-/** Undefined: the value cannot be converted. */
+/** A conversion returns undefined for a value that it cannot convert. */
 type Convert = (value: FeelValue, run: Run) => FeelValue | undefined;
 
 /** A guess: a text is read as a number or a date. */
@@ -73,7 +73,7 @@ export function seenByFeel(value: FeelValue): FeelValue {
   return value instanceof Temporal ? (inZone(value, null) ?? value) : value;
 }
 
-/** As Java's `toString`. The depth was checked. */
+/** Writes a value as Java's `toString` does. The caller has checked the value's depth. */
 function javaText(value: FeelValue, run: Run): string {
   if (isList(value)) return `[${value.map((item) => javaText(item, run)).join(', ')}]`;
   if (!isFeelContext(value)) return writeValue(value, run);
@@ -101,14 +101,14 @@ function toWhole(value: FeelValue, limit: string): FeelValue | undefined {
   return decimal.lessThan(limit) && decimal.greaterThanOrEqualTo(`-${limit}`) ? number : undefined;
 }
 
-/** A text is read up to its seconds, and the rest is ignored, as there. */
+/** Camunda 7 reads a date in a string up to its seconds and ignores the rest, so this does too. */
 function toDate(value: FeelValue): FeelValue | undefined {
   const text = typeof value === 'string' ? /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d/.exec(value)?.[0] : undefined;
   const dateTime = text === undefined ? value : dateTimeFrom(text);
   return dateTime instanceof Temporal ? (inZone(dateTime, UTC) ?? undefined) : undefined;
 }
 
-/** The clock time of UTC, with or without its zone. Null: it is no date and time. */
+/** Converts a date and time to the clock time of UTC, with or without that zone. Any other temporal value gives null. */
 function inZone(value: Temporal, zone: Zone | null): Temporal | null {
   const fields = fieldsOf(value);
   return fields.kind === 'date-time' ? temporalOf(dateTimeAtLocal(pointOf(fields), zone)) : null;

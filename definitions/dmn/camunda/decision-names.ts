@@ -21,7 +21,7 @@ import { anyItem, type ItemType } from '../types/item-types.ts';
 import { withTemporals } from '../types/read-input.ts';
 import { seenByFeel } from './camunda7-types.ts';
 
-/** Undefined: it has no value in this evaluation. */
+/** A read returns undefined if the name has no value in this evaluation. */
 type Read = (environment: Environment) => FeelValue | undefined;
 
 export function camundaNames(element: DecisionNode, graph: RequirementGraph, known: Known): DecisionNames {
@@ -82,7 +82,7 @@ function resultsById(links: Links): ReadonlyMap<string, readonly Read[]> {
   );
 }
 
-/** Of several decisions with the same output, the one that Camunda 7 evaluates last comes first. */
+/** If several required decisions have the same output, the one that Camunda 7 evaluates last is listed first. */
 function outputsOfRequired(
   element: DecisionNode,
   graph: RequirementGraph,

@@ -1,8 +1,8 @@
-/** What a DMN file says about the Camunda engine that it was made for. */
+/** Reads the marks by which a DMN file shows the Camunda engine that it was made for. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import type { DmnDialect } from '../model.ts';
 
-/** Of Camunda 7's attributes, and those of its forks. Their modelers also write it as the namespace of every model. */
+/** Camunda 7 and Operaton use this namespace for their attributes. Their modelers also give it to every model. */
 const CAMUNDA = /^https?:\/\/(?:camunda|operaton)\.org\/schema\/1\.0\/dmn$/;
 const ZEEBE = 'http://camunda.org/schema/zeebe/1.0';
 const MODELER = 'http://camunda.org/schema/modeler/1.0';
@@ -31,7 +31,7 @@ function usesCamunda(decision: XmlElement): boolean {
   );
 }
 
-/** An attribute of Camunda 7. Null: it is absent or blank. */
+/** Reads an attribute of Camunda 7. A blank attribute gives null, as a missing one does. */
 export function camundaAttribute({ attributes }: XmlElement, name: string): string | null {
   const found = attributes.find(({ namespace, localName }) => localName === name && CAMUNDA.test(namespace));
   return filled(found?.value);

@@ -12,7 +12,7 @@ const AS_CONDITION = '? = ? and (';
 /** One warning for each file is enough. */
 const warned = new WeakSet<Report>();
 
-/** The text in FEEL. Null: it has no translation, which was reported. */
+/** Translates JUEL into FEEL. If there is no translation, it reports that and returns null. */
 export function feelOfJuel(juel: SourceText, isInputEntry: boolean, report: Report): SourceText | null {
   const { translation, placeAt } = translate(juel);
   if (translation.kind === 'refused') {

@@ -11,7 +11,7 @@ import { typed } from './typed.ts';
 /** The value is of the type that the expression declares, or null. */
 export function compileBoxed(node: BoxedExpression, scope: BoxedScope): Compiled {
   const compiled = compileKind(node, scope);
-  // What a function declares is the type of its result as often as that of the function.
+  // A function's declared type is not enforced, because files mean its result by it as often as the function itself.
   if (node.type === null || node.kind === 'function') return compiled;
   // Camunda reads the types of variables and columns only.
   if (scope.compilation.dialect !== 'standard') return compiled;

@@ -11,7 +11,7 @@ import { typed } from './typed.ts';
 
 /** Units for an entry of a context, or an item of a list, besides what is in it. */
 const ENTRY_UNITS = 3;
-/** What a context or a list takes of the stack besides what is in it. */
+/** A context or a list adds this much to the stack height of its content. */
 const OWN_HEIGHT = 3;
 
 /** Nothing is written: null. */

@@ -28,15 +28,15 @@ import { compileFunctionBody } from './function.ts';
 import { BoxedScope, type Compilation } from './scope.ts';
 import { faulty, typed } from './typed.ts';
 
-/** What a decision takes of the stack besides its logic: the look-up that asks for it. */
+/** The look-up that asks for a decision adds this much to the stack height of its logic. */
 const LOOKUP_HEIGHT = 4;
 
 /** An element that can be computed. */
 export interface CompiledElement {
-  /** Of its value; of a function the function's. */
+  /** For a function, this is the type of the function and not of its result. */
   readonly type: ItemType;
   readonly compute: Compute;
-  /** Null: it is no function. */
+  /** This is null unless the element is a function. */
   readonly callable: Callable | null;
   /** Variables of the caller that a decision reads without input data. */
   readonly variables?: readonly string[];
@@ -54,7 +54,7 @@ export interface Parameter {
   readonly type: ItemType;
 }
 
-/** What was compiled so far. */
+/** Looks up an element among those that have been compiled so far. */
 export type Known = (element: Element) => CompiledElement | undefined;
 
 /** A value that comes from outside. */
@@ -109,7 +109,7 @@ export function compileDecision(
   return { type, compute, callable: null, variables: ofCaller };
 }
 
-/** What is known of its value (E1). */
+/** Returns the type of the element's value, as far as it is known (E1). */
 export function typeOf(element: Element, known: Known): ItemType {
   return known(element)?.type ?? anyItem;
 }

@@ -20,16 +20,16 @@ import { faulty, isAny, typed } from './typed.ts';
 
 /** Units for a call, besides its arguments and the body. */
 const CALL_UNITS = 8;
-/** What a call takes of the stack besides its arguments. */
+/** A call adds this much to the stack height of its arguments. */
 const CALL_HEIGHT = 4;
-/** Of a text that is but a place. */
+/** This empty span serves a construct that has a place in the file but no text. */
 const start = { from: 0, to: 0 };
 
 /** A function that can be made. */
 export interface CompiledFunction {
   readonly body: FunctionBody;
   readonly type: FunctionType;
-  /** Of the function. */
+  /** This is the type of the function itself. */
   readonly item: ItemType;
   readonly result: ItemType;
 }
@@ -66,7 +66,7 @@ export function compileFunctionBody(
   };
 }
 
-/** Of a function's type that of its result; any other is that already. */
+/** Returns the result type of a function type. Any other type is taken for the result type already. */
 export function resultOf(type: ItemType): ItemType {
   if (type.feelType.kind !== 'function') return type;
   const { result } = type.feelType;

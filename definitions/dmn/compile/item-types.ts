@@ -8,15 +8,15 @@ import { TypeNames } from '../types/item-names.ts';
 import { feelItems, type ItemTypes } from '../types/item-types.ts';
 import { findingOf, TypeReferences } from '../types/type-references.ts';
 
-/** What an item definition may be called all the same: tools have no such types, and an own one hides it. */
+/** An item definition may take these names of built-in types and hide them, because modelers offer no such types. */
 const rarelyTypes: ReadonlySet<string> = new Set(['list', 'range', 'context']);
 
-/** As many as of one file that is read. */
+/** The limit is the same as for the findings of one file. */
 const MAX_FINDINGS = 1_000;
 
 /**
- * The types of models that may import each other, by model. That an imported model is not there is for others to report.
- * @param models as they were read, those with faults too
+ * Compiles the types of models that may import each other. A missing import is reported elsewhere.
+ * @param models all models that were read, including those with errors
  */
 export function compileItemTypes(models: readonly DmnModel[]): {
   readonly byModel: ReadonlyMap<DmnModel, ItemTypes>;

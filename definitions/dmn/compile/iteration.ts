@@ -15,12 +15,12 @@ import { anyItem, listItem, type ItemType } from '../types/item-types.ts';
 import type { BoxedScope, Compiled } from './scope.ts';
 import { inText } from './text.ts';
 
-/** What is done for each element, besides the expression that pays for itself. */
+/** Each element costs this much, in addition to the cost of the expression. */
 const ELEMENT_UNITS = unitsPerElement([]);
-/** What each of these takes of the stack besides what is in it. */
+/** Each construct of this file adds this much to the stack height of its content. */
 const OWN_HEIGHT = 6;
 const OWN_UNITS = 5;
-/** Of a text that is but a place. */
+/** This empty span serves a construct that has a place in the file but no text. */
 const start = { from: 0, to: 0 };
 
 export function compileConditional(node: BoxedConditional, scope: BoxedScope): Compiled {
@@ -72,7 +72,6 @@ export function compileFilter(node: BoxedFilter, scope: BoxedScope): Compiled {
   };
 }
 
-/** What the elements are of. */
 function elementOf(type: ItemType): ItemType {
   return type.shape.kind === 'list' ? type.shape.element : namesOnly(type);
 }
@@ -111,7 +110,7 @@ export function compileQuantified(
 interface Domain {
   readonly domain: Compiled;
   readonly level: Level;
-  /** Where the variable is known. */
+  /** The iteration's variable is visible in this scope. */
   readonly inner: BoxedScope;
 }
 

@@ -31,7 +31,7 @@ export interface CompiledModels {
   readonly findings: readonly Finding[];
 }
 
-/** A person corrects tens of faults, not thousands. */
+/** The list is limited, because a person corrects tens of errors and not thousands. */
 const MAX_FINDINGS = 1_000;
 
 /** Each finding once, and a bounded number of them. */

@@ -23,7 +23,7 @@ export interface Compiled {
   readonly code: Code;
   /** The values are of it. */
   readonly type: ItemType;
-  /** What it takes of the stack (feel/compile/cost.ts). */
+  /** The evaluation needs this much of the stack (feel/compile/cost.ts). */
   readonly height: number;
 }
 
@@ -33,13 +33,13 @@ export interface ReadText {
   readonly dialect: FeelDialect;
   readonly tree: Expression | UnaryTests;
   readonly names: ReadonlyMap<string, ItemType>;
-  /** What `?` stands for. Null: nothing. */
+  /** This is the type of `?`, or null where the text has no such input. */
   readonly input: ItemType | null;
   /** In a filter a name may be a property of the element, whatever is known. */
   readonly isInFilter: boolean;
 }
 
-/** What all that is compiled of one model shares. */
+/** All expressions of one model are compiled with these settings. */
 export interface Compilation {
   readonly dialect: DmnDialect;
   readonly feelDialect: FeelDialect;
@@ -52,7 +52,7 @@ export interface Compilation {
   readonly compile: (node: BoxedExpression, scope: BoxedScope) => Compiled;
 }
 
-/** What is required: it stands outside of the expression, and its names are variables of it (feel/compile/evaluation.ts). */
+/** Holds an element's requirements. They lie outside the expression, which reads them as variables (feel/compile/evaluation.ts). */
 class RequirementScope extends Scope {
   readonly #functions: ReadonlySet<string>;
 
@@ -71,7 +71,7 @@ class RequirementScope extends Scope {
   }
 }
 
-/** Trees of texts: the cells of a table repeat themselves. Null: the text could not be read. */
+/** Caches syntax trees by their text, because the cells of a table repeat. A text with a syntax error has null. */
 interface KnownTrees {
   readonly expressions: Map<string, Expression | null>;
   readonly tests: Map<string, UnaryTests | null>;
@@ -79,11 +79,11 @@ interface KnownTrees {
 
 export class BoxedScope {
   readonly compilation: Compilation;
-  /** Where the values are. */
+  /** This scope locates the values of names. */
   readonly scope: Scope;
   readonly names: ReadonlyMap<string, ItemType>;
   readonly isInFilter: boolean;
-  /** For the parser. */
+  /** The parser is given these names. */
   readonly knownNames: KnownNames;
   readonly trees: KnownTrees = { expressions: new Map(), tests: new Map() };
   /** Unknown names that were reported. */
@@ -129,7 +129,6 @@ export class BoxedScope {
     return this.compilation.compile(node, this);
   }
 
-  /** What a type reference stands for. */
   typeOf(reference: TypeReference | null): ItemType {
     return this.compilation.types.resolve(reference, this.compilation.report);
   }

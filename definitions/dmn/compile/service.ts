@@ -23,7 +23,7 @@ import { conformed, faulty, isAny } from './typed.ts';
 
 /** Units for a call, besides what is computed. */
 const CALL_UNITS = 20;
-/** What a service takes of the stack besides its decisions. */
+/** A service adds this much to the stack height of its decisions. */
 const SERVICE_HEIGHT = 6;
 
 export function compileService(
@@ -84,7 +84,7 @@ function valueOfOutputs(outputs: readonly Link[], environment: Environment): Fee
   return Object.fromEntries(outputs.map((link) => [link.element.node.name, environment.valueOf(link)]));
 }
 
-/** Null: one of them is not of its type (S2). */
+/** Binds the arguments to the service's inputs. It returns null if an argument has the wrong type (S2). */
 function giveArguments(
   inputs: readonly Link[],
   parameters: readonly Parameter[],

@@ -22,7 +22,7 @@ import { inferredType } from '../types/inferred-type.ts';
 import { anyItem, type ItemType } from '../types/item-types.ts';
 import type { BoxedScope, Compiled } from './scope.ts';
 
-/** What a text takes of the stack besides its tree. */
+/** A text adds this much to the stack height of its syntax tree. */
 const TEXT_HEIGHT = 1;
 
 export function compileText(source: SourceText, scope: BoxedScope): Compiled {
@@ -61,7 +61,7 @@ export interface CompiledTests {
   readonly height: number;
 }
 
-/** Null: they cannot be read. @param input what is tested */
+/** Compiles unary tests over a value of the type `input`. It returns null if they have a syntax error. */
 export function compileTestText(
   source: SourceText,
   input: ItemType,
@@ -123,7 +123,7 @@ function readTests(source: SourceText, input: ItemType, scope: BoxedScope): Unar
 const nameless = /^(?:"(?:\\[^]|[^"\\])*"|[^"\p{L}_])*$/u;
 const noNames = new Map<string, null>();
 
-/** Null: it was reported. */
+/** Parses the text, or reports its syntax error and returns null. */
 function read<T>(
   source: SourceText,
   scope: BoxedScope,

@@ -18,8 +18,8 @@ export function isAny({ feelType, checks, base }: ItemType): boolean {
 }
 
 /**
- * What is computed, as one of the type: null where it is not.
- * @param subject what it is the value of, for messages
+ * Makes an expression's result conform to the type. A result that cannot conform becomes null.
+ * @param subject names the value in messages
  */
 export function typed(compiled: Compiled, type: ItemType, subject: string, place: Place): Compiled {
   if (isAny(type) || compiled.type === type) return compiled;

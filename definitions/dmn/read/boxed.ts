@@ -60,7 +60,7 @@ function readExpression(context: ReadContext, element: XmlElement): BoxedExpress
   return reader?.(context, element) ?? null;
 }
 
-/** The expression inside an element that must have one. Null: it was reported. */
+/** Reads the expression that an element must contain. It returns null after reporting an error. */
 function neededExpression(context: ReadContext, parent: XmlElement): BoxedExpression | null {
   const errorCount = context.report.errorCount;
   const expression = readChildExpression(context, parent);
@@ -71,7 +71,7 @@ function neededExpression(context: ReadContext, parent: XmlElement): BoxedExpres
   return expression;
 }
 
-/** The expression inside the child of a name; both must be there. Null: it was reported. */
+/** Reads the expression in a required child element. It returns null after reporting an error. */
 function neededPart(context: ReadContext, element: XmlElement, localName: string): BoxedExpression | null {
   const part = context.only(element, localName);
   if (part !== null) return neededExpression(context, part);
@@ -153,7 +153,7 @@ function readRelation(context: ReadContext, element: XmlElement): BoxedRelation 
   return isRectangular ? { kind: 'relation', ...boxOf(context, element), columns, rows } : null;
 }
 
-/** A function definition, or the logic of a knowledge model. Null: it was reported. */
+/** Reads a function definition or the logic of a knowledge model. It returns null after reporting an error. */
 export function readFunction(context: ReadContext, element: XmlElement): BoxedFunction | null {
   const kind = functionKind(element);
   if (kind !== 'FEEL') {
@@ -193,10 +193,7 @@ function readFilter(context: ReadContext, element: XmlElement): BoxedFilter | nu
   return { kind: 'filter', ...boxOf(context, element), source, condition };
 }
 
-/**
- * What `in` says of a type is not read: tools differ in whether it is that of the list or of its elements, and both are
- * known from the list.
- */
+/** The type on `in` is ignored. Tools disagree on whether it describes the list or its elements, and the list tells both. */
 function readIteration(
   context: ReadContext,
   element: XmlElement,

@@ -1,4 +1,4 @@
-/** What every reader of a DMN file shares, and the small questions they ask of elements. */
+/** Holds the state and the helpers that all readers of one DMN file share. */
 import type { Place } from '../../../base/engine-error.ts';
 import type { XmlAttribute, XmlElement } from '../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../data/xml/document.ts';
@@ -16,7 +16,7 @@ export class ReadContext {
   readonly dialect: DmnDialect;
   /** The namespace of the file's elements. */
   readonly #namespace: string;
-  /** Of expressions that name none; null when it is FEEL or not given. */
+  /** This is the file's default language for expressions, or null if that is FEEL or not given. */
   readonly #otherLanguage: string | null;
   readonly #expressions: ExpressionCount;
   readonly #allowsLong: boolean;
@@ -69,7 +69,7 @@ export class ReadContext {
     return this.report.placeOf(element);
   }
 
-  /** The FEEL text of an expression or of unary tests. Null: it is missing or blank, or was reported. */
+  /** Reads the FEEL text of an expression or of unary tests. It returns null if the text is missing, blank or refused. */
   source(element: XmlElement): SourceText | null {
     const text = this.only(element, 'text');
     const isBlank = text === null || text.text.trim() === '';
@@ -143,7 +143,7 @@ export class ReadContext {
     return value ?? null;
   }
 
-  /** The name that the element must have. Null: it was reported. */
+  /** Reads a required name. If it is missing, this reports an error and returns null. */
   name(element: XmlElement, localName = 'name'): string | null {
     const name = optionalName(element, localName);
     if (name === null) {
@@ -153,13 +153,13 @@ export class ReadContext {
     return name;
   }
 
-  /** A name and a type: of a parameter, a column, an entry of a context. Null: it was reported. */
+  /** Reads the name and type of a parameter, column or context entry. It returns null after reporting a missing name. */
   variable(element: XmlElement): Variable | null {
     const name = this.name(element);
     return name === null ? null : { name, type: this.typeAttribute(element), place: this.placeOf(element) };
   }
 
-  /** Those that are known by their names in one place; another of the same name is reported. */
+  /** Reads variables that share one scope, and reports a name that occurs twice. */
   variables(elements: readonly XmlElement[]): readonly Variable[] {
     const variables = elements.flatMap((element) => this.variable(element) ?? []);
     this.distinct(variables);
@@ -178,7 +178,7 @@ export class ReadContext {
     }
   }
 
-  /** The type that an attribute names. Null: none. */
+  /** Reads the type that an attribute names, or returns null if the attribute is missing or blank. */
   typeAttribute(element: XmlElement, localName = 'typeRef'): TypeReference | null {
     const attribute = findAttribute(element, localName);
     if (attribute === null || attribute.value.trim() === '') return null;
@@ -187,7 +187,7 @@ export class ReadContext {
     return typeReference(element, attribute.value, place);
   }
 
-  /** The type that the text of a child element names. Null: none. */
+  /** Reads the type that the child `typeRef` names, or returns null if that is missing or blank. */
   typeChild(element: XmlElement): TypeReference | null {
     const child = this.only(element, 'typeRef');
     if (child === null || child.text.trim() === '') return null;
@@ -209,13 +209,13 @@ export function optionalName(element: XmlElement, localName = 'name'): string | 
   return name === '' ? null : name;
 }
 
-/** For messages: the kind, and the name or the id. */
+/** Names an element in a message, by its kind and its name or id. */
 export function label(element: XmlElement): string {
   const name = optionalName(element) ?? attributeOf(element, 'id');
   return name === null ? element.localName : `${element.localName} ${shown(name)}`;
 }
 
-/** As FEEL reads names: the kind and number of blanks between words mean nothing. */
+/** FEEL ignores the kind and number of blanks between the words of a name. */
 export function collapse(text: string): string {
   return text.trim().replace(/\s+/g, ' ');
 }

@@ -7,9 +7,9 @@
  */
 
 export interface ElementRow {
-  /** Null: not examined (E2). */
+  /** If this is null, the element's children are not checked (E2). */
   readonly children: ReadonlySet<string> | null;
-  /** Those without a prefix. Null: any. */
+  /** These attributes without a prefix are allowed. Null allows any. */
   readonly attributes: ReadonlySet<string> | null;
   readonly hasText: boolean;
 }

@@ -1,4 +1,4 @@
-/** What a decision model consists of: inputs, decisions, knowledge models and services. Source: DMN 1.5, 6.3. */
+/** Reads the inputs, decisions, knowledge models and services of a decision model. Source: DMN 1.5, 6.3. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { attributeOf } from '../../data/xml/document.ts';
 import { versionTagOf } from '../camunda/file-marks.ts';
@@ -14,7 +14,7 @@ import { readChildExpression, readFunction } from './boxed.ts';
 import { label, optionalName, type ReadContext } from './context.ts';
 import type { References } from './references.ts';
 
-/** What all of them have. Null: it has no name, which was reported. */
+/** Reads the parts that all these elements share. It returns null after reporting a missing name. */
 function readBase(context: ReadContext, element: XmlElement): InputData | null {
   const id = attributeOf(element, 'id');
   const isUnlabelled = context.dialect !== 'standard' && optionalName(element) === null;

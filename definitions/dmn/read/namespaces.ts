@@ -1,6 +1,6 @@
 /** The namespaces of DMN 1.1 to 1.5, and how to tell a near miss from another vendor's. */
 
-/** In the order of the versions. 1.1 and 1.3 have two names each, because modelers wrote both. */
+/** The namespaces are in the order of their versions. 1.1 and 1.3 have two each, because modelers wrote both. */
 const MODEL_NAMESPACES: readonly string[] = [
   'http://www.omg.org/spec/DMN/20151101/dmn.xsd',
   'http://www.omg.org/spec/DMN/20151101/dmn11.xsd',
@@ -11,10 +11,10 @@ const MODEL_NAMESPACES: readonly string[] = [
   'https://www.omg.org/spec/DMN/20230324/MODEL/',
 ];
 
-/** Of the newest version that is read: what to write instead of one that is not. */
+/** A file of an unsupported version is told to use this namespace. */
 export const NEWEST_DMN_NAMESPACE = 'https://www.omg.org/spec/DMN/20230324/MODEL/';
 
-/** Of the drawing, and of types: recognised, without elements that decide. */
+/** These namespaces are for diagrams and types. They are recognised, but hold no decision logic. */
 const OTHER_PARTS = /^https?:\/\/www\.omg\.org\/spec\/DMN\/\d{8}\/(?:DMNDI|DI|DC|FEEL)\/?$/;
 
 const FEEL =

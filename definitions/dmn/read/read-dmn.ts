@@ -25,9 +25,9 @@ import { isDmnNamespace, NEWEST_DMN_NAMESPACE } from './namespaces.ts';
 import { References } from './references.ts';
 
 export interface DmnResult {
-  /** Null when the file is no DMN, or has more expressions than are compiled (R3). */
+  /** The model is null if the file is not DMN, or has more expressions than the limit allows (R3). */
   readonly model: DmnModel | null;
-  /** In the order of the file. */
+  /** The findings are in the order of the file. */
   readonly findings: readonly Finding[];
 }
 
@@ -123,7 +123,7 @@ function readImports(context: ReadContext, root: XmlElement): readonly ModelImpo
   });
 }
 
-/** By its name an element is visible to what requires it, beside the others and the imports. */
+/** Elements and imports must have distinct names, because expressions refer to them by name. */
 function checkNames(context: ReadContext, model: DmnModel): void {
   const { imports, inputs, decisions, knowledgeModels, services } = model;
   const named = [

@@ -10,7 +10,7 @@ import { shown } from '../../data/xml/shown.ts';
 import type { ElementReference } from '../model.ts';
 import { label, type ReadContext } from './context.ts';
 
-/** What a reference may lead to. */
+/** A reference can lead to these kinds of element. */
 type Kind = 'inputData' | 'decision' | 'businessKnowledgeModel' | 'decisionService';
 
 export class References {

@@ -26,7 +26,7 @@ const ANNOTATIONS = 'urn:sutra:dmn:annotations';
 const aggregations: readonly Aggregation[] = ['SUM', 'COUNT', 'MIN', 'MAX'];
 const orientations = ['Rule-as-Row', 'Rule-as-Column', 'CrossTable'] as const;
 
-/** Null: a clause of it was reported. */
+/** Returns null if one of the table's clauses has an error, which has been reported. */
 export function readTable(context: ReadContext, element: XmlElement): DecisionTable | null {
   const hitPolicy = context.choice(element, 'hitPolicy', hitPolicies) ?? 'UNIQUE';
   const aggregation = readAggregation(context, element, hitPolicy);
@@ -168,7 +168,7 @@ function readRule(
   };
 }
 
-/** As many entries as clauses: another number is reported. */
+/** Reads a rule's entries, and reports a rule that does not have one for each clause. */
 function readEntries(
   context: ReadContext,
   rule: XmlElement,

@@ -13,14 +13,14 @@ import { fail } from '../decision-run.ts';
 import type { SourceText } from '../model.ts';
 import type { ItemType } from '../types/item-types.ts';
 
-/** What is compared as it is. */
+/** Values of these types can be compared directly, without FEEL's equality. */
 export type Key = string | number;
 
 /** An input entry. */
 export interface Cell {
-  /** Null: everything passes. */
+  /** A cell without a test matches every value. */
   readonly test: Test | null;
-  /** What passes, and nothing else does. Null: other things may. */
+  /** The cell matches exactly these values. The list is null if it may match others. */
   readonly keys: readonly Key[] | null;
   readonly units: number;
   readonly height: number;
@@ -49,7 +49,7 @@ function unreadable(source: SourceText): Cell {
   return { test, keys: null, units: 1, height: 1 };
 }
 
-/** Of `"a", "b"` and `1, 2`. */
+/** Returns the constants of tests such as `"a", "b"` or `1, 2`, and null for any other tests. */
 function keysOf(tree: UnaryTests): readonly Key[] | null {
   if (tree.kind === 'any' || tree.isNegated) return null;
   const keys: Key[] = [];
@@ -68,7 +68,7 @@ function keyTest(keys: readonly Key[]): Test {
   return (_, value) => all.has(value);
 }
 
-/** Of one range whose ends are numbers: `< 5`, `[1..5)`. Null: it is none. */
+/** Makes a faster test for a single range of numbers, such as `< 5` or `[1..5)`. It returns null for any other tests. */
 function quickTest(tree: UnaryTests, { test }: CompiledTests): Test | null {
   const [node, ...others] = tree.kind === 'any' || tree.isNegated ? [] : tree.tests;
   if (node?.kind !== 'range' || others.length > 0) return null;
@@ -93,7 +93,7 @@ function numberTest({ start, end, isStartIncluded, isEndIncluded }: RangeLiteral
   return high === null ? null : below(high, isEndIncluded);
 }
 
-/** Null: there is no bound. Undefined: it is no number that compares as it is. */
+/** Returns null if there is no bound, and undefined if the bound is no plain JavaScript number. */
 function boundOf(node: Expression | null): number | null | undefined {
   if (node === null) return null;
   const value = constantOf(node);

@@ -1,4 +1,4 @@
-/** What the type of a table's column does to its values. */
+/** Applies the type of a table's column to its values. */
 import type { Place } from '../../../base/engine-error.ts';
 import { converted } from '../camunda/camunda7-types.ts';
 import type { BoxedScope, Compiled } from '../compile/scope.ts';

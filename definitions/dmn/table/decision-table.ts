@@ -26,7 +26,7 @@ import { policyOf, type Hit, type Policy } from './hit-policies.ts';
 import { createMatcher, type Matcher } from './matching.ts';
 import { compileOutputs, type Outputs } from './outputs.ts';
 
-/** What a table takes of the stack besides what is in it. */
+/** A table adds this much to the stack height of its content. */
 const OWN_HEIGHT = 6;
 /** Units for a table, besides its inputs and the rules that are looked at. */
 const OWN_UNITS = 10;
@@ -35,7 +35,7 @@ interface Input {
   readonly compiled: Compiled;
   readonly isAllowed: (value: FeelValue, frame: Frame) => boolean;
   readonly height: number;
-  /** What the cells of the column see. */
+  /** The cells of the column are compiled in this scope. */
   readonly cellScope: BoxedScope;
   /** Holds the input, where the cells know it by a name. */
   readonly variable: NameScope | null;

@@ -25,7 +25,7 @@ export interface Hit {
   /** From 1. */
   readonly ruleNumber: number;
   readonly value: FeelValue;
-  /** Of each output; 0 is the highest. */
+  /** Each output has a priority here, and 0 is the highest. */
   readonly priorities: readonly number[];
 }
 
@@ -117,7 +117,7 @@ function comparePriorities(one: readonly number[], other: readonly number[]): nu
   return 0;
 }
 
-/** By the built-in function of that name. */
+/** Aggregates the hits with FEEL's built-in function of that name. */
 function aggregate(name: string): Policy['choose'] {
   const builtin = builtins.get(name);
   return (hits, _, { run }) => {

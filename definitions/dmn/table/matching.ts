@@ -45,7 +45,7 @@ function matches(cells: readonly Cell[], inputs: readonly FeelValue[], frame: Fr
 
 type Index = (inputs: readonly FeelValue[]) => readonly number[];
 
-/** By the first input whose entries allow it. Null: there is none. */
+/** Indexes the rules by the first input whose entries are all constants or blank. It returns null if there is none. */
 function indexOf(rules: readonly (readonly Cell[])[]): Index | null {
   const width = rules[0]?.length ?? 0;
   for (let column = 0; column < width; column += 1) {

@@ -23,12 +23,12 @@ import type { Hit } from './hit-policies.ts';
 const ENTRY_UNITS = 3;
 
 export interface Outputs {
-  /** Of what one rule gives. */
+  /** This is the type of one rule's result. */
   readonly type: ItemType;
   readonly height: number;
-  /** What a rule gives, by its number from 0. */
+  /** Evaluates the outputs of a rule. Rules are numbered from 0. */
   readonly of: (rule: number, frame: Frame) => Hit;
-  /** What the table gives when no rule matches. Null: nothing is said. */
+  /** Computes the default result for when no rule matches. It is null if the table has no default. */
   readonly otherwise: Code | null;
 }
 
@@ -36,9 +36,9 @@ interface Column {
   readonly output: TableOutput;
   readonly type: ItemType;
   readonly subject: string;
-  /** Null: any value is allowed. */
+  /** If this is null, the column allows any value. */
   readonly allowed: CompiledTests | null;
-  /** For the values in falling priority; none: all have the same. */
+  /** These tests match the column's values in order of falling priority. Without any, all values rank the same. */
   readonly ranks: readonly Test[];
 }
 

@@ -34,7 +34,7 @@ export function compileAllowedValues(
   return [compileTestProgram(tests, { builtins, types })];
 }
 
-/** Null: it was reported. */
+/** Parses the tests, or reports their syntax error and returns null. */
 function parse(
   source: SourceText,
   knownNames: KnownNames,

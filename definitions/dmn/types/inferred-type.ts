@@ -41,7 +41,7 @@ function typeOfPath({ source, property }: Path, names: Names): ItemType {
   return namesOnly(shape.element.shape.entries.get(property.name) ?? anyItem);
 }
 
-/** Of something that may be an element or a list, or what a function gives, no more is known than the names inside. */
+/** Keeps only the names inside a type, for a value that may be an element, a list or a function's result. */
 export function namesOnly({ knownNames }: ItemType): ItemType {
   return knownNames === null ? anyItem : { ...anyItem, knownNames };
 }

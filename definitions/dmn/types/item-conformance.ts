@@ -17,7 +17,7 @@ import type { FeelValue } from '../../feel/runtime.ts';
 import { isFeelContext, isList, propertyOf } from '../../feel/value-kind.ts';
 import type { ItemType } from './item-types.ts';
 
-/** Why a value is not of a type. Names types, entries and positions; never data. */
+/** Explains why a value is not of a type. It names types, entries and positions, but never data. */
 export class TypeFault {
   /** `type`: it is of another type; `value`: it is none of the allowed values. */
   readonly condition: 'type' | 'value';
@@ -46,7 +46,7 @@ export function conform(value: FeelValue, type: ItemType, run: Evaluation): Feel
   return other.condition === 'value' ? other : fault;
 }
 
-/** What it may become. Undefined: nothing else. */
+/** Applies an implicit conversion to the value, or returns undefined if none applies. */
 function convert(value: FeelValue, { feelType }: ItemType, run: Evaluation): FeelValue | undefined {
   if (isList(value)) return value.length === 1 ? value[0] : undefined;
   if (feelType.kind === 'list') return [value];
@@ -54,7 +54,7 @@ function convert(value: FeelValue, { feelType }: ItemType, run: Evaluation): Fee
   return isDate && feelType.kind === 'date-time' ? coerced(value, feelType, run) : undefined;
 }
 
-/** Where a value is in what it is a part of. */
+/** Locates a value inside the lists and contexts around it. */
 interface Path {
   readonly outer: Path | null;
   readonly step: string | number;
@@ -66,7 +66,7 @@ interface Part {
   readonly path: Path | null;
 }
 
-/** Null: the value is of the type as it is. @throws FeelEvaluationError, TurnBudgetError */
+/** Returns null if the value has the type without any conversion. @throws FeelEvaluationError, TurnBudgetError */
 export function faultOf(value: FeelValue, type: ItemType, run: Evaluation): TypeFault | null {
   // Values may be deep, and types endless: what is still to be looked at is on the heap, not on the stack.
   const pending: Part[] = [{ value, type, path: null }];
@@ -89,7 +89,7 @@ function hasChecks({ checks, base }: ItemType): boolean {
   return checks.length > 0 || base !== null;
 }
 
-/** What can be said of a part without those in it, which are then pending: the first is looked at first. */
+/** Checks a part without its content. The content is added to `pending`, so that its first item is checked first. */
 function faultOutside(part: Part, run: Evaluation, pending: Part[]): TypeFault | null {
   const { value, type, path } = part;
   const { shape } = type;
@@ -129,7 +129,7 @@ function passesAll({ value, type }: Part, run: Evaluation): boolean {
   return true;
 }
 
-/** What the tests have to say is about a text that is not the caller's. */
+/** The tests' own warnings are muted, because they are about a text that is not the caller's. */
 function passes(value: FeelValue, check: TestProgram, run: Evaluation): boolean {
   const test = (): boolean | null => check.evaluate(value, run, nothing);
   return run.evaluateMuted(test, new Frame(run, noVariables, [])) === true;

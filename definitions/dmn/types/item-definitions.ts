@@ -52,7 +52,7 @@ export class ItemDefinitions {
   readonly #drafts: Draft[] = [];
   /** Fill the types that have been made (B1). Grows while it is gone through. */
   readonly #fillings: (() => void)[] = [];
-  /** By a type the one whose names are its own: which it stands for, holds or gives. */
+  /** Maps a type to the type that it stands for, holds or returns, and whose inner names it therefore shares. */
   readonly #nameSources = new Map<ItemType, { readonly draft: Draft; readonly source: ItemType }>();
   readonly #contexts: {
     readonly entries: ReadonlyMap<string, ItemType>;
@@ -91,7 +91,7 @@ export class ItemDefinitions {
     return this.#byDefinition.get(definition) ?? anyItem;
   }
 
-  /** What it stands for is followed to its end, and made first (B2). */
+  /** Follows a chain of aliases to its end, and builds that type first (B2). */
   #make(site: Site): ItemType {
     const chain = new Map<ItemDefinition, Site>();
     let at = site;
@@ -119,7 +119,7 @@ export class ItemDefinitions {
     return base;
   }
 
-  /** The type of a definition that is made, or that does not stand for another one. Null: it does. */
+  /** Returns the type of a definition, or null for an alias that has not been built yet. */
   #madeOrShell({ definition, model }: Site): ItemType | null {
     const made = this.#byDefinition.get(definition);
     if (made !== undefined) return made;
@@ -151,7 +151,7 @@ export class ItemDefinitions {
     return tests.every((source) => source === null) ? type : this.#narrow(type.name, type, tests, model);
   }
 
-  /** Of a definition without its being a collection, and with no type that it names. */
+  /** Builds the type of a definition that names no other type, ignoring whether it is a collection. */
   #makeCore(name: string, tests: readonly (SourceText | null)[], { definition, model }: Site): Draft {
     const { components, functionItem } = definition;
     if (components.length > 0) return this.#makeContext(name, components, tests, model);
@@ -256,7 +256,7 @@ function isAlias({ type, isCollection, components, functionItem }: ItemDefinitio
   return type !== null && !isCollection && components.length === 0 && functionItem === null;
 }
 
-/** What narrows a type that is no list. */
+/** Lists the tests that restrict a type which is not a list. */
 function testsOf({ allowedValues, typeConstraint }: ItemDefinition): readonly (SourceText | null)[] {
   return [allowedValues, typeConstraint];
 }

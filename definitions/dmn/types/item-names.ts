@@ -16,9 +16,9 @@ export type FoundType =
   /** It would be of a model that is imported and is not there, which is for others to report. */
   | { readonly kind: 'uncertain' };
 
-/** What a model knows types by. */
+/** Holds the names by which a model can refer to types. */
 interface Known {
-  /** Its own, by name. Of two of a name the first counts. */
+  /** The model's own definitions are listed by name. If two have the same name, the first one counts. */
   readonly own: ReadonlyMap<string, ItemDefinition>;
   /** Namespaces of its imports, by their names. Of two of a name the first counts. */
   readonly named: ReadonlyMap<string, string>;
@@ -35,7 +35,7 @@ export class TypeNames {
   readonly #byNamespace = new Map<string, DmnModel>();
   readonly #known = new Map<DmnModel, Known>();
 
-  /** Of two models of a namespace the first counts. */
+  /** If two models have the same namespace, the first one counts. */
   constructor(models: readonly DmnModel[]) {
     for (const model of models) {
       if (!this.#byNamespace.has(model.namespace)) this.#byNamespace.set(model.namespace, model);
@@ -43,7 +43,6 @@ export class TypeNames {
     }
   }
 
-  /** Null: there is no such type. */
   find({ text, namespace }: TypeReference, model: DmnModel): FoundType | null {
     const found = this.findName(text, model);
     const colon = text.indexOf(':');

@@ -13,16 +13,16 @@ import type { KnownNames } from '../../feel/parse-names.ts';
 import type { TypeReference } from '../model.ts';
 
 export interface ItemType {
-  /** For messages: `tLoan`, `number`, `list of tLoan`. */
+  /** Messages call the type by this name, such as `tLoan`, `number` or `list of tLoan`. */
   readonly name: string;
   /** Without the allowed values. */
   readonly feelType: FeelType;
-  /** The names inside, for the parser. Null: there are none. */
+  /** The parser is given the names inside the type. This is null if there are none. */
   readonly knownNames: KnownNames | null;
   readonly shape: ItemShape;
   /** Unary tests that a value must pass, besides those of `base`. */
   readonly checks: readonly TestProgram[];
-  /** The type that this one narrows (I2). Null: none, or one that has no checks. */
+  /** This type restricts its base (I2). The base is null if there is none, or if it has no checks. */
   readonly base: ItemType | null;
 }
 
@@ -34,9 +34,9 @@ export type ItemShape =
 
 /** The types that one model can name. */
 export interface ItemTypes {
-  /** What the reference stands for; `Any` for none, and for one that was reported. */
+  /** Returns the type that a reference names. A missing or invalid reference gives `Any`. */
   readonly resolve: (reference: TypeReference | null, report: (finding: Finding) => void) => ItemType;
-  /** For `instance of`. */
+  /** `instance of` finds types with this look-up. */
   readonly lookup: TypeLookup;
 }
 

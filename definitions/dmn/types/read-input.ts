@@ -15,7 +15,7 @@ import { isFeelContext, isList, propertyOf } from '../../feel/value-kind.ts';
 import { conform, type TypeFault } from './item-conformance.ts';
 import type { ItemType } from './item-types.ts';
 
-/** What going into a value takes of the stack. */
+/** Each level of a nested value adds this much to the stack height. */
 const LEVEL_HEIGHT = 1;
 
 const readers: Readonly<Record<TemporalKind, (text: string) => Temporal | null>> = {
@@ -45,7 +45,7 @@ export function withTemporals(value: FeelValue, type: ItemType, run: Evaluation)
   return single.kind === 'context' && isFeelContext(value) ? readEntries(value, single.entries, run) : value;
 }
 
-/** What a value that is no list is read as: it may be meant as a list of one. */
+/** A single value where a list is expected is read as an element, because it may be meant as a list of one. */
 function elementOrSelf(type: ItemType): ItemType {
   return type.shape.kind === 'list' ? type.shape.element : type;
 }

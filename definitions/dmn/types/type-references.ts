@@ -1,4 +1,4 @@
-/** What type references stand for, or why for nothing. */
+/** Resolves references to types, and explains those that cannot be resolved. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { nearestName } from '../../../base/nearest-name.ts';
 import { shown } from '../../data/xml/shown.ts';

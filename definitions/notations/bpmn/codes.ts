@@ -29,7 +29,7 @@ export const bpmnCodes = {
     'Split the model into several files.',
   ),
 
-  // What is recognised and not executed.
+  // These codes are for valid BPMN that the engine does not execute.
   'SUTRA.BPMN.ELEMENT_NOT_EXECUTED': row('A BPMN element is recognised but not executed.', NOT_YET),
   'SUTRA.BPMN.EVENT_NOT_EXECUTED': row(
     'A kind of event is recognised but not executed at this place.',
@@ -49,7 +49,7 @@ export const bpmnCodes = {
     'Move it to an activity before or after the event.',
   ),
 
-  // What is not BPMN.
+  // These codes are for content that is not valid BPMN.
   'SUTRA.BPMN.ELEMENT_UNKNOWN': row('An element of the BPMN namespace does not exist in BPMN 2.0.', CORRECT),
   'SUTRA.BPMN.ELEMENT_MISPLACED': row('A BPMN element stands where BPMN does not allow it.', CORRECT),
   'SUTRA.BPMN.ELEMENT_REPEATED': row('A BPMN element that may occur once occurs twice.', CORRECT),
@@ -66,7 +66,7 @@ export const bpmnCodes = {
   'SUTRA.BPMN.ID_DUPLICATE': row('Two elements of a file have the same id.', CORRECT),
   'SUTRA.BPMN.REFERENCE_DANGLING': row('An element refers to an id that does not exist there.', CORRECT),
 
-  // What an element needs in order to run.
+  // These codes are for elements that lack something which they need in order to run.
   'SUTRA.BPMN.IMPLEMENTATION_MISSING': row(
     'A service task or business rule task says in no way we know what it does.',
     'Set implementation="channel:<name>" or "registered:<name>", of a business rule task also "decision:<id or name>", or give it data associations.',

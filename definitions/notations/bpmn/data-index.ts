@@ -39,7 +39,7 @@ const ASSOCIATIONS: ReadonlySet<string> = new Set(['dataInputAssociation', 'data
 const LOOP_REFERENCES: ReadonlySet<string> = new Set(['loopDataInputRef', 'loopDataOutputRef']);
 
 const MADE_UP: ReadonlySet<DataItemKind> = new Set(['property', 'dataInput', 'dataOutput']);
-/** What bpmn-js makes up as the target of an association that was drawn to an activity. */
+/** bpmn-js invents a target of this name for an association that is drawn to an activity. */
 const DRAWN_TARGET = '__targetRef_placeholder';
 
 export class DataIndex {

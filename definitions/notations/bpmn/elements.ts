@@ -16,9 +16,9 @@ export type ElementStatus = 'executed' | 'descriptive' | 'refused';
 
 export interface ElementRow {
   readonly status: ElementStatus;
-  /** BPMN elements that may stand directly inside. Null: what is inside is not examined. */
+  /** These BPMN elements may stand directly inside. If this is null, the content is not checked. */
   readonly children: ReadonlySet<string> | null;
-  /** Attributes without a namespace. Null: not examined. */
+  /** These attributes without a namespace are allowed. If this is null, the attributes are not checked. */
   readonly attributes: ReadonlySet<string> | null;
   /** The text inside means something. */
   readonly hasText: boolean;
@@ -328,7 +328,7 @@ const DESCRIPTIVE = `
   text textAnnotation whileExecutingInputRefs whileExecutingOutputRefs
 `;
 
-/** By local name. */
+/** Lists the BPMN elements by their local names. */
 export const bpmnElements: ReadonlyMap<string, ElementRow> = new Map([
   ...Object.entries(EXECUTED),
   ...Object.entries(REFUSED),

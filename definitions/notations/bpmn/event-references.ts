@@ -1,4 +1,4 @@
-/** What event definitions refer to: the names of signals and links, the codes of errors and escalations. */
+/** Reads the names of signals and links, and the codes of errors and escalations, that event definitions refer to. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';

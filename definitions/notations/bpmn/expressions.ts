@@ -16,22 +16,19 @@ const FEEL_LANGUAGE =
 /** The syntax of other engines. FEEL has no `$` or `#` before a brace. */
 const OTHER_ENGINE = /^\s*[$#]\{/;
 
-/**
- * Stands for an expression that was reported. A file with a reported fault yields no model, so it is
- * never evaluated.
- */
+/** This placeholder stands for an invalid expression. It is never evaluated, because a file with an error gives no model. */
 export const REPORTED: CompiledExpression = compileExpression('null');
 
 export class Expressions {
   readonly #count: ExpressionCount;
-  /** By text: an expression is data without a place, and models repeat themselves. */
+  /** Expressions are cached by their text, because they hold no place and models repeat them. */
   readonly #compiled = new Map<string, CompiledExpression>();
   readonly #placed: ModelExpression[] = [];
   readonly #report: Report;
   readonly #dialect: FeelDialect;
   readonly #allowsLong: boolean;
   readonly #required: RequiredVariables;
-  /** Of BPMN's own expressions that name none; null when it is FEEL or not given. */
+  /** This is the file's default language for BPMN's own expressions, or null if that is FEEL or not given. */
   readonly #otherLanguage: string | null;
 
   constructor(
@@ -56,7 +53,7 @@ export class Expressions {
     return this.#dialect === 'camunda';
   }
 
-  /** Those that were compiled, in the order in which they were read. Names that stand for data are none of them. */
+  /** Lists the compiled expressions in the order in which they were read, without the names that only refer to data. */
   get placed(): readonly ModelExpression[] {
     return this.#placed;
   }
@@ -137,7 +134,7 @@ export class Expressions {
   #read(text: string, role: ExpressionRole, placeAt: (index: number) => Place): CompiledExpression | null {
     const compiled = this.#compile(text, placeAt);
     if (compiled === null) return null;
-    // What stands before the expression is white space and a sign.
+    // Only white space and a leading sign come before the expression.
     const lead = text.trimEnd().length - compiled.text.length;
     const placeInside = (offset: number): Place => placeAt(lead + offset);
     const expression = this.#required.enforce(compiled, placeInside);

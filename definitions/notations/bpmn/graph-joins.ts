@@ -2,14 +2,13 @@
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { eventKind, findEventDefinitions, type ReadContext, withoutPrefix } from './read/context.ts';
 
-/** What of a flow node matters here. */
 interface Joined {
   readonly element: XmlElement;
   readonly kind: string;
   readonly parentId: string;
 }
 
-/** By the id of a flow node: those that associations join it with, whatever their direction. */
+/** Maps each flow node's id to the nodes that associations connect it with, in either direction. */
 export function associationsOf(
   nodes: ReadonlyMap<string, Joined>,
   elements: readonly XmlElement[],

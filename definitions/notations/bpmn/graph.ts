@@ -20,7 +20,7 @@ export interface NodeDraft {
   readonly kind: string;
   readonly id: string;
   readonly parentId: string;
-  /** False when the element was refused. */
+  /** This is false if the element was refused. */
   readonly isExecuted: boolean;
   /** A sub-process with `triggeredByEvent`: its start event says when it runs. BPMN 2.0.2 §13.5.4. */
   readonly isEventSubProcess: boolean;
@@ -50,7 +50,7 @@ export interface GraphDraft extends Links<NodeDraft> {
   readonly children: readonly string[];
   readonly nodes: ReadonlyMap<string, NodeDraft>;
   readonly flows: ReadonlyMap<string, FlowDraft>;
-  /** By the id of a flow node: those that associations join it with, whatever their direction. */
+  /** Maps each flow node's id to the nodes that associations connect it with, in either direction. */
   readonly associated: ReadonlyMap<string, readonly string[]>;
 }
 

@@ -1,4 +1,4 @@
-/** What a process means without saying it at each element: the key of its waits, and variables that no element declares. */
+/** Adds the parts of a process that no element states: the correlation key of its waits, and undeclared variables. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { compileExpression, type CompiledExpression } from '../../feel.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';

@@ -1,7 +1,7 @@
 /** The namespaces that carry meaning, and how to tell a near miss from another vendor's. */
 export const BPMN_NAMESPACE = 'http://www.omg.org/spec/BPMN/20100524/MODEL';
 export const Q_NAMESPACE = 'urn:sutra:q:1.0';
-/** Of vendor-semantics.ts. XML has no NUL, so no file can declare it. */
+/** The elements of vendor-semantics.ts have this namespace. XML has no NUL, so no file can declare it. */
 export const SEMANTICS_NAMESPACE = '\0vendor-semantics';
 
 /** Namespaces of the drawing: recognised, without meaning for execution. */

@@ -1,4 +1,4 @@
-/** What every flow node, and every activity, of the model has in common. */
+/** Declares the fields that all flow nodes, and all activities, of the model share. */
 import type { Place } from '../../../base/engine-error.ts';
 import type { ActivityData, LoopDefinition } from '../../model/model.ts';
 

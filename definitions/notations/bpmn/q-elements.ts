@@ -49,7 +49,7 @@ export interface QElementRow {
   readonly parents: readonly string[];
   /** BPMN elements on which it may stand more than once. */
   readonly repeatableOn: readonly string[] | 'all';
-  /** Null: not examined. */
+  /** If this is null, the element's attributes are not checked. */
   readonly attributes: Readonly<Record<string, QAttributeRow>> | null;
   /** Pairs that exclude each other. */
   readonly exclusive: readonly (readonly [string, string])[];
@@ -72,7 +72,7 @@ const ROW: QElementRow = {
   exclusive: [],
 };
 
-/** Of a later issue, with contents of its own. */
+/** This row is for an element that is not executed, so its attributes are not checked. */
 const UNREAD: QElementRow = {
   ...ROW,
   isExecuted: false,
@@ -91,7 +91,7 @@ const SIGNAL = 'signalEventDefinition';
 const WAITS = [...CATCHES, MESSAGE, 'receiveTask', 'userTask', ...CALLS];
 const TASKS = [...CALLS, 'sendTask', 'receiveTask', 'userTask', 'scriptTask', 'task', 'manualTask'];
 
-/** For the messages of a `q:source`, in it or beside it; on the process, for all that have none of their own. */
+/** A rule for messages stands in or beside a `q:source`. On the process, it applies to all sources without their own. */
 const RULE: QElementRow = { ...ROW, owners: ['process', ...WAITS], parents: ['source'] };
 
 export const qElements: Readonly<Record<string, QElementRow>> = {

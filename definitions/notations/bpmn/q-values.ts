@@ -21,7 +21,7 @@ export function isCamundaName(name: string): boolean {
   return name.length <= MAX_NAME_LENGTH && name.trim() === name && /^[^`.@\p{C}]+$/u.test(name);
 }
 
-/** What is wrong with a channel's name, or null. */
+/** Says why a channel's name is invalid, or returns null if it is valid. */
 export function channelNameFault(name: string): string | null {
   if (name.length > MAX_NAME_LENGTH) {
     return `has ${name.length} characters, the limit is ${MAX_NAME_LENGTH}`;
@@ -65,7 +65,7 @@ const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>>
     value === 'on-persist' || value === 'on-complete' ? null : 'is neither "on-persist" nor "on-complete"',
 };
 
-/** What is wrong with the value, as the rest of a sentence after the attribute's name, or null. */
+/** Says why the value is invalid, in words that follow the attribute's name. It returns null for a valid value. */
 export function valueFault(kind: QAttributeKind, value: string): string | null {
   const fault = CHECKS[kind](value);
   return fault === null || fault.startsWith(shown(value)) ? fault : `${shown(value)} ${fault}`;

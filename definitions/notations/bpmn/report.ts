@@ -14,14 +14,14 @@ export type ReportCode =
 
 const OWNERS: ReadonlySet<string> = new Set([...FLOW_NODES, 'sequenceFlow', 'process']);
 
-/** `More`: codes of a translation that reports faults of the same file. */
+/** `More` adds the codes of a translation that reports findings in the same file. */
 export class Report<More extends string = never> extends FileReport<ReportCode | More> {
   constructor(document: XmlDocument) {
     super(document, { ownerIdOf, tooManyFindings: 'SUTRA.BPMN.TOO_MANY_FINDINGS' });
   }
 }
 
-/** Of a flow node, sequence flow or process: what an author can find. */
+/** Findings name only the elements that an author can find: flow nodes, sequence flows and processes. */
 function ownerIdOf(element: XmlElement): string | null {
   const isOwner = element.namespace === BPMN_NAMESPACE && OWNERS.has(element.localName);
   return isOwner ? attributeOf(element, 'id') : null;

@@ -7,7 +7,7 @@ import type { Place } from '../../../base/engine-error.ts';
 import { type CompiledExpression, FeelEvaluationError } from '../../feel.ts';
 import { freeNamesOf } from '../../feel/compile/free-names.ts';
 
-/** What a missing variable makes of the expression. With `null` it is read as null, and with `asked` its absence is the answer. */
+/** Says how an expression treats a missing variable. `null` reads it as null, and `asked` only tests whether it exists. */
 export type WhenMissing = 'fails' | 'false' | 'null' | 'asked';
 
 class MissingVariable extends FeelEvaluationError {}

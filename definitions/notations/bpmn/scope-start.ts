@@ -1,4 +1,4 @@
-/** Where a scope, a process or a sub-process, begins: what its start events and unjoined nodes say. */
+/** Finds where a process or sub-process begins, from its start events and its nodes without incoming flows. */
 import type { ScopeStart } from '../../model/model.ts';
 import { ACTIVITY_KINDS, type GraphDraft, type NodeDraft } from './graph.ts';
 import { eventKindsOf, type ReadContext } from './read/context.ts';

@@ -18,7 +18,7 @@ const NO_DATA: ActivityData = { locals: NONE, inputs: NONE, outputs: NONE, isClo
 
 const expressions = new Map<string, CompiledExpression>();
 
-/** As `compileExpression`. Only short expressions are shared: other files repeat them. */
+/** Compiles an expression, and caches a short one, because other files repeat those. */
 export function sharedExpression(text: string, dialect: FeelDialect = 'standard'): CompiledExpression {
   if (text.length > MAX_SHARED_LENGTH) return compileExpression(text, dialect);
   const known = expressions.get(text);

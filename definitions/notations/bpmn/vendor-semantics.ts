@@ -12,44 +12,44 @@ import { bpmnChildren, type ReadContext } from './read/context.ts';
 
 /** Each element with its attributes. All values are FEEL unless noted. */
 export interface VendorSemantics {
-  /** On a process: Camunda 8's rules for mappings and event payloads. */
+  /** The process follows Camunda 8's rules for mappings and event payloads. */
   readonly camunda8Variables: never;
-  /** On a process: a condition that gives null is an incident. */
+  /** In this process, a condition that gives null is an incident. */
   readonly strictConditions: never;
-  /** On a service task. `channel` is a name that may have spaces. */
+  /** A service task names or computes its job type. `channel` is a name that may have spaces. */
   readonly jobType: 'expression' | 'channel';
   readonly jobRetries: 'expression';
-  /** On a service task, any number. Both are plain text. */
+  /** A service task may have any number of headers. Both attributes are plain text. */
   readonly jobHeader: 'name' | 'value';
-  /** On a service task. `facts` is JSON. Holds the operands, of which only `expression` is FEEL. */
+  /** A service task describes its code in `facts`, as JSON. The children are operands, of which only `expression` is FEEL. */
   readonly codeWork: 'facts';
   readonly codeOperand: 'group' | 'name' | 'text' | 'expression';
-  /** On a multi-instance loop. `collection` and `local` are names of variables. */
+  /** A multi-instance loop computes its output items. `collection` and `local` are names of variables. */
   readonly loopOutput: 'expression' | 'collection' | 'local';
-  /** On an event definition or a receive task: the name of the signal or message, or the code that is thrown. */
+  /** An event definition or a receive task computes the name of its signal or message, or the code that it throws. */
   readonly computedName: 'expression';
   readonly errorMessage: 'expression';
-  /** On a signal definition that throws. */
+  /** The thrown signal reaches only the process that throws it. */
   readonly signalInInstance: never;
   readonly signalWithAllVariables: never;
-  /** On a compensation boundary event: it is left out if it has no handler. */
+  /** The compensation boundary event is left out if it has no handler. */
   readonly optionalHandler: never;
-  /** On a task without flows: it runs when its process or event sub-process ends. */
+  /** The task has no flows, and runs when its process or event sub-process ends. */
   readonly atScopeEnd: never;
-  /** On a terminate definition. */
+  /** The terminate event ends the whole instance, and not only its scope. */
   readonly terminateAll: never;
-  /** On a throwing event: holds output associations, which BPMN does not allow there. */
+  /** A throwing event keeps its output associations in this element, because BPMN does not allow them there. */
   readonly throwOutputs: never;
-  /** On a user task: a form-js schema, as JSON. */
+  /** A user task has its form here, as a form-js schema in JSON. */
   readonly inlineForm: 'schema';
-  /** On a user task, any number. Holds a service task. `event` is plain text. */
+  /** A user task may have any number of listeners. Each holds a service task, and its `event` is plain text. */
   readonly taskListener: 'event';
-  /** On a call activity. */
+  /** The call activity runs its process as an instance with its own id. */
   readonly calledInstance: never;
-  /** On a call activity: all variables go in, or come out, beside those that it names. `after` is how many of those come first. */
+  /** A call activity passes all variables beside those that it names. `after` is how many of the named ones come first. */
   readonly allInputs: 'after';
   readonly allOutputs: 'after';
-  /** On an ad hoc sub-process. */
+  /** An ad hoc sub-process computes the activities with which it begins. */
   readonly activeElements: 'expression';
 }
 
@@ -63,7 +63,7 @@ export function semanticsOf(element: XmlElement, name: keyof VendorSemantics): X
   return allSemanticsOf(element, name)[0] ?? null;
 }
 
-/** The compiled `expression` attribute. Null: there is none, or it has an error, which was reported. */
+/** Compiles the `expression` attribute. It returns null if there is none, or after reporting an error in it. */
 export function semanticExpression(
   context: ReadContext,
   element: XmlElement,

@@ -1,4 +1,4 @@
-/** What the checks of the flow graph share. */
+/** Holds the state that all checks of the flow graph share. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { FlowNode } from '../../../model/model.ts';
 import type { BpmnCode } from '../codes.ts';

@@ -38,7 +38,7 @@ export function warnUnreachable(check: CheckContext): void {
   }
 }
 
-/** Where tokens of a scope begin: by themselves, by a trigger, by a person, or to undo. */
+/** Lists the nodes at which a scope's tokens can begin: by themselves, by a trigger, by a person or for compensation. */
 function beginsOf({ context, graph }: CheckContext, { children, isAdHoc }: Scope): readonly string[] {
   const own = isAdHoc ? launchableOf(graph, children) : scopeStartOf(context, graph, children);
   const triggered = childrenOf(graph, children).filter(

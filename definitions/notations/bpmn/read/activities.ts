@@ -96,16 +96,16 @@ export function readServiceTask(
   return implementation === null ? null : { ...base, kind, implementation, ...task };
 }
 
-/** What the schema gives a task that names no implementation. */
+/** These values of `implementation`, which include the schema's defaults, name no implementation. */
 const UNSPECIFIED = new Set(['', '##unspecified', '##WebService']);
-/** What other engines call what a task runs. */
+/** Other engines name a task's work with these attributes. */
 const SETTINGS = [
   ...['topic', 'class', 'expression', 'delegateExpression', 'type', 'decisionRef', 'ruleFlowGroup'],
 ];
 /** Names of decision languages, and what other engines write before the name of a decision. */
 const OTHER_DECISION = /^(?:https?:\/\/www\.omg\.org\/spec\/DMN\b|(?:decision|dmn|rules?):)/i;
 const USE = 'use "channel:<name>" or "registered:<name>"';
-/** What a business rule task can do besides. */
+/** The advice for a business rule task ends with this further choice. */
 const USE_DECISION = ', or "decision:<id or name>"';
 
 function readImplementation(
@@ -150,7 +150,7 @@ function readImplementation(
   return kind === 'channel' ? { kind, channel: name } : { kind: 'registered', name };
 }
 
-/** Why an implementation is of no kind that is executed here, and what to do. */
+/** Explains why an implementation cannot be executed, and says what to write instead. */
 function remedyOf({ localName }: XmlElement, { value }: XmlAttribute): string {
   if (value.endsWith('.srl'))
     return 'is in the rule language of the original format, which is not supported; write the rules in DMN';

@@ -32,7 +32,7 @@ export interface AssociationContext {
   readonly locals: Set<string>;
 }
 
-/** The mappings of one association; none when it is a drawing, or has a fault, which was reported. */
+/** Reads the mappings of one association. It has none if it is only drawn, or if an error was reported. */
 export function readAssociation(of: AssociationContext, association: XmlElement): readonly DataMapping[] {
   const { context, index, element } = of;
   const ends = (name: string): readonly (End | null)[] =>
@@ -76,7 +76,7 @@ export function readAssociation(of: AssociationContext, association: XmlElement)
   return source === null ? [] : [{ from: source.from, to: target.to, place }];
 }
 
-/** What is wrong with the parts of an association, as the rest of a sentence, or null. BPMN 2.0.2 §10.4.2. */
+/** Says why an association's parts do not fit together, as the rest of a sentence, or returns null. BPMN 2.0.2 §10.4.2. */
 function formFault(
   sourceCount: number,
   targetCount: number,
@@ -123,7 +123,7 @@ interface End {
   readonly to: DataMapping['to'];
 }
 
-/** What a `sourceRef` or `targetRef` names; null when that was reported. */
+/** Resolves a `sourceRef` or `targetRef`. It returns null after reporting an error. */
 function readEnd(
   { context, index, element, direction }: AssociationContext,
   reference: XmlElement,
@@ -214,7 +214,7 @@ function readAssignment(
       };
 }
 
-/** `from` as an expression and the element `to`; null when a fault was reported. */
+/** Compiles an assignment's `from` and finds its `to`. It returns null after reporting an error. */
 export function readAssignmentParts(
   context: ReadContext,
   element: XmlElement,

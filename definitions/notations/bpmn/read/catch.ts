@@ -39,19 +39,19 @@ interface CatchingEvent {
   readonly draft: NodeDraft;
   readonly graph: GraphDraft;
   readonly element: XmlElement;
-  /** Of the q:output that its signals share. */
+  /** The event's `q:output` names this variable for all of its signals. */
   readonly variable: string | null;
   readonly unreadable: ReadonlySet<XmlElement>;
 }
 
-/** What a start event may wait for. A start event of any other sub-process waits for nothing. */
+/** The start event of a process may have these triggers. That of an ordinary sub-process has none. */
 const PROCESS_START = new Set(['message', 'timer', 'signal', 'conditional']);
-/** What can occur beside other triggers that must occur too. */
+/** A parallel multiple event may combine these triggers. */
 const PARALLEL = new Set(['message', 'timer', 'signal', 'conditional']);
 /** Joined by something other than a sequence flow: the other triggers would have no way to go. */
 const ALONE = new Set(['link', 'compensate']);
 
-/** The triggers of an event that catches, none for a none event; null when it has a fault, which was reported. */
+/** Reads the triggers of a catching event. A none event has none. It returns null after reporting an error. */
 export function readTriggers(context: ReadContext, draft: NodeDraft, graph: GraphDraft): Triggers | null {
   const { element } = draft;
   const definitions = eventDefinitionsOf(context, element);

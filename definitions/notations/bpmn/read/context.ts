@@ -1,4 +1,4 @@
-/** What every reader of a file shares, and the small questions they ask of elements. */
+/** Holds the state and the helpers that all readers of one BPMN file share. */
 import type { Place } from '../../../../base/engine-error.ts';
 import type { XmlDocument, XmlElement } from '../../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
@@ -21,11 +21,11 @@ export interface ReadContext {
   readonly structure: StructureCheck;
   /** The elements beside the processes that events refer to, by id. */
   readonly roots: ReadonlyMap<string, XmlElement>;
-  /** Those of the package, for business rule tasks. */
+  /** Business rule tasks find the package's decisions here. */
   readonly decisions: DecisionDirectory;
   readonly templates: TemplateDirectory;
   readonly edition: Edition;
-  /** What Camunda 7 accepts beyond BPMN is accepted. */
+  /** If this is set, the readers also accept the constructs that Camunda 7 allows beyond BPMN. */
   readonly isCamunda7?: boolean;
   readonly isOriginalFormat: boolean;
   /** The process that is being read. */
@@ -150,7 +150,7 @@ export function eventDefinitionsOf(context: ReadContext, event: XmlElement): rea
   return [...inline, ...referred];
 }
 
-/** What `eventDefinitionsOf` yields, without reporting anything: for questions that are asked more than once. */
+/** Finds an event's definitions without reporting anything, so that it can be called more than once. */
 export function findEventDefinitions(context: ReadContext, event: XmlElement): readonly XmlElement[] {
   const referred = bpmnChildren(event, 'eventDefinitionRef').flatMap(
     ({ text }) => context.roots.get(withoutPrefix(text)) ?? [],
@@ -161,8 +161,8 @@ export function findEventDefinitions(context: ReadContext, event: XmlElement): r
 }
 
 /**
- * What an event waits for or throws, as `timer` or `compensate`, without reporting anything. A q:source or a
- * q:send alone makes it a message event.
+ * Lists the kinds of an event, such as `timer` or `compensate`, without reporting anything. A `q:source` or a `q:send`
+ * alone makes it a message event.
  */
 export function eventKindsOf(context: ReadContext, event: XmlElement): readonly string[] {
   const kinds = findEventDefinitions(context, event).map(eventKind);
@@ -170,7 +170,7 @@ export function eventKindsOf(context: ReadContext, event: XmlElement): readonly 
   return kinds.length === 0 && isMessage ? ['message'] : kinds;
 }
 
-/** Where a fault of an event definition is reported: at the event when the definition stands beside the processes. */
+/** An error in an event definition is reported at the event, if the definition stands outside the process. */
 export function siteOf(context: ReadContext, event: XmlElement, definition: XmlElement): XmlElement {
   return context.roots.get(attributeOf(definition, 'id') ?? '') === definition ? event : definition;
 }

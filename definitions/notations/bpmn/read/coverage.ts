@@ -32,7 +32,7 @@ export function readRoutes(
   return routes.size === 0 ? {} : { routes: [...routes.values()] };
 }
 
-/** Null: the implementation is of another kind. */
+/** Returns null if the implementation is not a coverage task. */
 export function readCoverageTask(
   context: ReadContext,
   element: XmlElement,

@@ -16,7 +16,7 @@ import { readStore } from './store.ts';
 
 const SCOPES: ReadonlySet<string> = new Set(['process', 'subProcess', 'transaction', 'adHocSubProcess']);
 
-/** What the activity reads when it begins and writes when it is done. */
+/** Reads an activity's input and output mappings, and its local variables. */
 export function readActivityData(context: ReadContext, element: XmlElement): ActivityData {
   const index = dataIndexOf(context);
   const loopItems = loopItemsOf(index, element);
@@ -71,7 +71,7 @@ export function readScopeVariables(
   return variables;
 }
 
-/** What an event that catches writes when it has occurred: of its associations those with assignments alone. */
+/** Reads an event's output mappings. For a catching event, only associations that consist of assignments count. */
 export function readEventOutputs(context: ReadContext, element: XmlElement): readonly DataMapping[] {
   const index = dataIndexOf(context);
   const ofThrow = semanticsOf(element, 'throwOutputs')?.children;
@@ -134,7 +134,7 @@ function isLocal(index: DataIndex, item: DataItem): boolean {
     case 'dataOutput':
       return index.isUsed(item);
     case 'property':
-      // What a sub-process's own associations fill is there before its inside begins.
+      // A property that the sub-process's own associations fill must exist before its content begins.
       return SCOPES.has(item.owner.localName) ? index.isMapped(item) : !isMadeUp(item);
     default:
       return false;

@@ -12,12 +12,12 @@ import { label, qChild, qChildren, requireBehaviour, type ReadContext } from './
 import { findDecisionFile } from './package-files.ts';
 import { rejectQ } from './q.ts';
 
-/** What business rule tasks write before the id or the name of a decision. */
+/** A business rule task writes this before the id or the name of a decision. */
 export const DECISION_PREFIX = 'decision:';
 /** A task may name a file of `rules/` instead, for all its decisions. */
 export const DECISION_FILE = /^[^:]+\.dmn$/;
 
-/** Null: the attribute names no decision that can be taken, which was reported. */
+/** Returns null if the attribute names no usable decision, which has been reported. */
 export function readDecision(
   context: ReadContext,
   element: XmlElement,

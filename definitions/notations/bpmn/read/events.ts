@@ -117,8 +117,8 @@ function requireTriggers(context: ReadContext, draft: NodeDraft, graph: GraphDra
 }
 
 /**
- * What ends the activity or the scope anyway cannot be caught beside it. A compensation boundary event waits for
- * an activity that has ended, so the question does not arise there. BPMN 2.0.2 tables 10.86 and 10.90.
+ * Reports a non-interrupting event for a trigger that ends its activity or scope anyway. A compensation boundary event is
+ * exempt, because its activity has already ended. BPMN 2.0.2 tables 10.86 and 10.90.
  */
 function checkInterrupting(
   context: ReadContext,

@@ -31,7 +31,7 @@ const LOOPS: ReadonlySet<string> = new Set([
   'multiInstanceLoopCharacteristics',
 ]);
 
-/** The loop of an activity; null when it runs once, or when a fault was reported. */
+/** Reads the loop of an activity. It returns null if the activity runs once, or after reporting an error. */
 export function readLoop(context: ReadContext, element: XmlElement): LoopDefinition | null {
   const [loop, second] = element.children.filter(
     (child) => child.namespace === BPMN_NAMESPACE && LOOPS.has(child.localName),
@@ -196,8 +196,8 @@ function readReferences(of: LoopContext): Collection | null {
 }
 
 /**
- * What `loopDataInputRef` names. A task's own data input is evaluated for the whole activity: what its
- * association puts into it is the collection.
+ * Reads the collection that `loopDataInputRef` names. If that is the task's own data input, the collection is the value
+ * that its association gives, evaluated once for the whole activity.
  */
 function readCollection(of: LoopContext, reference: XmlElement): CompiledExpression | null {
   const { context, element } = of;
@@ -220,7 +220,7 @@ function readCollection(of: LoopContext, reference: XmlElement): CompiledExpress
   return source === undefined ? null : (readVariableReference(of, source)?.expression ?? null);
 }
 
-/** Where the output items go: a variable, or what the task's own data output is written to. */
+/** Finds the variable that collects a loop's outputs, directly or through the task's own data output. */
 function readOutputCollection(of: LoopContext, reference: XmlElement): string | null {
   const association = ownAssociation(of, reference, 'output');
   if (association === undefined) {

@@ -1,4 +1,4 @@
-/** What is checked and hidden when a message comes to an element: `q:validators`, `q:onValidation` and `q:redactors`. */
+/** Reads the rules that check and hide the content of a message: `q:validators`, `q:onValidation` and `q:redactors`. */
 import { RE2JS, RE2JSException } from 're2js';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
@@ -10,7 +10,7 @@ import { findDecisionFile, findTemplate } from './package-files.ts';
 
 const MODES = ['route', 'reject', 'error'] as const;
 
-/** Of the `q:source` that `element` has. The process gives the defaults, except to the answer of a call. */
+/** Reads the rules for an element's `q:source`. The process gives the defaults, except to the answer of a call. */
 export function readMessageRules(
   context: ReadContext,
   element: XmlElement,

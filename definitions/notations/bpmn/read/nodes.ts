@@ -26,13 +26,13 @@ import { readLoop } from './loop.ts';
 import { readAudit } from './q.ts';
 import { readSubProcess } from './sub-process.ts';
 
-/** What every flow node has in common, and the graph for what only that shows. */
+/** Each reader gets the fields that all flow nodes share, and the graph for facts about other nodes. */
 interface NodeSource {
   readonly node: NodeBase;
   readonly graph: GraphDraft;
 }
 
-/** Null: the node has a fault, which was reported. */
+/** A reader returns null after reporting an error in its node. */
 type NodeReader = (context: ReadContext, draft: NodeDraft, source: NodeSource) => FlowNode | null;
 
 /** A reader that needs what only activities have. */
@@ -87,7 +87,7 @@ function isReadable(kind: string): kind is FlowNodeKind {
   return Object.hasOwn(readers, kind);
 }
 
-/** The model's node, or null when it is not executed or has a fault; both were reported. */
+/** Returns null for a node that is not executed or has an error. Both cases have been reported. */
 export function readNode(context: ReadContext, draft: NodeDraft, graph: GraphDraft): FlowNode | null {
   // The model has one kind of sub-process, with variants.
   const kind = SUB_PROCESS_KINDS.has(draft.kind) ? 'subProcess' : draft.kind;
@@ -113,7 +113,7 @@ function auditOf(draft: NodeDraft, graph: GraphDraft): { isAudited?: true; isUna
   return isOn === false && draft.element.localName === 'businessRuleTask' ? { isUnaudited: true } : {};
 }
 
-/** As the nearest `q:audit` around it says. Null: there is none. */
+/** Returns the setting of the nearest `q:audit` on or around the node, or null if there is none. */
 function isAudited(draft: NodeDraft, graph: GraphDraft): boolean | null {
   // Ids that are used twice, which is refused elsewhere, may put a node around itself.
   const seen = new Set<NodeDraft>();

@@ -6,7 +6,7 @@ import type { Template } from '../../templates/template-directory.ts';
 import type { ReportCode } from '../report.ts';
 import type { ReadContext } from './context.ts';
 
-/** Null: there is no such file, which was reported. */
+/** Returns null after reporting that there is no such file. */
 export function findTemplate(
   { templates, report }: ReadContext,
   element: XmlElement,
@@ -24,7 +24,7 @@ export function findTemplate(
   return template;
 }
 
-/** The decisions of a file of `rules/`, made into one. Null: there is no such file, which was reported. */
+/** Combines the decisions of a file in `rules/` into one. It returns null if there is no such file, which has been reported. */
 export function findDecisionFile(
   { decisions, report }: ReadContext,
   element: XmlElement,

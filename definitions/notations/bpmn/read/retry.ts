@@ -69,7 +69,7 @@ function readTaskRetry({ report }: ReadContext, retry: XmlElement, what: string)
   );
 }
 
-/** Null: a contradiction was reported. */
+/** Returns null after reporting settings that contradict each other. */
 function readCallRetry(context: ReadContext, element: XmlElement, retry: XmlElement): RetryDefinition | null {
   const maxAttempts = Number(attributeOf(retry, 'maxAttempts') ?? NaN);
   const initialDelayMs = durationOf(retry, 'initialDelay') ?? DEFAULT_INITIAL_DELAY_MS;
@@ -91,7 +91,7 @@ function readCallRetry(context: ReadContext, element: XmlElement, retry: XmlElem
   };
 }
 
-/** Null as well for what is no duration, which was reported. */
+/** Returns null for a missing attribute, and for an invalid duration, which has been reported. */
 function durationOf(retry: XmlElement, attribute: string): number | null {
   const written = attributeOf(retry, attribute);
   const duration = written === null ? null : parseDuration(written);

@@ -6,10 +6,10 @@ import { REPORTED } from '../expressions.ts';
 import { MAX_NAME_LENGTH } from '../q-values.ts';
 import { label, nameOf, placeOf, qChild, type ReadContext, resolveRoot } from './context.ts';
 
-/** What each reference was read as, so that one with a fault is reported once and not at every use. */
+/** Each reference is read once, so that an error in it is not reported at every use. */
 const known = new WeakMap<XmlElement, StoreReference | null>();
 
-/** The record that a `dataStoreReference` stands for; null when it has no `q:store` or a fault, both reported. */
+/** Reads the record that a `dataStoreReference` stands for. It returns null after reporting a missing `q:store` or an error. */
 export function readStore(context: ReadContext, reference: XmlElement): StoreReference | null {
   const found = known.get(reference);
   if (found !== undefined) {

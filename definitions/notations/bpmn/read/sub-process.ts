@@ -8,7 +8,7 @@ import { semanticExpression } from '../vendor-semantics.ts';
 import { booleanOf, choiceOf, label, onlyChild, type ReadContext } from './context.ts';
 import { readScopeVariables } from './data.ts';
 
-/** Null when a variant has a fault; what the graph shows is reported by its check. */
+/** Returns null if the sub-process's variant has an error. Errors in its graph are reported by the graph's checks. */
 export function readSubProcess(
   context: ReadContext,
   draft: NodeDraft,

@@ -37,12 +37,12 @@ interface ThrowingEvent {
   readonly draft: NodeDraft;
   readonly graph: GraphDraft;
   readonly element: XmlElement;
-  /** Of the q:signal that its signals share. */
+  /** The event's `q:signal` gives this body to all of its signals. */
   readonly body: CompiledExpression | null;
   readonly unreadable: ReadonlySet<XmlElement>;
 }
 
-/** The results of an event that throws, in the order of the file; null when it has a fault, which was reported. */
+/** Reads the results of a throwing event in the order of the file. It returns null after reporting an error. */
 export function readResults(
   context: ReadContext,
   draft: NodeDraft,
@@ -250,7 +250,7 @@ function readNesting(
   return { nested: { insideIds } };
 }
 
-/** What runs a scope is undone by what undoes the activities inside. */
+/** A sub-process or call needs no handler of its own, because the activities inside it may have theirs. */
 function canBeCompensated(context: ReadContext, activity: NodeDraft, graph: GraphDraft): boolean {
   return (
     SUB_PROCESS_KINDS.has(activity.kind) ||
