@@ -14,11 +14,11 @@ const EAGER_TIME_MS = 120_000;
 const ASKED_JITTER = 0.1;
 
 export interface BackoffOptions {
-  /** At least 100. */
+  /** The longest wait must be at least 100 ms. */
   readonly maxMs: number;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** From 0, below 1. */
+  /** Returns a number that is at least 0 and below 1. */
   readonly random: () => number;
 }
 
@@ -31,16 +31,12 @@ export class Backoff {
     this.#options = options;
   }
 
-  /** After a success. */
   reset(): void {
     this.#nextMs = FIRST_MS;
     this.#failingSince = null;
   }
 
-  /**
-   * After a failure: how long to wait, in milliseconds.
-   * @param askedMs what the server asked for; null: nothing.
-   */
+  /** Returns the milliseconds to wait after a failure. `askedMs` is the wait that the server asked for, if any. */
   next(askedMs: number | null): number {
     const { maxMs, now, random } = this.#options;
     this.#failingSince ??= now();
@@ -54,8 +50,8 @@ export class Backoff {
 }
 
 /**
- * A `Retry-After` header in milliseconds from now; null: there is none that means anything.
- * @param date the answer's `Date` header: a time in the other is by the same clock.
+ * Converts a `Retry-After` header to milliseconds from now, or returns null if it is absent or unreadable.
+ * @param date the answer's `Date` header, which is by the same clock as a time in `Retry-After`
  */
 export function retryAfterMs(value: string | null, date: string | null): number | null {
   if (value === null) return null;

@@ -8,7 +8,7 @@ const DURATION = new RegExp(
 const UNIT_MS = [604_800_000, 86_400_000, 3_600_000, 60_000, 1_000];
 const MAX_TEXT_LENGTH = 100;
 
-/** @returns whole milliseconds; null: the text is no duration, or not of whole milliseconds. */
+/** Returns milliseconds, or null if the text is not a duration of whole milliseconds. */
 export function parseDuration(text: string): number | null {
   const match = text.length <= MAX_TEXT_LENGTH ? DURATION.exec(text) : null;
   if (match === null) return null;
@@ -19,7 +19,7 @@ export function parseDuration(text: string): number | null {
   if (parts.slice(0, -1).some(({ digits }) => digits.includes('.'))) return null;
   let totalMs = 0n;
   for (const { digits, unitMs } of parts) {
-    // In integers: as doubles, 530.786 days are no whole number of milliseconds.
+    // The sum uses integers, because in doubles 530.786 days are not a whole number of milliseconds.
     const [whole = '', fraction = ''] = digits.split('.');
     const scale = 10n ** BigInt(fraction.length);
     const scaledMs = BigInt(whole + fraction) * BigInt(unitMs);

@@ -1,14 +1,13 @@
 /**
- * What a handler throws, what its `AbortSignal` gives as the reason, and what wrong options are.
- *
- * E1 A message is for operators and goes to the engine as it is. Nothing here puts a payload or a lock token into one.
+ * These are the errors that a handler throws, the reasons of its `AbortSignal`, and the errors of calls and options.
+ * A message is for operators and goes to the engine as it is, so none may contain a payload or a lock token (E1).
  */
 import type { Step } from './client/client-types.ts';
 import { shareClasses } from './share-classes.ts';
 
 /**
- * What is known about the work's effect. `not_started`: nothing was sent to the target. `failed`: the target refused.
- * `unknown`: it may have happened, as after a timeout.
+ * An outcome says whether failed work had its effect. With `not_started` nothing was sent to the target, and with `failed` the target refused.
+ * With `unknown` the effect may have happened, as after a timeout.
  */
 export type FailureOutcome = 'not_started' | 'failed' | 'unknown';
 
@@ -39,7 +38,7 @@ export class RetryableError extends Error {
 }
 
 export interface NonRetryableOptions {
-  /** For operators, such as the end of a log. Default: the stack. */
+  /** Operators see this text, such as the end of a log. Default: the stack. */
   readonly details?: string;
   /** Default: `unknown`, after which a task with `effect: once` is not retried. */
   readonly outcome?: FailureOutcome;
@@ -68,7 +67,7 @@ export class BpmnError extends Error {
   override readonly name = 'BpmnError';
   readonly code: string;
   readonly variables: Readonly<Record<string, unknown>> | null;
-  /** Null: none was given, and none is sent. */
+  /** If no message was given, this is null and none is sent. */
   readonly errorMessage: string | null;
 
   constructor(code: string, variables?: Readonly<Record<string, unknown>> | null, message?: string) {
@@ -78,13 +77,13 @@ export class BpmnError extends Error {
     this.errorMessage = message ?? null;
   }
 
-  /** By this name an engine knows it when a function that is registered with it throws one. */
+  /** An engine recognises the error by this member when a registered function throws it. */
   get bpmnErrorCode(): string {
     return this.code;
   }
 }
 
-/** What a foreign error may be made into. */
+/** The option `classify` turns other errors into one of these. */
 export type Failure = RetryableError | NonRetryableError | BpmnError;
 
 /**
@@ -138,9 +137,9 @@ export type AbortReason = LockLostError | WithdrawnError | DeadlineError | Drain
 /** A call to the engine that was refused, or had no usable answer within its time. */
 export class CallError extends Error {
   override readonly name = 'CallError';
-  /** The engine's code; null: there was no answer of an engine. */
+  /** This is the engine's error code, or null if no engine answered. */
   readonly code: string | null;
-  /** HTTP; null: no answer at all. */
+  /** This is the HTTP status, or null if nothing answered. */
   readonly status: number | null;
   /** Facts of the engine's error, such as `instanceId` or `limit`. */
   readonly attributes: Readonly<Record<string, unknown>>;
@@ -193,7 +192,7 @@ shareClasses({
   WorkerOptionsError,
 });
 
-/** Never throws: whatever was thrown may throw again when it is looked at. */
+/** Returns the text of a thrown value. It never throws, although reading such a value may. */
 export function messageOf(error: unknown): string {
   try {
     if (isError(error)) return error.message === '' ? error.name : error.message;

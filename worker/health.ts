@@ -12,17 +12,17 @@ import { monotonicNow, startTimer } from './timing.ts';
 export type WorkerState = 'new' | 'idle' | 'polling' | 'backing-off' | 'draining' | 'stopped';
 
 export interface WorkerHealth {
-  /** False before the first fetch that succeeded, when fetching has failed for too long, and once stopped. */
+  /** A worker is not healthy before its first successful fetch, when fetching has failed for too long, and once it has stopped. */
   readonly healthy: boolean;
   readonly state: WorkerState;
-  /** Of the last fetch that succeeded; null: none has. */
+  /** The last successful fetch was at this time, if there was one. */
   readonly lastPollAt: Date | null;
-  /** Of the first of the fetches that have failed since; null: the last one succeeded. */
+  /** Fetches have failed since this time. It is null if the last one succeeded. */
   readonly failingSince: Date | null;
   readonly lastError: string | null;
   /** Tasks that are worked on. */
   readonly inFlight: number;
-  /** Those of them whose signal was aborted, and whose handlers still run. */
+  /** This many handlers still run although their signal was aborted. */
   readonly abandoned: number;
 }
 
@@ -36,7 +36,7 @@ export interface HealthFacts {
   readonly state: WorkerState;
   readonly inFlight: number;
   readonly abandoned: number;
-  /** Why it cannot work although it can fetch; null: it can. */
+  /** This says why the worker cannot work although it can fetch, and is otherwise null. */
   readonly reason: string | null;
 }
 
@@ -82,7 +82,7 @@ export class HealthRecord {
     this.#waiting.clear();
   }
 
-  /** @param cause null: the program asked for it */
+  /** The cause is null if the program asked the worker to stop. */
   stopped(cause: Error | null): void {
     this.#isStopped = true;
     this.#lastError = cause?.message ?? this.#lastError;
@@ -125,7 +125,7 @@ export class HealthRecord {
     }).finally(cleanUp);
   }
 
-  /** Tells a change. @param stuck why it cannot work although it can fetch; null: it can. */
+  /** Announces a change of health. `stuck` says why the worker cannot work although it can fetch, and is otherwise null. */
   judge(stuck: string | null): void {
     this.#stuckSince =
       stuck === null ? null : (this.#stuckSince ?? { sinceMs: monotonicNow(), since: new Date() });

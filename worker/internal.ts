@@ -1,4 +1,4 @@
-/** What tests of the parts reach; no part of the public face. */
+/** Tests reach the worker's parts through this file, which is not public. */
 export { Backoff, retryAfterMs } from './backoff.ts';
 export { decodeBase64, encodeBase64 } from './http/body.ts';
 export { formatDuration, parseDuration } from './duration.ts';

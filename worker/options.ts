@@ -20,19 +20,19 @@ import { isObject, type Handler } from './task.ts';
 
 export interface ChannelOptions<Body = unknown> {
   readonly handler: Handler<Body>;
-  /** Checks each body, and makes the handler's of it. A body that does not fit fails for good, without its values. */
+  /** The schema checks and converts each body. A body that does not fit fails permanently, and the error quotes no value. */
   readonly schema?: StandardSchemaV1<unknown, Body>;
   /** ISO-8601. Default: the worker's. */
   readonly lockDuration?: string;
-  /** How many tasks of this channel run at once. Default: the worker's `concurrency`. */
+  /** At most this many tasks of the channel run at once. Default: the worker's `concurrency`. */
   readonly maxTasks?: number;
 }
 
 /** `Bodies`: the type of the body of each channel's tasks. Nothing checks it, unless there is a schema. */
 export interface WorkerOptions<Bodies extends object = Readonly<Record<string, unknown>>> {
-  /** Of the engine, such as `http://127.0.0.1:8080`; may have a path. */
+  /** The engine's address, such as `http://127.0.0.1:8080`, may have a path. */
   readonly baseUrl: string;
-  /** By the name of a channel: 1 to 100 of them, or none if there are `queries`. */
+  /** Give 1 to 100 handlers by the names of their channels. A worker with `queries` needs none. */
   readonly channels: {
     readonly [Name in keyof Bodies]: Handler<Bodies[Name]> | ChannelOptions<Bodies[Name]>;
   };
@@ -41,19 +41,19 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
    * opened. Default: `poll`.
    */
   readonly transport?: 'poll' | 'stream' | 'auto';
-  /** With `stream`: handlers by the name of a query, at most 100. */
+  /** A worker with `transport: 'stream'` can answer up to 100 queries, whose handlers stand here by name. */
   readonly queries?: Readonly<Record<string, QueryHandler>>;
-  /** With `queries`: how many of the `concurrency` slots no task may take. Default: 1, or 0 if there is only one slot. */
+  /** This many of the `concurrency` slots are kept free for `queries`. Default: 1, or 0 if there is only one slot. */
   readonly reservedSlots?: number;
-  /** With `stream`: stop when the engine refuses it permanently. Default: try again. */
+  /** If this is true, the worker stops when the engine refuses its `stream` permanently. By default it tries again. */
   readonly stopOnRejection?: boolean;
-  /** With a stream: opens the socket. Default: the runtime's `WebSocket`, or the package `ws` where there is none. */
+  /** Opens the socket of a stream. Default: the runtime's `WebSocket`, or the package `ws` where there is none. */
   readonly webSocket?: OpenWebSocket;
-  /** With a stream: how much JSON of large variables it keeps, so that they are not sent again. 0: none. Default: 16 MiB. */
+  /** A stream keeps this much JSON of large variables, so that they are not sent again. 0 turns that off. Default: 16 MiB. */
   readonly valueCacheBytes?: number;
   /** 1 to 255 characters. Default: random, so that no two processes share one. */
   readonly workerId?: string;
-  /** How many tasks run at once; no more are claimed. Default: 8. */
+  /** This many tasks run at once, and no more are claimed. Default: 8. */
   readonly concurrency?: number;
   /** ISO-8601: how long a lock lasts unless it is extended, which it is. Default: each channel's own. */
   readonly lockDuration?: string;
@@ -77,18 +77,18 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly tokenMargin?: string;
   /** The digest or id of an admitted release. The worker registers under it, with `concurrency` as its capacity. */
   readonly release?: string;
-  /** With `release`: where to register, if the release and the worker's grants leave a choice. */
+  /** A worker with a `release` registers in this tenant and module, if the release and its grants leave a choice. */
   readonly tenant?: string;
   readonly module?: string;
-  /** Of every call, such as those for a proxy. A function is asked for each. */
+  /** Every call gets these headers, such as those for a proxy. A function is called for each. */
   readonly headers?: HeaderSource;
   /** Default: the runtime's. */
   readonly fetch?: typeof fetch;
   /** A client certificate for the engine, and the authorities that it is trusted by. Not together with `fetch`. */
   readonly tls?: TlsOptions;
-  /** What foreign errors mean. Default: undefined, which is a failure that may be tried again. */
+  /** Turns other errors into the SDK's own. An error for which it returns undefined is a failure that may be retried. */
   readonly classify?: Classify;
-  /** False: a failure's stack is not sent, only its message and its own `details`. Default: true. */
+  /** If this is false, a failure is sent with its message and its own `details`, but without its stack. Default: true. */
   readonly sendStacks?: boolean;
   /** Reads every answer of the engine. Default: `JSON.parse`, which rounds numbers beyond 2^53. */
   readonly parseJson?: (text: string) => unknown;
@@ -115,11 +115,10 @@ export interface ClientSettings extends Connection {
   readonly stringify: Stringify;
   readonly callTimeoutMs: number;
   readonly retryForMs: number;
-  /** Null: `fetch` is used. */
+  /** If this is null, requests go through `fetch`. */
   readonly send: SendRequest | null;
 }
 
-/** How a worker or a client reaches the engine. */
 interface Connection {
   readonly baseUrl: string;
   readonly auth: Auth | null;
@@ -162,7 +161,7 @@ export interface Settings extends Connection, StreamSettings {
   readonly drainTimeoutMs: number;
   readonly abortGraceMs: number;
   readonly tokenMarginMs: number;
-  /** The fields of a registration that say where and what. Null: the worker does not register. */
+  /** The worker registers with this release, tenant and module. If this is null, it does not register. */
   readonly release: Readonly<Record<string, string>> | null;
   readonly classify: Classify | null;
   readonly sendsStacks: boolean;

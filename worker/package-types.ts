@@ -5,13 +5,13 @@ import type { Task, TaskContext } from './task.ts';
 
 /** The shape of a generated `Types`. An intersection adds another package, or the channels of jobs. */
 export interface PackageTypes {
-  /** By the name of a pull channel: `{ input, result }`. */
+  /** For the name of each pull channel, this has `{ input, result }`. */
   readonly tasks: object;
-  /** By the path of an inbound HTTP channel: its body. */
+  /** For the path of each inbound HTTP channel, this has its body. */
   readonly messages: object;
-  /** The same, by the name of any inbound channel. */
+  /** For the name of each inbound channel, this has its body. */
   readonly inbound: object;
-  /** By the id of a process: its variables. */
+  /** For the id of each process, this has its variables. */
   readonly variables: object;
   /** The variables of the processes that can be started by their id. */
   readonly starts: object;

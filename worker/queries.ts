@@ -6,9 +6,9 @@ import type { StreamConnection } from './stream/stream-connection.ts';
 
 export interface Query<Input = unknown> {
   readonly instanceId: string;
-  /** The body of the request; null: it had none. */
+  /** The input is the body of the request, or null if it had none. */
   readonly input: Input;
-  /** Those of the process itself, without the sensitive ones. */
+  /** These are the variables of the process itself, without the sensitive ones. */
   readonly variables: Readonly<Record<string, unknown>>;
 }
 
@@ -25,7 +25,7 @@ interface QuerySettings {
 
 const MAX_MESSAGE_LENGTH = 1_000;
 
-/** Never rejects. */
+/** Answers a query with its handler's result or failure, and never rejects. */
 export async function runQuery(
   { queries, parseJson, stringify, log }: QuerySettings,
   query: { readonly name: string; readonly request: string; readonly queryId: string },

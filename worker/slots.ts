@@ -7,21 +7,20 @@
  *    together are at most twice the slots: a worker whose results are not taken stops fetching.
  */
 
-/** What takes a slot. */
 export interface Running {
   readonly channel: string;
 }
 
 export interface ChannelRoom {
   readonly name: string;
-  /** Null: as many as the worker. */
+  /** If this is null, the channel may use all slots of the worker. */
   readonly maxTasks: number | null;
 }
 
-/** What the next fetch may ask for. */
+/** The next fetch may ask for this many tasks, on these channels. */
 export interface Wish {
   readonly maxTasks: number;
-  /** Those with room, and how much each has. */
+  /** Only channels that have room are listed. */
   readonly channels: readonly { readonly name: string; readonly maxTasks: number }[];
 }
 
@@ -29,7 +28,7 @@ export class Slots<Run extends Running> {
   readonly #concurrency: number;
   readonly #channels: readonly ChannelRoom[];
   readonly #runs = new Set<Run>();
-  /** Those of the runs that only report any more. */
+  /** The handlers of these runs have ended, and only their reports are still under way. */
   readonly #reporting = new Set<Run>();
   readonly #waiting = new Set<() => void>();
 
@@ -62,7 +61,7 @@ export class Slots<Run extends Running> {
     if (this.#runs.delete(run)) this.#wakeAll();
   }
 
-  /** Null: there is no room at all. */
+  /** Returns null if no channel has room. */
   wish(): Wish | null {
     const channels = this.#channels
       .map(({ name, maxTasks }) => ({ name, maxTasks: this.#roomOf(name, maxTasks) }))

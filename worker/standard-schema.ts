@@ -28,8 +28,8 @@ export interface StandardSchemaIssue {
 const MAX_PATHS_SHOWN = 20;
 
 /**
- * Where a value is wrong, as `items.0.price, country`: the paths alone, because a library's message may quote the
- * value, which is a payload.
+ * Lists the paths at which a value is wrong, such as `items.0.price, country`. The library's messages are left out, because they may quote the
+ * payload.
  */
 export function pathsOf(issues: readonly StandardSchemaIssue[]): string {
   const paths = [...new Set(issues.map(pathOf))];

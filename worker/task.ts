@@ -11,9 +11,9 @@ export interface Task<Body = unknown> {
   readonly processId: string;
   readonly elementId: string;
   readonly instanceId: string;
-  /** The same for all attempts: pass it to whatever must not happen twice. */
+  /** The key is the same for all attempts. Pass it to any service that must not act twice. */
   readonly idempotencyKey: string;
-  /** As the author set them. */
+  /** The headers are those that the process's author set. */
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string;
   /** A JSON value, a string for a text type, a `Uint8Array` for anything else; after a schema: what the schema made. */
@@ -26,7 +26,7 @@ export interface Task<Body = unknown> {
   readonly priority: number;
   /** RFC 3339, by the engine's clock. */
   readonly createdAt: string;
-  /** RFC 3339, by the engine's clock: nobody wants the result after it. Null: none. */
+  /** Nobody wants the result after this time, if there is one. It is in RFC 3339, by the engine's clock. */
   readonly deadline: string | null;
   /** Present if the channel has a contract. `once`: the engine does not repeat an attempt whose outcome is unknown. */
   readonly effect?: 'unknown' | 'idempotent' | 'once';
@@ -42,9 +42,8 @@ export interface TaskContext {
    * `DrainError`. Pass it on to what the handler waits for.
    */
   readonly signal: AbortSignal;
-  /** As the task's. */
   readonly idempotencyKey: string;
-  /** Until when the lock lasts at least, by this machine's clock. It is extended without your help. */
+  /** The lock lasts at least until this time, by this machine's clock. It is extended without your help. */
   readonly lockExpiresAt: Date;
   /**
    * Makes the lock last for `duration` (ISO-8601) from now. Seldom needed: for work that blocks the event loop.
@@ -153,7 +152,7 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Empty unless the text is a JSON object. */
+/** Returns an empty object unless the text is a JSON object. */
 export function objectOf(text: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(text);

@@ -68,11 +68,11 @@ export interface WorkerEvents {
   stopped: { readonly reason?: Error };
 }
 
-/** What a poll loop's answer that is on its way gets, when the worker stops. */
+/** A worker that stops waits this long for a fetch's answer that is already arriving. */
 const ANSWER_GRACE_MS = 1_000;
 /** The end of a fixed token's life is kept for giving tasks back. */
 const TOKEN_RESERVE_MS = 15_000;
-/** After the drain time, for outcomes that are on their way on a stream. */
+/** After the drain time, reports that are under way on a stream get this much longer. */
 const FLUSH_GRACE_MS = 5_000;
 
 export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
@@ -85,7 +85,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   readonly #fetcher: TaskFetcher;
   readonly #watchdog: Watchdog;
   readonly #health: HealthRecord;
-  /** Null: it polls. */
+  /** A worker that only polls has no stream. */
   readonly #stream: Stream | null;
   readonly #queries = new Set<Promise<void>>();
   /** Calls that nobody waits for but `stop`. */
@@ -141,7 +141,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     });
   }
 
-  /** With `release`: the id of its registration, once it has one. */
+  /** Once a worker with a `release` has registered, this is the id of its registration. */
   get workerId(): string {
     return this.#client.workerId;
   }
@@ -180,7 +180,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     return this.#health.ready(options);
   }
 
-  /** For a readiness probe. Stopping does not change it. */
+  /** Returns the state for a readiness probe. Stopping does not change it. */
   readiness(): WorkerReadiness {
     const { isReady, slots } = this.#stream?.readiness() ?? { isReady: false, slots: [] };
     return {
@@ -333,7 +333,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     this.#startLoop();
   }
 
-  /** Null: nothing. Handlers that do not react to their signals keep their slots, because they still run. */
+  /** Says why no task can begin, or returns null. Handlers that ignore their signals keep their slots, because they still run. */
   #isStuck(): string | null {
     if (this.#state !== 'running' || this.#slots.freeCount > 0) return null;
     const isAll = [...this.#slots.runs].every(({ isAborted }) => isAborted);
@@ -351,7 +351,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     for (const fetched of tasks) this.#run(fetched);
   }
 
-  /** The same task once more: an earlier attempt of it that still runs has lost its lock. */
+  /** If a task is handed out again, an earlier attempt of it that still runs has lost its lock. */
   #supersede(ids: ReadonlySet<string>): void {
     for (const run of this.#slots.runs) {
       if (!ids.has(run.task.id)) continue;
@@ -416,7 +416,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     void call.finally(() => this.#givingBack.delete(call));
   }
 
-  /** @param cause null: the program asked for it */
+  /** The cause is null if the program asked the worker to stop. */
   async #stop(drainTimeoutMs: number, cause: Error | null): Promise<void> {
     const { abortGraceMs } = this.#settings;
     if (cause !== null) this.#log(`stopping: ${cause.message}`);

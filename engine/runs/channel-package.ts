@@ -13,7 +13,7 @@ export interface ChannelAddress {
   readonly channel: string;
 }
 
-/** Null: not declared. */
+/** A field is null if the contract does not declare it. */
 export interface ContractDraft {
   readonly inputSchema: Value;
   readonly outputSchema: Value;
@@ -24,7 +24,7 @@ export interface ContractDraft {
   readonly isReplayForbidden: boolean;
 }
 
-/** The text of each file by its path. Equal contracts give equal files. @param contract null: a channel without one */
+/** Returns the text of each file by its path. Equal contracts give equal files, and a null contract gives a plain channel. */
 export function channelPackage(
   { tenant, module, channel }: ChannelAddress,
   contract: ContractDraft | null,

@@ -28,10 +28,10 @@ import { upgradeChanges } from './upgrade-changes.ts';
 export interface Upgrade {
   readonly served: ServedChannel;
   readonly version: string;
-  /** What the replay writes. */
+  /** The replay writes this change to the task. */
   readonly change: TaskUpgrade;
   readonly terms: TaskTerms;
-  /** Why the target's input schema rules the stored input out. Null: it does not. */
+  /** This says why the target's schema refuses the stored input. It is null if the input fits. */
   readonly inputError: string | null;
   readonly isForbidden: boolean;
   /** Everything that would differ for the task. */
@@ -41,7 +41,7 @@ export interface Upgrade {
 export interface ReplayPreview {
   readonly task: Omit<ReplayableTask, 'body'>;
   readonly version: string | null;
-  /** Why a replay would be refused. Null: it would not. */
+  /** A replay would be refused with this error. It is null if the task can be replayed. */
   readonly refusal: EngineError | null;
   readonly upgrades: readonly Upgrade[];
 }
@@ -49,9 +49,9 @@ export interface ReplayPreview {
 export interface ReplayRequest {
   /** Further attempts. */
   readonly maxAttempts: number;
-  /** Null: the task stays on its version. */
+  /** Without a target, the task stays on its version. */
   readonly targetVersion: string | null;
-  /** Null: whichever it is on. */
+  /** Without an expected version, the task may be on any. */
   readonly expectedVersion: string | null;
   readonly actor: string | null;
   /** The target's channel must be in it too. */
@@ -67,7 +67,7 @@ export interface ReplaysOptions extends TaskMaking {
   readonly released: (counts: ReadonlyMap<string, number>) => void;
 }
 
-/** Of `name@version`. The version is null if the channel has none. */
+/** Splits `name@version`. The version is null if the channel has none. */
 export function splitVersion(channel: string): readonly [name: string, version: string | null] {
   const [, name = channel, version = null] = /^(.+)@([^@]+)$/s.exec(channel) ?? [];
   return [name, version];
@@ -135,7 +135,7 @@ export class Replays {
     return target.change;
   }
 
-  /** @param only null: all versions */
+  /** Lists the upgrade to the version `only`, or to every version if that is null. */
   async #upgradesOf(task: ReplayableTask, only: string | null): Promise<Upgrade[]> {
     // The result of a plain send goes to whoever listens on its channel, so the channel is part of the model.
     if (!task.expectsAnswer && task.terms?.isStep !== true) return [];

@@ -45,7 +45,7 @@ export interface RunChannelsOptions {
   readonly ceilings: TaskCeilings;
   readonly refusesMisplacedJobs: boolean;
   readonly log: Log;
-  /** Has this replica, and soon the others, serve what was stored. */
+  /** Makes this replica, and soon the others, serve a channel that was just stored. */
   readonly published: () => Promise<void>;
 }
 

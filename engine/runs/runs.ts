@@ -84,7 +84,7 @@ export class Runs {
     const head = { id: newId(), keySecret: randomBytes(32), ...named };
     const key = idempotencyKey ?? headerKey;
     const keys = key === null ? null : runKeys(named.name, key, idempotencyKey === null);
-    // Again only if another run has the key, or the retention deletes the earlier run at this very moment.
+    // The loop repeats only if another run has the key, or the retention deletes the earlier run at this very moment.
     for (let storedKey = key; ; storedKey = keys?.apart ?? null) {
       // Release 0.1.0 would complete a step's task without telling its run.
       const createdAt = await withFormat(database, 2, 'a run', (runner) =>
@@ -102,7 +102,7 @@ export class Runs {
         } as const;
         return { run: { id: head.id, ...named, ...fresh }, isDuplicate: false };
       }
-      // In a transaction, so that a synchronous standby has the run before it is acknowledged.
+      // The read is a transaction, so that a synchronous standby has the run before it is acknowledged.
       const run = await database.transaction(async (transaction) => {
         const earlierId = await findRun(transaction, head, keys);
         return earlierId === null ? null : readRun(transaction, earlierId);

@@ -39,12 +39,12 @@ import type { Runs, RunsOptions } from './runs.ts';
 import { stepTask, type StepTask } from './step-task.ts';
 import { stepOf } from './step-writer.ts';
 
-/** Of one module. A guess. */
+/** One module may have this many schedules. The number is a guess. */
 export const MAX_SCHEDULES = 10_000;
 
 export interface ScheduleRequest extends Omit<StoredSchedule, 'input' | 'timeZone'> {
   readonly input: Value;
-  /** Null: the one that the expression names, else UTC. */
+  /** Without a zone here, the one in the expression counts, or else UTC. */
   readonly timeZone: string | null;
 }
 

@@ -17,17 +17,17 @@ import { STEP_ELEMENT, type StepTime } from '../store/runs/steps.ts';
 import type { ServedChannel } from './run-channels.ts';
 import type { StepOrder } from './step-order.ts';
 
-/** Null: as the policy says. */
+/** A job's own settings. The channel's policy decides those that are null. */
 export interface TaskWishes extends StepOrder {
   readonly input: Value;
   readonly idempotencyKey: string;
   readonly maxAttempts: number | null;
   readonly retry?: RetrySettings | null;
   readonly timeoutMs: number | null;
-  /** From when the step is added, or released by the step that it waits for. */
+  /** The delay begins when the step is added, or is released by the step that it waits for. */
   readonly delayMs?: number | null;
   readonly runAtMs?: number | null;
-  /** Of the request that adds the step. */
+  /** The task continues the trace of the request that adds the step. */
   readonly trace?: TraceContext | null;
 }
 
@@ -40,7 +40,7 @@ export interface TaskMaking {
 
 export interface StepTask extends OutgoingRow {
   readonly policy: { readonly contract: TaskTerms };
-  /** Null: it is due at once. */
+  /** A task without a time is due at once. */
   readonly time: StepTime | null;
 }
 

@@ -240,7 +240,7 @@ export function stepOf(task: StepTask, place: Pick<NewStep, 'position' | 'after'
   };
 }
 
-/** As `RELEASE_STEPS` decides for a step that waits already. */
+/** Decides how a new step starts, by the rule that `RELEASE_STEPS` applies to a step that already waits. */
 function startAfter(outcome: StepOutcome | null, wanted: StepDependency['status']): NewStep['start'] {
   if (outcome === null) return 'waiting';
   if (outcome === 'SKIPPED') return 'skipped';

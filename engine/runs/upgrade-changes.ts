@@ -9,13 +9,13 @@ import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
 import { contractDocumentOf } from '../../definitions/package/contract-document.ts';
 
 interface Standing {
-  /** Null: its deployment is gone. */
+  /** The model is null if its deployment is gone. */
   readonly model: PackageModel | null;
   readonly channel: string;
   readonly policy: object;
 }
 
-/** Null: an upgrade leaves it as it is (`UPGRADE_TASK`), or it is compared through another field. */
+/** A field has no name here if an upgrade leaves it unchanged (`UPGRADE_TASK`), or if it is compared through another field. */
 const NAMES: Readonly<Record<string, string | null>> = {
   input: 'input schema',
   output: 'output schema',

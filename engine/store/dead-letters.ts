@@ -19,10 +19,9 @@ export interface DeadLetterWrite {
   readonly kind: DeadLetterKind;
   readonly tenant: string;
   readonly module: string;
-  /** Of a message or a job. */
+  /** Only a message or a job has a channel. */
   readonly channel: string | null;
   readonly messageKey: string | null;
-  /** Of a signal. */
   readonly signalName: string | null;
   /** The start event that a signal or a timer was for. */
   readonly start: LetterStart | null;
@@ -90,8 +89,8 @@ export interface KeptLetter {
 }
 
 /**
- * With their incidents. Answers those that are kept now: fewer than given when there are `maxCount` letters. Commits
- * that run at the same time do not count each other's.
+ * Inserts dead letters with their incidents, and returns those that were kept, which are fewer once there are `maxCount` letters. Concurrent
+ * commits do not count each other's.
  */
 export function insertDeadLetters(
   runner: StatementRunner,
@@ -157,7 +156,7 @@ WHERE id = ANY($1::uuid[])
 RETURNING id, kind`,
 };
 
-/** Those that went. Their incidents are resolved in the same transaction. */
+/** Returns the letters that were deleted. Their incidents are resolved in the same transaction. */
 export function deleteDeadLetters(
   runner: StatementRunner,
   ids: readonly string[],
@@ -197,7 +196,7 @@ SELECT id
 FROM refused`,
 };
 
-/** After a replay that was refused for good. A letter that has gone meanwhile stays gone. */
+/** Records that a replay was refused permanently. A letter that has gone meanwhile stays gone. */
 export async function refuseDeadLetter(
   runner: StatementRunner,
   { id, tenant }: Pick<DeadLetterWrite, 'id' | 'tenant'>,

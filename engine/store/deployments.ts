@@ -32,7 +32,7 @@ export interface NewDeployment {
   readonly edition: number;
   /** The paths at which its instances are indexed. */
   readonly searchable?: readonly string[] | undefined;
-  /** By the name of a declared store. */
+  /** The key is the name of a declared store. */
   readonly storeTables?: ReadonlyMap<string, StoreTable>;
   /** Milliseconds by process id. */
   readonly retention?: ReadonlyMap<string, number> | undefined;
@@ -47,7 +47,7 @@ export interface LiveDeploymentRow {
   readonly deployedAt: Date;
 }
 
-/** What a deployment starts by itself. */
+/** A deployment starts instances by itself on these timers and signals. */
 export interface StartTriggers {
   readonly timers: readonly StartTimerRow[];
   readonly signals: readonly SignalStartRow[];
@@ -60,7 +60,7 @@ export type StartTriggersAt = (nowMs: number) => StartTriggers;
 export interface Succession {
   /** The tenant's active deployments, as they were read. */
   readonly seenIds: readonly string[];
-  /** Those of other modules that drain in the same commit. */
+  /** These deployments of other modules begin to drain in the same commit. */
   readonly supersededIds: readonly string[];
 }
 
@@ -310,7 +310,7 @@ FROM deployment
 WHERE id = $1::text`,
 };
 
-/** By the name of a declared store. Empty also for a deployment that is not stored. */
+/** Returns the tables by the name of their store. The map is also empty for a deployment that is not stored. */
 export async function readStoreTables(
   runner: StatementRunner,
   id: string,
@@ -336,7 +336,6 @@ FROM deployment
 WHERE id = $1::text`,
 };
 
-/** Null: there is no such deployment. */
 export async function readDeploymentEdition(runner: StatementRunner, id: string): Promise<number | null> {
   const [row] = await runner.run<{ readonly edition: number }>(READ_DEPLOYMENT_EDITION, [id]);
   return row?.edition ?? null;
@@ -458,7 +457,7 @@ WHERE d.id = ANY ($1::text[])
   AND (d.state = 'active' OR ${HAS_LIVE_INSTANCE} OR ${HAS_CALLER})`,
 };
 
-/** Those of the deployments whose processes may still run: they are active, or an instance is in them. */
+/** Returns the deployments whose processes may still run, because they are active or have an instance. */
 export const listBusyDeployments = returningIds<[ids: readonly string[]]>(LIST_BUSY_DEPLOYMENTS);
 
 export const REVIVE_DEPLOYMENTS: Statement = {
@@ -470,5 +469,5 @@ WHERE id = ANY ($1::text[]) AND state = 'retired'
 RETURNING id`,
 };
 
-/** Has those of the deployments drain again that had retired, and answers their ids. */
+/** Sets retired deployments back to draining, and returns their ids. */
 export const reviveDeployments = returningIds<[ids: readonly string[]]>(REVIVE_DEPLOYMENTS);

@@ -1,4 +1,4 @@
-/** What a database holds of the engine, and whether the engine can run on it. Nothing here changes the database. */
+/** Finds the engine's installation in a database, and whether the engine can run on it. Nothing here changes the database. */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { StoreCode } from './driver/codes.ts';
@@ -11,7 +11,7 @@ interface InstallationRow {
   readonly role: string;
   readonly schema: string;
   readonly encoding: string;
-  /** As `server_version_num`: 150004 is 15.4. */
+  /** The number is `server_version_num`, in which 150004 means 15.4. */
   readonly serverVersion: number;
   readonly isReadOnly: boolean;
   readonly hasSchema: boolean;

@@ -75,7 +75,7 @@ export interface Migration {
   readonly sql: string;
 }
 
-/** In order. A released one is never edited: add another. */
+/** The migrations run in this order. Never edit a released one; add another. */
 export const migrations: readonly Migration[] = [
   initial,
   partsRecordsCalls,
@@ -167,7 +167,7 @@ export function checksumOf(migration: Migration): string {
 export interface MigrateOptions {
   /** Default: this engine's own. */
   readonly migrations?: readonly Migration[];
-  /** How long to wait for locks that others hold. Default: without a limit. */
+  /** A migration waits this long for locks that others hold. By default there is no limit. */
   readonly lockWaitMs?: number;
   readonly log?: Log;
 }
@@ -216,7 +216,7 @@ class MigrationRun {
   readonly #database: Database;
   readonly #known: readonly Migration[];
   readonly #log: Log;
-  /** The migration under way. Null: the run waits for another engine's. */
+  /** This is the migration under way, or null while the run waits for another engine's. */
   #current: Migration | null = null;
 
   constructor(database: Database, known: readonly Migration[], log: Log) {
@@ -253,7 +253,7 @@ class MigrationRun {
     }
   }
 
-  /** Null: a lock was not to be had in time, and nothing was changed. */
+  /** Returns null, and changes nothing, if it did not get a lock in time. */
   async #attempt(lockMs: number): Promise<readonly Migration[] | null> {
     this.#current = null;
     try {

@@ -9,7 +9,7 @@ import { openEmbeddedDatabase } from './embedded/database.ts';
 const IN_MEMORY = 'memory:';
 
 export interface OpenDatabaseOptions {
-  /** `sutra.datasource.url`, or null: embedded. */
+  /** Without `sutra.datasource.url`, the database is embedded. */
   readonly url: string | null;
   readonly poolMax: number;
   /** `sutra.datasource.schema`. */
@@ -28,7 +28,7 @@ export interface OpenDatabaseOptions {
 export function openDatabase(options: OpenDatabaseOptions): Promise<Database> {
   const { url, poolMax, schema = null, idleInTransactionMs, dataDir, log } = options;
   if (url !== null) return openPgDatabase({ url, poolMax, schema, idleInTransactionMs, log });
-  // Not a rule of the configuration: `sutra lint` reads the file without the environment, which usually has the URL.
+  // The configuration cannot check this: `sutra lint` reads the file without the environment, which usually has the URL.
   if (schema !== null) {
     return Promise.reject(
       new EngineError(

@@ -5,7 +5,7 @@ import { returningIds, returningOne, returningRows } from './driver/returning.ts
 /** The functions notify it. */
 export const SENT_NOTIFICATION = 'sutra_sent';
 
-/** Never encrypted: the database has no keys. */
+/** These rows are never encrypted, because the database has no keys. */
 export interface SentRow {
   readonly id: string;
   readonly kind: 'message' | 'job';

@@ -1,4 +1,4 @@
-/** What tenants have used of their limits. */
+/** Tracks how much of their limits tenants have used. */
 import type { Statement } from './driver/database.ts';
 import { returningOne, returningRows } from './driver/returning.ts';
 

@@ -33,7 +33,7 @@ const MIN_DURATION_MS = 1_000;
 
 export class LockKeeper {
   readonly #options: LockKeeperOptions;
-  /** Null until a wait or a call needs it. */
+  /** The controller is created only when a wait or a call needs it. */
   #stopping: AbortController | null = null;
   #isStopped = false;
   readonly #backoff: Backoff;
@@ -67,7 +67,7 @@ export class LockKeeper {
     this.#stopping?.abort();
   }
 
-  /** For a handler that wants another duration. A refusal that says that the lock is gone goes to `onLost`, too. */
+  /** Extends the lock by the duration that a handler asks for. If the engine says that the lock is gone, `onLost` is called too. */
   async extend(durationMs: number): Promise<Reply> {
     const { callTimeoutMs } = this.#options;
     return this.#ask(durationMs, callTimeoutMs, (expiresAt) => (this.#expiresAt = expiresAt));
@@ -91,7 +91,7 @@ export class LockKeeper {
       const dueAt = Math.max(this.#dueAt(), notBefore);
       const waitMs = Math.min(dueAt, this.#expiresAt) - backoff.now();
       if (waitMs > 1) {
-        // What a handler extends meanwhile moves the time.
+        // The handler may extend the lock during this sleep, so the time is computed again.
         await sleep(waitMs, signal);
         continue;
       }

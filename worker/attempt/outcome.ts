@@ -1,11 +1,11 @@
-/** What a handler's end means, before the engine has been told: a result, a failure, or a BPMN error. */
+/** Runs a handler, and turns its end into a report for the engine: a result, a failure, or a BPMN error. */
 import { BpmnError, messageOf, NonRetryableError, RetryableError, type Failure, isError } from '../errors.ts';
 import { resultFields, type Stringify } from '../http/body.ts';
 import { wholeJson } from '../http/whole-json.ts';
 import { pathsOf, type StandardSchemaV1 } from '../standard-schema.ts';
 import type { Handler, Task, TaskContext } from '../task.ts';
 
-/** A call of the surface that ends the task's attempt. */
+/** A report is the API call that ends a task's attempt. */
 export type Report =
   | { readonly call: 'complete'; readonly fields: Readonly<Record<string, unknown>> }
   | { readonly call: 'bpmn-error'; readonly fields: Readonly<Record<string, unknown>> }
@@ -49,7 +49,7 @@ export async function outcomeOf(task: Task, context: TaskContext, options: Outco
   }
 }
 
-/** The same however often an attempt is reported. */
+/** The id stays the same however often an attempt is reported. */
 function completionIdOf({ id, attempts }: Task): string {
   return `${id}-${attempts}`;
 }

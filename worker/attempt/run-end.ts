@@ -1,4 +1,4 @@
-/** How an attempt ended, and how that follows from the engine's answer to its report. */
+/** Works out how an attempt ended from the engine's answer to its report. */
 import { NonRetryableError, WithdrawnError } from '../errors.ts';
 import { isObject } from '../task.ts';
 import type { Report } from './outcome.ts';
@@ -32,7 +32,7 @@ export type RunEnd =
       readonly error: unknown;
       /** `UNKNOWN`: an answer was lost, and what the engine says since shows only that this attempt is over. */
       readonly status: 'PENDING' | 'TERMINAL' | 'UNKNOWN';
-      /** What is left; null with `UNKNOWN`. */
+      /** The task has this many retries left. The number is null if the status is `UNKNOWN`. */
       readonly retries: number | null;
       readonly receipt?: Receipt;
     }

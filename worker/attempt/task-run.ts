@@ -48,7 +48,7 @@ export interface TaskRunOptions extends OutcomeOptions {
   readonly lockDurationMs: number;
   /** Monotonic milliseconds. */
   readonly lockExpiresAt: number;
-  /** Monotonic milliseconds; null: none. */
+  /** The deadline, if there is one, is in monotonic milliseconds. */
   readonly deadlineAt: number | null;
   readonly client: EngineClient;
   readonly callTimeoutMs: number;
@@ -58,7 +58,7 @@ export interface TaskRunOptions extends OutcomeOptions {
   readonly onEnd: (run: TaskRun, end: RunEnd) => void;
 }
 
-/** How long a lock is extended for a report that gets no answer, unless a deadline comes first. A guess. */
+/** A lock is extended for this long while its report gets no answer, unless a deadline comes first. The time is a guess. */
 const MAX_REPORTING_MS = 15 * 60_000;
 /** The waits after refusals for lack of capacity, for a task with a contract; the last one repeats. */
 const CAPACITY_WAITS_MS = [50, 100, 200, 250] as const;
@@ -144,7 +144,7 @@ export class TaskRun implements Running {
     }
   }
 
-  /** Tells the handler to stop. The first reason stands, but a verdict counts more than our reckoning. */
+  /** Tells the handler to stop. The first reason stands, except that one from the engine replaces the worker's own. */
   abort(loss: Loss): void {
     if (this.#loss === null || (this.#loss.code === null && loss.code !== null)) this.#loss = loss;
     this.#work.abort(loss.reason);

@@ -1,4 +1,4 @@
-/** What the engine's refusals mean for a task that is being worked on. */
+/** Interprets the engine's refusals for a task that is being worked on. */
 import { CallError, LockLostError, WithdrawnError, type AbortReason, type WhyGone } from '../errors.ts';
 import { describe, REVOKED, type RefusedReply, type UnansweredReply } from '../http/engine-client.ts';
 
@@ -30,7 +30,7 @@ const MEANINGS: Readonly<Record<string, Meaning>> = {
 const STOP_REQUESTED: Meaning = [WithdrawnError, 'cancelled', 'the task is to be stopped'];
 const REASONS: readonly WhyGone[] = ['cancelled', 'lost', 'exhausted', 'done'];
 
-/** @returns the reason to stop the work; null: the refusal says nothing about the lock. */
+/** Returns the reason to stop the work, or null if the refusal says nothing about the lock. */
 export function lossOf({
   code,
   attributes,
@@ -55,7 +55,7 @@ export function callErrorOf(reply: RefusedReply | UnansweredReply): CallError {
   );
 }
 
-/** A run whose end the engine has not confirmed as its own. `code` null: no verdict, the reckoning here. */
+/** A loss says why an attempt has to stop. Its `code` is the engine's, or null if the worker concluded this by itself. */
 export interface Loss {
   readonly reason: AbortReason;
   readonly code: string | null;

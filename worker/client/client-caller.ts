@@ -94,7 +94,7 @@ export class ClientCaller {
     return this.#settings.stringify(value);
   }
 
-  /** Undefined: it is no JSON. */
+  /** Returns undefined if the text is not JSON. */
   parse(text: string): unknown {
     try {
       return this.#settings.parseJson(text);

@@ -1,4 +1,4 @@
-/** What the methods of a `Client` take and return. Times are RFC 3339, and durations ISO 8601. */
+/** These types are the options and results of a `Client`. Times are RFC 3339, and durations ISO 8601. */
 
 export interface CallOptions {
   /** Ends the call. What the engine has accepted by then stays accepted. */
@@ -22,7 +22,7 @@ export interface SendOptions extends KeyedOptions {
 }
 
 export interface Sent<Reply = unknown> {
-  /** Null: the message is buffered until an instance waits for it. */
+  /** The id is null if the message is buffered until an instance waits for it. */
   readonly instanceId: string | null;
   readonly duplicate: boolean;
   /** Present if the channel waits for the instance, and that has not replied. */
@@ -69,7 +69,7 @@ export interface Run {
 
 export interface RunPage extends Run {
   readonly steps: readonly Step[];
-  /** Null: these are the last steps. */
+  /** The cursor is null on the last page. */
   readonly nextCursor: string | null;
 }
 
@@ -106,7 +106,7 @@ export interface EnqueueOptions extends KeyedOptions, Place {
   readonly runId?: string;
   /** The id of a step of the run that must succeed first, or reach `status`. */
   readonly after?: string | { readonly stepId: string; readonly status: 'SUCCEEDED' | 'FAILED' };
-  /** How long the job waits, such as `PT1H`. With `after`, it counts from the end of that step. */
+  /** The job waits this long, such as `PT1H`. With `after`, the time counts from the end of that step. */
   readonly delay?: string;
   /** No worker gets the job before this time. A string is such as `2027-05-01T09:30:00Z`. */
   readonly runAt?: Date | string;
@@ -114,7 +114,7 @@ export interface EnqueueOptions extends KeyedOptions, Place {
   readonly debounce?: Debounce;
   readonly retry?: Retry;
   readonly maxAttempts?: number;
-  /** Of one attempt. */
+  /** One attempt may take this long. */
   readonly timeout?: string;
   readonly priority?: number;
 }
@@ -126,7 +126,7 @@ export interface ScheduleOptions
   /** An IANA name, such as `Europe/Berlin`. Default: UTC. */
   readonly timeZone?: string;
   readonly channel: string;
-  /** Of each job. Default: `{}`. */
+  /** Each job gets this input. Default: `{}`. */
   readonly input?: unknown;
   /** `skip`: no job is added while the last one is open. Default: `allow`. */
   readonly overlap?: 'allow' | 'skip';
@@ -136,7 +136,7 @@ export interface Schedule extends Required<
   Place & Pick<ScheduleOptions, 'cron' | 'timeZone' | 'channel' | 'overlap'>
 > {
   readonly name: string;
-  /** Null: the expression has no further time. */
+  /** The time is null if the cron expression matches no further time. */
   readonly nextAt: string | null;
   readonly lastAt: string | null;
   /** `ENQUEUED`, `SKIPPED`, or the code with which the job was refused. */
@@ -187,7 +187,7 @@ export interface Step<Result = unknown> {
   /** A later job with the same debounce key has taken its place, and its status is `SKIPPED`. */
   readonly replacedBy?: StepReference;
   readonly result?: Result;
-  /** In the place of `result`, if that is not JSON. */
+  /** A result that is not JSON is given here instead of in `result`. */
   readonly resultBase64?: string;
 }
 

@@ -1,4 +1,4 @@
-/** For programs that make work: sends messages, starts processes, enqueues jobs, and waits for their results. */
+/** The client sends messages, starts processes, enqueues jobs, and waits for their results. */
 import { parseDuration } from '../duration.ts';
 import { StepFailedError, WaitTimeoutError } from '../errors.ts';
 import { decodeBase64, isJsonType } from '../http/body.ts';

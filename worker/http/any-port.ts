@@ -1,6 +1,6 @@
 /**
- * What Node's `fetch` cannot do: it refuses the ports that browsers block, such as 6000 and 10080, and takes no certificates.
- * Those requests go through `node:http`, which is looked up at run time so that the SDK imports nothing.
+ * Node's `fetch` refuses the ports that browsers block, such as 6000 and 10080, and takes no certificates. Those requests go through
+ * `node:http`, which is looked up at run time so that the SDK imports nothing.
  */
 import { messageOf, isError } from '../errors.ts';
 
@@ -24,7 +24,7 @@ interface NodeModules {
   };
 }
 
-/** In PEM format. */
+/** Certificates and keys are in PEM format. */
 export interface TlsOptions {
   /** The client's certificate, followed by its chain. */
   readonly cert?: string | Uint8Array;

@@ -10,7 +10,7 @@ import { isObject, objectOf } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
 import { HttpCaller } from './http-call.ts';
 
-/** For the OAuth 2.0 client credentials grant. */
+/** The worker gets its tokens with these, by the OAuth 2.0 client credentials grant. */
 export interface ClientCredentials {
   readonly tokenUrl: string;
   readonly clientId: string;
@@ -100,7 +100,7 @@ export class Authorizer {
     const before = this.#held;
     try {
       const held = hold(await this.#obtain?.());
-      // The same token again expires when it did before.
+      // If the provider returns the same token, its expiry has not moved, so the renewal has failed.
       this.#hasRenewalFailed = held.header === before?.header;
       this.#held = held;
       return held;

@@ -24,9 +24,9 @@ shareClasses({ TaskResult });
 export type Stringify = (value: unknown) => string;
 
 /**
- * The fields of a completion that carry `result`; none for undefined.
- * @param stringify null: the runtime's own.
- * @throws NonRetryableError when it cannot be written as JSON: the next attempt's would be no better.
+ * Returns the fields of a completion that carry `result`. An undefined result has none.
+ * @param stringify the user's own function, or null for the default
+ * @throws NonRetryableError if the result cannot be written as JSON, because the next attempt's would be no better
  */
 export function resultFields(
   result: unknown,
@@ -69,7 +69,7 @@ export function isJsonType(contentType: string): boolean {
   return type === 'application/json' || type.endsWith('+json');
 }
 
-/** Of so many bytes at a time: a call takes only some ten thousand arguments. */
+/** Bytes are encoded in chunks, because a function call takes only some ten thousand arguments. */
 const CHUNK_BYTES = 8_190;
 
 export function encodeBase64(bytes: Uint8Array): string {

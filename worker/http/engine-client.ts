@@ -15,10 +15,10 @@ export type Reply = TakenReply | RefusedReply | UnansweredReply;
 export interface TakenReply {
   readonly kind: 'taken';
   readonly body: Readonly<Record<string, unknown>>;
-  /** When the call was made and when its answer began; monotonic milliseconds. */
+  /** The times at which the call was made and its answer began are in monotonic milliseconds. */
   readonly sentAt: number;
   readonly headersAt: number;
-  /** The answer's `Date`, in milliseconds since the epoch, cut to seconds; null: it had none. */
+  /** This is the answer's `Date` header, if it has one, in milliseconds since the epoch. It is exact only to the second. */
   readonly serverNowMs: number | null;
 }
 
@@ -31,11 +31,11 @@ export interface RefusedReply {
   readonly attributes: Readonly<Record<string, unknown>>;
 }
 
-/** Whether the engine has done it is not known. */
+/** The call got no usable answer, so the engine may or may not have carried it out. */
 export interface UnansweredReply {
   readonly kind: 'unanswered';
   readonly message: string;
-  /** What was there instead of an answer; null: nothing. */
+  /** This is the status of the unusable response, or null if there was none. */
   readonly status: number | null;
   readonly retryAfterMs: number | null;
   /** Because the caller gave it up. */
@@ -47,7 +47,7 @@ export interface UnansweredReply {
 export interface EngineClientOptions {
   /** Or the worker's stream. */
   readonly http: Pick<HttpCaller, 'call'>;
-  /** Without a slash at its end. */
+  /** The URL has no slash at its end. */
   readonly baseUrl: string;
   readonly workerId: string;
   readonly parseJson: (text: string) => unknown;
@@ -80,7 +80,7 @@ const TASKS = '/sutra/external-tasks';
 const MAX_FETCH_BYTES = 256 * 1024 * 1024;
 /** A problem document or a few fields. */
 const MAX_ANSWER_BYTES = 1024 * 1024;
-/** What a call has done is in these; an answer without them is not the engine's. */
+/** These fields say what a call has done. An answer without them is not the engine's. */
 const ANSWER_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly unknown[]>>>> = {
   complete: { outcome: ['ACCEPTED', 'DUPLICATE'] },
   'bpmn-error': { outcome: ['ACCEPTED', 'DUPLICATE'] },

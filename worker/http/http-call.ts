@@ -19,7 +19,7 @@ export interface HttpCallerOptions {
   readonly fetch: typeof fetch;
   /** Used in the place of `fetch`. */
   readonly send?: SendRequest | null;
-  /** Of every call: credentials. A function is asked each time. */
+  /** Every call gets these headers. A function is called for each. */
   readonly headers: HeaderSource;
   readonly authorizer?: HeaderAuthorizer | null;
 }
@@ -33,7 +33,7 @@ export interface HttpCall {
   readonly url: string;
   /** Default: POST. */
   readonly method?: string;
-  /** In lower case. */
+  /** The names are in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
   /** JSON, unless `headers` names another content type. */
   readonly body: string | null;
@@ -47,12 +47,12 @@ export interface HttpCall {
     | undefined;
   /** The answer has begun. */
   readonly onHeaders?: () => void;
-  /** Of a fetch that a stream may keep open after its first tasks. HTTP ignores it. */
+  /** This is set for a fetch that a stream may keep open after its first tasks. HTTP ignores it. */
   readonly standing?: Standing<HttpAnswer> | undefined;
 }
 
 export interface Standing<Answer> {
-  /** How many tasks the fetch may get in all, counting those that it has got. */
+  /** Returns the number of tasks that the fetch may get in all, including those that it already has. */
   total(): number;
   /** Gets tasks that do not end the fetch. False ends it. */
   onTasks(answer: Answer): boolean;
@@ -65,9 +65,9 @@ export interface HttpAnswer {
   readonly text: string;
   /** Puts into the parsed text the values that a stream has left out. */
   readonly fillIn?: ((parsed: unknown) => void) | undefined;
-  /** When the call was made; monotonic milliseconds. */
+  /** The call was made at this time, in monotonic milliseconds. */
   readonly sentAt: number;
-  /** When its answer began. */
+  /** The answer began at this time. */
   readonly headersAt: number;
 }
 

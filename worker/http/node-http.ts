@@ -34,7 +34,7 @@ interface NodeProcess {
   };
 }
 
-/** Null: this is not Node. Deno and Bun have `node:http` only for compatibility. */
+/** Returns null outside Node, because Deno and Bun have `node:http` only for compatibility. */
 export function nodeHttp(baseUrl: string): SendRequest | null {
   const { process } = globalThis as { readonly process?: NodeProcess };
   if ((process?.versions?.deno ?? process?.versions?.bun) !== undefined) return null;
@@ -46,7 +46,7 @@ export function nodeHttp(baseUrl: string): SendRequest | null {
       http
         .request(url, { method, headers, signal }, (response) => resolve(responseOf(response)))
         .on('error', reject)
-        // As bytes: together with a string, Node would write the headers in UTF-8, and `fetch` writes Latin-1.
+        // The body goes as bytes. With a string, Node would write the headers in UTF-8, whereas `fetch` writes Latin-1.
         .end(body === null ? undefined : encoder.encode(body));
     });
 }

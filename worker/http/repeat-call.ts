@@ -10,7 +10,7 @@ import type { Reply } from './engine-client.ts';
 
 export interface RepeatedCall {
   readonly make: (timeoutMs: number) => Promise<Reply>;
-  /** Of a refusal that says itself that trying again may help. */
+  /** Says whether repeating the call may help. */
   readonly isRepeatable: (reply: Reply) => boolean;
   /** Monotonic milliseconds. It moves while the lock is extended. */
   readonly until: () => number;

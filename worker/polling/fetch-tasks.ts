@@ -23,7 +23,7 @@ export interface FetchedTask {
   readonly lockDurationMs: number;
   /** Monotonic milliseconds. */
   readonly lockExpiresAt: number;
-  /** Monotonic milliseconds; null: none. */
+  /** The deadline, if there is one, is in monotonic milliseconds. */
   readonly deadlineAt: number | null;
 }
 

@@ -24,7 +24,7 @@ import { sleep } from '../timing.ts';
 
 export type LoopState = 'idle' | 'polling' | 'backing-off' | 'stopped';
 
-/** How a fetch went; what it brought has been taken care of. */
+/** An outcome says how a fetch went. Its tasks have already been handed on. */
 export type PollOutcome =
   | { readonly kind: 'answered'; readonly taskCount: number }
   /** Nothing was fetched and nothing failed, as after P6 or `stop`. The loop goes on at once. */
@@ -56,7 +56,7 @@ export interface PollLoopOptions {
 
 export interface PollFailure {
   readonly error: Error;
-  /** In a row, this one included. */
+  /** This many fetches have failed in a row, including this one. */
   readonly failures: number;
   /** Milliseconds. */
   readonly nextPollInMs: number;

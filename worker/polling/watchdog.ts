@@ -12,10 +12,10 @@ import { monotonicNow } from '../timing.ts';
 export interface WatchdogOptions {
   /** Milliseconds. Default: 500. */
   readonly tickMs?: number;
-  /** What has to move on, and by when, in monotonic milliseconds. */
+  /** Returns the time by which the watched work must have moved on, in monotonic milliseconds. */
   readonly overdueAt: () => number;
   readonly onStalled: () => void;
-  /** At each tick, stalled or not. */
+  /** This is called at each tick, whether or not the work has stalled. */
   readonly onTick: () => void;
   readonly onFault: (error: unknown) => void;
 }

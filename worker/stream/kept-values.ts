@@ -6,7 +6,7 @@
 import { isObject } from '../task.ts';
 
 interface Kept {
-  /** Until it is used a second time: a value that only one task has is parsed once, and never copied. */
+  /** The text is kept until the value's second use, so a value that only one task has is parsed once and never copied. */
   text: string | null;
   parsed: unknown;
   isUsed: boolean;
@@ -24,7 +24,7 @@ export class KeptValues {
     this.#kept.set(id, { text, parsed: undefined, isUsed: false });
   }
 
-  /** For the head of a frame with tasks, before the next frame is read. Null: it names a value that was not sent. */
+  /** Call this with the head of a frame of tasks, before the next frame is read. It returns null if a named value was not sent. */
   take({ values, forget }: Readonly<Entries>): FillIn | null {
     if (!Array.isArray(values) || !Array.isArray(forget)) return null;
     const places: (readonly [keys: readonly unknown[], kept: Kept])[] = [];

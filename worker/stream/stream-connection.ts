@@ -169,7 +169,7 @@ export class StreamConnection {
     if (total !== undefined) this.send({ type: 'room', total });
   }
 
-  /** Once for each `onQuery`. */
+  /** Call this once for each `onQuery`. */
   answerQuery(queryId: string, type: 'query-result' | 'query-failure', body: string): void {
     this.send({ type, queryId }, body);
     this.#queryCount -= 1;

@@ -27,7 +27,7 @@ export interface SlotReadiness {
 export interface WorkerReadiness {
   /** Registered, whether or not a slot is free. A reconnect does not end it; a permanent rejection does. */
   readonly isReady: boolean;
-  /** Empty for a worker that polls. */
+  /** The list is empty for a worker that polls. */
   readonly slots: readonly SlotReadiness[];
 }
 

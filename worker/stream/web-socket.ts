@@ -5,7 +5,7 @@ import type { TlsOptions } from '../http/any-port.ts';
 export interface StreamSocket {
   send(text: string): void;
   close(): void;
-  /** Of `ws`: closes without waiting for the other side. */
+  /** The package `ws` has this method, which closes without waiting for the other side. */
   terminate?(): void;
   addEventListener(name: 'open' | 'close' | 'error' | 'message', listener: (event: unknown) => void): void;
 }
@@ -21,7 +21,7 @@ interface Runtime {
   };
 }
 
-/** As much as the answer to a fetch over HTTP may have. */
+/** A frame may be as large as the answer to a fetch over HTTP. */
 const MAX_FRAME_BYTES = 256 * 1024 * 1024;
 
 declare const require: (name: string) => SocketClass;

@@ -15,7 +15,7 @@ import type { Purge } from '../maintenance/purge.ts';
 /** The name of the backfill that links the entries from before the chain. */
 export const AUDIT_BACKFILL = 'audit-links';
 
-/** A guess: some ten milliseconds. */
+/** The size is a guess, for a batch that takes some ten milliseconds. */
 const BATCH = 1_000;
 
 export interface LinkContent {
@@ -30,7 +30,7 @@ export interface LinkContent {
 export const LINK_CONTENT = `l.kind, l.entry_id AS "entryId", l.entry_at AS "entryAt", l.request_hash AS "requestHash",
   l.outcome_hash AS "outcomeHash", l.written_at AS "writtenAt"`;
 
-/** Of the entry `e`, as the trigger computes them. Written out, so that a check trusts no function in the database. */
+/** These repeat the trigger's hashes of the entry `e`, so that a check trusts no function in the database. */
 export const REQUEST_HASH = `sha256(convert_to(jsonb_build_array(e.id, (extract(epoch FROM e.at) * 1000000)::bigint, e.actor_id,
   e.actor_name, e.action, e.target)::text, 'UTF8'))`;
 export const OUTCOME_HASH = `sha256(convert_to(jsonb_build_array(e.tenant, e.module, e.tenants, e.status, e.code, e.detail)::text, 'UTF8'))`;

@@ -8,7 +8,7 @@ import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from '
 
 type Detail = Readonly<Record<string, unknown>>;
 
-/** Whose data a request concerned. */
+/** A request concerned the data of this tenant and module. */
 export interface AuditPlace {
   readonly tenant: string | null;
   readonly module: string | null;
@@ -27,7 +27,7 @@ export interface AuditRequest {
 
 export interface AuditOutcome {
   readonly place: AuditPlace;
-  /** Null: the request is not answered yet. */
+  /** The status is null until the request is answered. */
   readonly status: number | null;
   readonly code: string | null;
   /** Added to the entry's detail. */

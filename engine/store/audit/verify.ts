@@ -19,9 +19,9 @@ export const FAULT_KINDS = ['changed', 'missing', 'inserted', 'chain-broken', 'a
 
 export interface AuditFault {
   readonly kind: (typeof FAULT_KINDS)[number];
-  /** Null for a fault of the chain itself. */
+  /** A fault of the chain itself has no entry. */
   readonly entryId: string | null;
-  /** Of the entry, or of the link at which the chain is broken. */
+  /** This is the time of the entry, or of the link at which the chain is broken. */
   readonly at: Date | null;
 }
 
@@ -31,9 +31,9 @@ export interface Verification {
   /** Entries from before the chain that the backfill has not reached. */
   unchainedCount: number;
   purgedUpTo: Date | null;
-  /** Of the last link that was read. */
+  /** The anchor names the last link that was read. */
   anchor: string | null;
-  /** Null: the check is complete. */
+  /** The cursor is null when the check is complete. */
   nextCursor: string | null;
 }
 
@@ -83,7 +83,7 @@ interface LinkRow extends LinkContent {
   readonly previousHash: Buffer | null;
   readonly hash: Buffer | null;
   readonly purgedUpTo: Date | null;
-  /** Null: there is no such entry. */
+  /** This is null if there is no such entry. */
   readonly isSame: boolean | null;
 }
 

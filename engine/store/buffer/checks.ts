@@ -22,7 +22,7 @@ export const insertBufferChecks = returningNothing<[lookupKeys: readonly string[
 export interface BufferCheck {
   readonly lookupKey: string;
   readonly ids: readonly number[];
-  /** When the oldest was written, in milliseconds since the epoch. */
+  /** The oldest check was written at this time, in milliseconds since the epoch. */
   readonly sinceMs: number;
 }
 

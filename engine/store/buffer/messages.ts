@@ -14,7 +14,7 @@ import { guardKey } from '../instances/writes.ts';
 export interface BufferedMessage {
   readonly id: string;
   readonly tenant: string;
-  /** Empty for a publication. */
+  /** The module is empty for a publication. */
   readonly module: string;
   readonly channel: string;
   /** Messages with the same queue key fit the same waits, and are delivered in the order of their arrival. */
@@ -26,9 +26,9 @@ export interface BufferedMessage {
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string | null;
   readonly body: Uint8Array;
-  /** Of a publication: the processes that had a start event for it when it arrived. */
+  /** These processes had a start event for the publication when it arrived. */
   readonly mayStart: readonly string[];
-  /** Of a publication: the processes that have received it. */
+  /** These processes have received the publication. */
   readonly receivedBy: readonly string[];
   readonly isDeadLettered: boolean;
 }
@@ -62,7 +62,6 @@ FROM buffered_message
 WHERE id = $1::uuid`,
 };
 
-/** Null: it is gone. */
 export async function readBufferedMessage(
   runner: StatementRunner,
   id: string,
@@ -81,7 +80,7 @@ WHERE id = ANY($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
 };
 
-/** By id: how many processes have received each message that is now locked (M2). */
+/** Locks messages, and returns for each locked id the number of processes that have received it (M2). */
 export async function lockBufferedMessages(
   runner: StatementRunner,
   ids: readonly string[],
@@ -170,7 +169,7 @@ FROM (
 ) AS s`,
 };
 
-/** How many more messages may wait, at least. Commits that run at the same time do not count each other's. */
+/** Returns a lower bound on how many more messages may wait. Concurrent commits do not count each other's. */
 export async function readBufferRoom(runner: StatementRunner, maxCount: number): Promise<number> {
   const [row] = await runner.run<{ room: number }>(READ_BUFFER_ROOM, [maxCount]);
   return row?.room ?? 0;

@@ -18,7 +18,7 @@ const BINARY = 1;
 const JSONB_VERSION = 1;
 const NULL_LENGTH = -1;
 
-/** Of the elements that are encoded here, by the name in a statement's cast. */
+/** These are the OIDs of the element types that are encoded here, by the name in a statement's cast. */
 const OID = {
   text: 25,
   uuid: 2950,
@@ -30,7 +30,7 @@ const OID = {
 };
 const ARRAY_CAST = /\$(\d+)::([a-z ]+)\[\]/g;
 
-/** By statement, then by position from 0. Statements are constants. */
+/** The inner key is a parameter's position, from 0. The types can be cached because statements are constants. */
 const elementTypes = new WeakMap<Statement, ReadonlyMap<number, number>>();
 
 /** One for all: a message is written in one go. */
@@ -66,7 +66,7 @@ export function bindMessage(statement: Statement, preparedAs: string, values: re
   return out.take();
 }
 
-/** In the four bytes before what was written from `start` on. */
+/** Writes the length of everything from `start` on into the four bytes before it. */
 function setLength(start: number): void {
   out.setInt32(start - 4, out.position - start);
 }
@@ -98,7 +98,7 @@ function elementTypesOf(statement: Statement): ReadonlyMap<number, number> {
   return types;
 }
 
-/** False: an element is none of the type. */
+/** Returns false if an element does not have the array's type. */
 function writeArray(oid: number, values: readonly unknown[]): boolean {
   out.int32(values.length === 0 ? 0 : 1);
   out.int32(values.includes(null) ? 1 : 0);

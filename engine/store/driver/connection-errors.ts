@@ -8,7 +8,7 @@ import pg from 'pg';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { StoreCode } from './codes.ts';
 
-/** What became of the work: `unknown` when a commit, or a statement that commits by itself, was sent and not answered. */
+/** The outcome is `unknown` if a commit, or a statement that commits by itself, was sent and not answered. */
 export type UnavailableOutcome = 'not-done' | 'unknown';
 
 const unavailable: StoreCode = 'SUTRA.PERSISTENCE_UNAVAILABLE';
@@ -158,8 +158,8 @@ export function asStoreError(error: unknown, outcome: UnavailableOutcome = 'not-
 }
 
 /**
- * For a step that follows a request's commit, such as reading its result: if that step fails, the request has taken effect
- * all the same, and its caller must not be told `not-done`.
+ * Wraps a step that follows a request's commit, such as reading its result. If that step fails, the request has still taken effect, and its
+ * caller must not be told `not-done`.
  */
 export async function afterCommit<Result>(step: Promise<Result>, hasCommitted = true): Promise<Result> {
   try {

@@ -71,7 +71,7 @@ function asInstant(text: string): Date {
   throw new RangeError(`timestamptz ${text} is not an instant that a Date can hold`);
 }
 
-/** For one column: rows of one commit have the same times and stand together, and the driver's parser is slow. */
+/** Remembers a column's last value, because neighbouring rows of one commit have the same time and the driver's parser is slow. */
 function asRepeatedInstant(): Parse {
   let last = { text: '', ms: 0 };
   return (text) => {

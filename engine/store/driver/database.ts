@@ -46,9 +46,9 @@ export interface Database extends StatementRunner {
   readonly kind: 'postgresql' | 'embedded';
   /** `migrate` sets it when it has read the installation. */
   encoding?: string | undefined;
-  /** How many transactions can be under way at once: the pool's size, or 1 when embedded. */
+  /** This many transactions can be under way at once. The embedded database allows one. */
   readonly poolSize: number;
-  /** For operators' filtered lists and migrations only; hot statements are text. */
+  /** Knex is only for operators' filtered lists and migrations. Hot statements are plain text. */
   readonly knex: Knex;
   /** Runs one statement on any free connection, outside a transaction. */
   run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]>;
@@ -59,8 +59,8 @@ export interface Database extends StatementRunner {
   /** Rejects as unavailable if a statement has failed for a full disk, and the disk is still full. */
   checkSpace(): Promise<void>;
   /**
-   * For statements and transactions that begin from now on.
-   * @param onRefused called when the database refuses a write because of the cipher's keys
+   * Sets the cipher for the statements and transactions that begin from now on.
+   * @param onRefused is called when the database refuses a write because of the cipher's keys
    */
   useCipher(cipher: PayloadCipher, onRefused?: () => void): void;
   /** Sends a notification. A hint only: polling alone must be correct. Payload at most 7,900 bytes. */

@@ -57,7 +57,7 @@ export type Listen = (
   onNotification: (payload: string) => void,
 ) => Promise<() => Promise<void>>;
 
-/** What we use of knex's client, which its typings leave open. */
+/** Knex's typings leave its client untyped, so this declares the methods that we use. */
 interface KnexClient {
   acquireConnection(): Promise<PooledClient>;
   releaseConnection(client: PooledClient): Promise<void>;

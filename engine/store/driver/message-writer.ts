@@ -7,7 +7,7 @@
  * W3 No more than `SLAB_BYTES` are kept between two messages.
  */
 
-/** A guess: the largest statement of a usual batch. */
+/** The size is a guess at the largest statement of a usual batch. */
 export const SLAB_BYTES = 128 * 1024;
 /** Characters up to which a loop here is cheaper than a call into the runtime. A guess. */
 const SHORT_TEXT = 32;
@@ -75,13 +75,13 @@ export class MessageWriter {
     this.#end += value.length;
   }
 
-  /** In UTF-8, of which a unit of UTF-16 is at most three bytes. */
+  /** Writes UTF-8, in which one unit of UTF-16 takes at most three bytes. */
   text(value: string): void {
     if (this.#end + 3 * value.length > this.#slab.length) this.#makeRoom(Buffer.byteLength(value));
     if (value.length > SHORT_TEXT || !this.#ascii(value)) this.#end += this.#slab.write(value, this.#end);
   }
 
-  /** As 16 bytes. False: it is no UUID, and nothing is written. */
+  /** Writes a UUID as 16 bytes. For any other string it writes nothing and returns false. */
   uuid(text: string): boolean {
     if (text.length !== 36) return false;
     this.#makeRoom(16);
@@ -126,7 +126,7 @@ export class MessageWriter {
   }
 }
 
-/** By character code. A table, because whether a random digit is a letter is a branch that no processor foresees. */
+/** This maps character codes to digits. It is a table, because a processor cannot predict whether a random digit is a letter. */
 const DIGITS = Int8Array.from({ length: 128 }, (_, code) =>
   '0123456789abcdef'.indexOf(String.fromCharCode(code).toLowerCase()),
 );

@@ -73,7 +73,7 @@ export class OpenTransaction implements Transaction {
     this.#idleLimitMs = (host.client.idleLimitMs ?? Infinity) * (host.hasLongPauses ? LONG_PAUSE_FACTOR : 1);
   }
 
-  /** Not `async`: its frame would keep the values until they are answered. */
+  /** This method is not `async`, because its frame would keep the values alive until the answer comes. */
   run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> {
     if (this.#isSettled)
       return Promise.reject(new TypeError(`${statement.name} was run after its transaction had settled`));
@@ -81,13 +81,13 @@ export class OpenTransaction implements Transaction {
       if (!this.#hasBegun) this.#begin();
       return this.#add<Row>(statement, values).then(rowsOf, this.#failed);
     } catch (error) {
-      // Also what could not be sent: a commit on its way behind would make the rest durable.
+      // A statement that could not be sent fails the transaction too, or a later commit would make the rest durable.
       this.#failure ??= { error };
       return Promise.resolve(error).then(this.#failed);
     }
   }
 
-  /** When these fail, the statement behind them does. */
+  /** These statements are not awaited, because the next statement fails if they do. */
   #begin(): void {
     this.#hasBegun = true;
     void this.#control(BEGIN);
@@ -110,7 +110,7 @@ export class OpenTransaction implements Transaction {
     this.#send();
   }
 
-  /** Not counted as a statement: without a standby it is sent only now and then. */
+  /** This check is not counted as a statement. Without a standby it is sent only now and then. */
   #awaitStandby(): void {
     const { client } = this.#host;
     if (client.standbyCheckAt === undefined || performance.now() < client.standbyCheckAt) return;
@@ -148,7 +148,7 @@ export class OpenTransaction implements Transaction {
     // PostgreSQL answers ROLLBACK, without an error, to the COMMIT of an aborted transaction.
     this.isCommitted = tag === 'COMMIT';
     if (tag !== null) return;
-    // By itself: behind a statement that fails it would be passed over.
+    // The rollback gets its own round trip, because the server would skip it after a statement that fails.
     this.#send();
     if (isConnectionLost(this.#failure?.error) || (await this.#control(ROLLBACK)) === null) {
       // The session's state is unknown; the server rolls back when the connection goes.
@@ -160,7 +160,7 @@ export class OpenTransaction implements Transaction {
     return this.#commit === null ? 'not-done' : 'unknown';
   }
 
-  /** What the server says it did; null: nothing, and the failure is noted. */
+  /** Returns the server's command tag. If the statement fails, it notes the failure and returns null. */
   async #control(statement: Statement, values: readonly unknown[] = []): Promise<string | null> {
     try {
       return (await this.#add(statement, values)).tag;

@@ -59,7 +59,7 @@ SELECT pid,
 FROM pg_catalog.pg_stat_activity
 WHERE datname = current_database() AND usename = session_user`;
 
-/** What a new connection finds. `unknown`: the server is there, but does not say more. */
+/** A probe finds the server in one of these states. With `unknown`, the server is there but says no more. */
 export type ServerState =
   | { readonly kind: 'silent' | 'unknown' | 'waits-for-standby' }
   | { readonly kind: 'answers'; readonly pids: ReadonlySet<number> };
@@ -85,7 +85,7 @@ const objections = {
 } satisfies Record<SessionAttributes, Objection>;
 
 export class PgConnector {
-  /** Not tried. `pg-watch.ts` adds and removes them. */
+  /** These hosts are not tried. `pg-watch.ts` adds and removes them. */
   readonly silentHosts = new Set<DatabaseHost>();
   readonly #target: PgTarget;
   readonly #connectMs: number;
@@ -101,7 +101,7 @@ export class PgConnector {
     this.#options = target.parameters.get('options');
   }
 
-  /** @param database null: the driver's default, which is PGDATABASE or the user's name */
+  /** Without a `database`, the driver takes PGDATABASE or the user's name. */
   async connect(name: string, database: string | null): Promise<Connected> {
     const { sessionAttributes } = this.#target;
     const takesAny = sessionAttributes === 'any' || sessionAttributes === 'prefer-standby';
@@ -126,7 +126,7 @@ export class PgConnector {
     return chosen;
   }
 
-  /** Never rejects. */
+  /** Finds out a host's state over a new connection, and never rejects. */
   async probe(host: DatabaseHost, database: string | null, signal: AbortSignal): Promise<ServerState> {
     const failures: Failure[] = [];
     const connected = await this.#connectTo(host, { name: 'sutra-probe', database, signal }, failures);

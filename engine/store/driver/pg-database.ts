@@ -26,7 +26,7 @@ export interface PgDatabaseOptions {
   /** `sutra.datasource.idle-in-transaction-timeout`. Default: as `defaultTimeouts`. */
   readonly idleInTransactionMs?: number | undefined;
   readonly log?: Log;
-  /** For tests of outages. Default: `defaultTimeouts`, or what the URL says. */
+  /** Tests of outages set these. Default: `defaultTimeouts`, or the values in the URL. */
   readonly timeouts?: PgTimeouts;
 }
 
@@ -84,7 +84,7 @@ function timeoutsOf({ parameters, hosts }: PgTarget): PgTimeouts {
 function createKnex(sessions: PgSessions, poolMax: number, timeouts: PgTimeouts): Knex {
   const knex = knexFactory.knex({
     client: 'pg',
-    // Without one, knex makes no pool.
+    // Knex makes no pool unless it has a `connection`.
     connection: {},
     // Given, so that knex does not ask the server; it changes nothing that we use.
     version: '15.0',

@@ -15,7 +15,7 @@ export interface SchemaSearch {
   readonly isProxied: boolean;
 }
 
-/** By the catalogue, which every role may read. Two tables, because an application may have one of either name. */
+/** This asks the catalogue, which every role may read. It looks for two tables, because an application may have one of either name. */
 const FIND_INSTALLATION = `
 SELECT n.nspname::text AS "name"
 FROM pg_catalog.pg_namespace n

@@ -38,7 +38,7 @@ export interface PgTimeouts {
   readonly silenceMs: number;
 }
 
-/** How long a notification may take through a pooler in session mode. A guess: hundreds of round trips. */
+/** A notification may take this long through a pooler in session mode. The time is a guess at hundreds of round trips. */
 const NOTIFICATION_MS = 1_000;
 
 const LISTENER = 'sutra-listener';
@@ -118,7 +118,7 @@ export class PgSessions {
     this.#hasLostSession = true;
   }
 
-  /** After the pool and the listener have closed their connections. */
+  /** Call this after the pool and the listener have closed their connections. */
   close(): void {
     this.#watch.close();
   }
@@ -159,7 +159,7 @@ export class PgSessions {
     }
   }
 
-  /** In order of precedence, the last one winning. The URL's settings reach a server by themselves, but not a pooled one. */
+  /** Later settings override earlier ones. The URL's settings reach a server by themselves, but not through a pooler. */
   #settings(schema: string, { version, mayUseLz4 }: ServerFacts, isProxied: boolean): Map<string, string> {
     const { statementMs, idleInTransactionMs } = this.#timeouts;
     const defaults = new Map(
@@ -184,7 +184,7 @@ export class PgSessions {
     ]);
   }
 
-  /** Whether the host keeps a server session for each connection. Each host is asked once. */
+  /** Says whether the host keeps a server session for each connection. Each host is asked once. */
   #isKept(connected: Connected): Promise<boolean> {
     if (this.#hasLostSession) return Promise.resolve(false);
     if (this.#target.isPooled === false) return Promise.resolve(true);
@@ -243,7 +243,7 @@ function limitMsOf(text: string): number {
   return Number(count) * (UNIT_MS[unit] ?? 0) || Infinity;
 }
 
-/** For a pooler that passes the server's greeting on. */
+/** This test detects a pooler even if it passes the server's greeting on. */
 async function keepsStatement(client: pg.Client): Promise<boolean> {
   const name = `"sutra_probe_${randomUUID()}"`;
   await client.query(`PREPARE ${name} AS SELECT 1`);

@@ -1,4 +1,4 @@
-/** What the datasource URL asks for: where to connect, how to encrypt, and which session settings to apply. */
+/** Reads from the datasource URL where to connect, how to encrypt, and which session settings to apply. */
 import { parseDatabaseUrl, type DatabaseUrl } from '../../../base/database-url.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
@@ -23,7 +23,7 @@ const SETTING_PARAMETERS = [
 
 export interface PgTarget extends DatabaseUrl {
   readonly sessionAttributes: SessionAttributes;
-  /** `pgbouncer`: true for a pooler in transaction mode, false for none. Null: find out. */
+  /** The parameter `pgbouncer` says whether there is a pooler in transaction mode. Without it, the engine finds out. */
   readonly isPooled: boolean | null;
   /** The settings in `options` and in parameters, by lower-case name. */
   readonly settings: ReadonlyMap<string, string>;

@@ -24,7 +24,7 @@ export function tlsAttempts(parameters: Parameters, host: DatabaseHost): (Connec
   return mode === 'prefer' ? [options, false] : [options];
 }
 
-/** What an operator should know about the URL's `sslmode`, or null. */
+/** Returns a notice for the operator about the URL's `sslmode`, or null if none is needed. */
 export function tlsNotice(parameters: Parameters): string | null {
   const written = parameters.get('sslmode');
   const mode = sslModeOf(parameters);

@@ -22,7 +22,7 @@ const PAUSE_MS = 1_000;
 interface Watched {
   readonly client: PooledClient;
   readonly host: DatabaseHost;
-  /** Of its server process. Null behind a pooler. */
+  /** This is the id of the connection's server process, or null behind a pooler. */
   readonly pid: number | null;
   readonly isListener: boolean;
   bytesRead: number;
@@ -125,7 +125,7 @@ export class PgWatch {
     }
   }
 
-  /** False: all of them have ended meanwhile. */
+  /** Drops the connections, and returns false if all of them had already ended. */
   #abandon(connections: readonly Watched[], code: OutageCode): boolean {
     const open = connections.filter((watched) => this.#connections.has(watched));
     if (open.length === 0) return false;
@@ -136,7 +136,7 @@ export class PgWatch {
   }
 }
 
-/** For an answer, or for the server to close its side. */
+/** Says whether the client waits for an answer, or for the server to close its side. */
 function isWaiting(client: PooledClient): boolean {
   return client.connection.stream.writableEnded || (!isIdle(client) && client.isLong !== true);
 }

@@ -22,14 +22,14 @@ import type { PooledClient } from './pooled-client.ts';
 
 export interface StatementAnswer<Row> {
   readonly rows: Row[];
-  /** As the server says what it did: `COMMIT`, `INSERT 0 3`. */
+  /** The tag is the server's account of what it did, such as `COMMIT` or `INSERT 0 3`. */
   readonly tag: string;
 }
 
 type AnyRow = Record<string, unknown>;
 type ReadRow = (texts: readonly (string | null)[]) => AnyRow;
 
-/** What a connection knows of a statement. */
+/** Each connection keeps this state for a statement. */
 interface Prepared extends Statement {
   isPrepared: boolean;
   readRow: ReadRow;
@@ -50,13 +50,13 @@ const DESCRIBE_PORTAL = Buffer.from([0x44, 0, 0, 0, 6, 0x50, 0]);
 const EXECUTE = Buffer.from([0x45, 0, 0, 0, 9, 0, 0, 0, 0, 0]);
 const SYNC = Buffer.from([0x53, 0, 0, 0, 4]);
 
-/** For a server that falls silent just after an error. A guess: far more than it takes to abort. */
+/** This bounds the wait for a server that falls silent just after an error. It is a guess, far above the time to abort. */
 const READY_AFTER_ERROR_MS = 1_000;
 
 /** The longest time that a timer of the runtime holds: 24 days. */
 const LONGEST_WAIT_MS = 2 ** 31 - 1;
 
-/** By connection, then by name. As many as there are statements, which are constants. */
+/** The inner key is a statement's name. The maps are bounded, because statements are constants. */
 let preparedOn = new WeakMap<pg.Client, Map<string, Prepared>>();
 
 /** The methods named `handle…` are called by the driver, with the server's messages. */
@@ -75,7 +75,7 @@ export class Pipeline extends pg.Query {
     this.#hasNames = client.transactionSettings === undefined;
   }
 
-  /** Before `send`. @throws TypeError when another statement has the name, or for a value that cannot be bound */
+  /** Call this before `send`. @throws TypeError if another statement has the name, or a value cannot be bound */
   add<Row>(statement: Statement, values: readonly unknown[]): Promise<StatementAnswer<Row>> {
     if (statement.isLong === true) {
       this.query_timeout = LONGEST_WAIT_MS;

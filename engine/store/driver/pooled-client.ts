@@ -4,21 +4,21 @@ import { KEYS_SETTING, SET_SETTINGS } from './session-settings.ts';
 /** A pooled connection, with the mark by which knex throws it away at its next use. */
 export type PooledClient = pg.Client & {
   __knex__disposed?: unknown;
-  /** Behind a pooler in transaction mode: the values of `SET_SETTINGS`, which each transaction begins with. */
+  /** Behind a pooler in transaction mode, each transaction begins with `SET_SETTINGS` and these values. */
   transactionSettings?: readonly unknown[];
   /** The encryption keys that its session names. */
   keyLabels?: string | null;
   /** Its session's `idle_in_transaction_session_timeout`. Absent: none. */
   idleLimitMs?: number;
-  /** When its last round trip was answered, by `performance.now()`. */
+  /** The last round trip was answered at this time of `performance.now()`. */
   answeredAt?: number;
-  /** From then on, a commit asks whether the server has a synchronous standby (`open-transaction.ts`). Absent: never. */
+  /** From this time on, if it is set, a commit asks whether the server has a synchronous standby (`open-transaction.ts`). */
   standbyCheckAt?: number;
   /** It has run a statement without a time limit since it was lent. */
   isLong?: boolean;
 };
 
-/** Has the session name these encryption keys from now on. */
+/** Makes the session declare these encryption keys from now on. */
 export async function declareKeys(client: PooledClient, keyLabels: string | null): Promise<void> {
   if (client.transactionSettings === undefined) {
     await client.query(SET_SETTINGS.text, [[KEYS_SETTING], [keyLabels ?? ''], false]);
@@ -34,7 +34,7 @@ export async function declareKeys(client: PooledClient, keyLabels: string | null
   client.keyLabels = keyLabels;
 }
 
-/** Has the pool throw the connection away instead of lending it again. */
+/** Makes the pool discard the connection instead of lending it again. */
 export function dispose(client: PooledClient, why: unknown): void {
   client.__knex__disposed ??= why;
 }

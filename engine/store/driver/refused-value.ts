@@ -1,6 +1,6 @@
 import { EngineError } from '../../../base/engine-error.ts';
 
-/** By SQLSTATE. The server's own message is not passed on: it quotes the value. */
+/** Each SQLSTATE has a text of ours, because the server's own message quotes the value. */
 const REASONS: Readonly<Record<string, string>> = {
   '22001': 'a string is too long',
   '22003': 'a number is out of range',
@@ -15,7 +15,7 @@ const REASONS: Readonly<Record<string, string>> = {
   '54001': 'a value is nested too deeply',
 };
 
-/** The coded error for a statement that PostgreSQL refused because of a value in it. Null: `error` is something else. */
+/** Returns the coded error for a statement that PostgreSQL refused because of a value, or null for any other error. */
 export function valueRefusal(error: unknown): EngineError | null {
   const sqlState = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (!Object.hasOwn(REASONS, sqlState)) return null;

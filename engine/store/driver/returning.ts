@@ -9,9 +9,9 @@ import type { Statement } from './database.ts';
 type Run<Values extends unknown[], Result> = (runner: StatementRunner, ...values: Values) => Promise<Result>;
 
 interface Options<Row, Values extends unknown[]> {
-  /** For a function whose arguments are not the parameters themselves. */
+  /** Converts the function's arguments, if they are not the statement's parameters themselves. */
   readonly bind?: (...values: Values) => readonly unknown[];
-  /** For rows that have payloads. */
+  /** Decrypts the payloads of the rows. */
   readonly open?: OpenRows<Row>;
 }
 
@@ -34,7 +34,6 @@ export function returningRows<Row, Values extends unknown[] = []>(
   return returning(statement, options, (rows) => rows);
 }
 
-/** Null: there is no row. */
 export function returningFirst<Row, Values extends unknown[] = []>(
   statement: Statement,
   options?: Options<Row, Values>,
@@ -42,7 +41,7 @@ export function returningFirst<Row, Values extends unknown[] = []>(
   return returning(statement, options, (rows) => rows[0] ?? null);
 }
 
-/** For a statement that always returns a row. */
+/** Use this for a statement that always returns a row. */
 export function returningOne<Row, Values extends unknown[] = []>(statement: Statement): Run<Values, Row> {
   return returning<Row, Values, Row>(statement, {}, onlyRow);
 }
@@ -59,7 +58,7 @@ export function returningIdSet(statement: Statement): Run<[ids: readonly string[
   return returning(statement, {}, (rows: { readonly id: string }[]) => new Set(rows.map(({ id }) => id)));
 }
 
-/** How many rows it returns. */
+/** The function returns the number of rows that the statement returns. */
 export function returningCount<Values extends unknown[]>(
   statement: Statement,
   options?: Options<unknown, Values>,
@@ -67,7 +66,7 @@ export function returningCount<Values extends unknown[]>(
   return returning(statement, options, (rows) => rows.length);
 }
 
-/** For a statement with the columns `channel` and `count`. */
+/** The statement must have the columns `channel` and `count`. */
 export function returningChannelCounts<Values extends unknown[]>(
   statement: Statement,
   options?: Options<{ readonly channel: string; readonly count: number }, Values>,

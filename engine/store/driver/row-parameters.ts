@@ -14,14 +14,14 @@ export type Form = 'one' | 'many';
 /** Its type in SQL, and its value in a row. */
 type Column<Row> = readonly [type: string, valueOf: (row: Row, cipher: PayloadCipher) => unknown];
 
-/** By name, in the order of their parameters. */
+/** The columns stand in the order of their parameters. */
 export type Columns<Row> = Readonly<Record<string, Column<Row>>>;
 
 /** Pieces of SQL. */
 export interface GivenText {
   /** A subquery with the columns by name; it needs an alias. */
   readonly rows: string;
-  /** Behind `=`: any value of the first column. */
+  /** After `=`, this SQL matches any value of the first column. */
   readonly anyKey: string;
   /** A condition: `found`, which stands behind FROM and has at most one row for each of them, has one for each. */
   readonly areAllIn: (found: string) => string;

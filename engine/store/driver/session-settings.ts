@@ -1,4 +1,4 @@
-/** What every session of either database is set to, so that the engine depends on no default of a server, database or role. */
+/** Every session of either database gets these settings, so that the engine depends on no default of a server, database or role. */
 import type { Statement } from './database.ts';
 
 /** The newest format of the database that this build reads and writes (`../format/format.ts`). */
@@ -7,7 +7,7 @@ export const NEWEST_FORMAT = 4;
 /** The key of a shared advisory lock. It tells the connection that listens from that of an old release (`../format/old-releases.ts`). */
 export const LISTENER_LOCK = '1937077345, 2';
 
-/** What statements mean and how results are written depends on these. Nothing overrides them. Names are in lower case. */
+/** The meaning of statements and the form of results depend on these, so nothing overrides them. Names are in lower case. */
 export const requiredSettings: Readonly<Record<string, string>> = {
   // Claims and locks are written for it: a statement that waited for a row must see what was committed meanwhile.
   default_transaction_isolation: 'read committed',
@@ -26,7 +26,7 @@ export const requiredSettings: Readonly<Record<string, string>> = {
   'sutra.release': 'later',
 };
 
-/** How statements are planned. The URL may override these. */
+/** These settings steer the planner. The URL may override them. */
 export const plannerSettings: Readonly<Record<string, string>> = {
   // A queue table is empty one moment and full the next. The plan of a prepared statement that is made while
   // the table is empty reads it whole, which is cheap then, and is kept until the next ANALYZE, whatever the

@@ -41,12 +41,12 @@ export const EMBEDDED_NOTICE =
   'For anything that must not be lost, set sutra.datasource.url to a PostgreSQL server.';
 
 export interface EmbeddedDatabaseOptions {
-  /** Where the data is kept, or null: in memory, gone with the process. */
+  /** Without a directory, the data is kept in memory and goes with the process. */
   readonly directory: string | null;
   readonly log?: Log;
   /** A tar file of a data directory, as `dump` gives it, to begin with. Default: that of an empty one, if the build made it. */
   readonly snapshotFile?: string;
-  /** How long to wait for another process that holds the directory. Default: as `lockDirectory`. */
+  /** The start waits this long for another process that holds the directory. The default is that of `lockDirectory`. */
   readonly lockPatienceMs?: number;
 }
 
@@ -226,7 +226,7 @@ class EmbeddedRuntime {
     await this.#lock?.release();
   }
 
-  /** Never rejects. */
+  /** Starts the database's thread again, and never rejects. */
   async #restart(dataDirectory: string): Promise<void> {
     if (this.#failure !== null) await sleep(RESTART_PAUSE_MS);
     if (this.#isClosed) return;

@@ -23,13 +23,13 @@ const HEARTBEAT_MS = 2_000;
 /** Three beats missed. Only ever waited for when the holder's process cannot be asked for. */
 const SILENCE_MS = 6_500;
 
-/** What a lock file says. */
+/** A lock file describes its holder with these fields. */
 interface Holder {
   readonly nonce: string;
   readonly pid: number;
   /** Tells this process from a later one of the same id; null where the system does not say. */
   readonly startedAt: string | null;
-  /** Where the process id means something: machine, boot and process namespace. */
+  /** The process id has a meaning only within this machine, boot and process namespace. */
   readonly realm: string;
   readonly hostname: string;
   readonly isReleased: boolean;
@@ -42,9 +42,9 @@ export interface DirectoryLock {
 export interface LockOptions {
   /** Called at most once, if another process took over. */
   readonly lost: () => void;
-  /** How long to wait for a live holder that may be on its way out. Default: 2 s. */
+  /** A live holder, which may be about to exit, is waited for this long. Default: 2 s. */
   readonly patienceMs?: number;
-  /** How long a holder's heartbeat may be missing where its process cannot be asked for. Default: 6.5 s. */
+  /** If a holder's process cannot be looked up, its heartbeat may be missing for this long. Default: 6.5 s. */
   readonly silenceMs?: number;
 }
 
@@ -112,7 +112,7 @@ async function readTop(directory: string): Promise<Top | null> {
   }
 }
 
-/** Null when the text is not ours: such a file holds nothing. */
+/** Returns null if the text is not ours. Such a file holds no lock. */
 function parseHolder(text: string): Holder | null {
   try {
     const value: unknown = JSON.parse(text);
@@ -135,7 +135,7 @@ function isHolder(value: unknown): value is Holder {
   );
 }
 
-/** Who holds the directory and lives, or null. */
+/** Returns the directory's holder if it is alive, or else null. */
 async function livingHolder(directory: string, top: Top, silenceMs: number): Promise<Holder | null> {
   const { holder } = top;
   if (holder === null || holder.isReleased) return null;
@@ -226,7 +226,7 @@ function hold(directory: string, number: number, self: Holder, lost: () => void)
     clearInterval(timer);
     await beating;
     heldNonces.delete(self.nonce);
-    // Not removed: the highest number must stay. If we were replaced, this leaves a lower one, which is harmless.
+    // The file stays, because the highest number must. If we were replaced, this leaves a lower one, which is harmless.
     const draft = await writeDraft(directory, { ...self, isReleased: true });
     await rename(draft, path);
   };

@@ -74,12 +74,12 @@ async function reset(database: PGlite, settings: string): Promise<void> {
   await database.exec(settings);
 }
 
-/** Not `execProtocolRaw`: that one parses the answer too, and keeps every row of it until the thread's heap is full. */
+/** This avoids `execProtocolRaw`, which also parses the answer and keeps every row until the thread's heap is full. */
 async function execute(database: PGlite, request: Uint8Array): Promise<Uint8Array<ArrayBuffer>> {
   const chunks: Uint8Array[] = [];
   // A chunk is a view of PostgreSQL's own buffer, which the next one overwrites.
   await database.execProtocolRawStream(request, { onRawData: (chunk) => chunks.push(chunk.slice()) });
-  // Not from Node's pool of buffers: its memory is transferred to the other thread.
+  // The answer must not come from Node's pool of buffers, because its memory is transferred to the other thread.
   const answer = new Uint8Array(chunks.reduce((length, chunk) => length + chunk.length, 0));
   let offset = 0;
   for (const chunk of chunks) {

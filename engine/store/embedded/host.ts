@@ -152,7 +152,7 @@ export class EmbeddedHost {
     if (this.#death !== null) return;
     this.#death = error;
     for (const waiter of this.#waiters.splice(0)) waiter.reject(error);
-    // Under the text by which the driver tells a lost connection, whatever the thread died of.
+    // The driver recognises a lost connection by this text, whatever the thread died of.
     this.#socket?.destroy(
       new Error("Connection terminated: the embedded database's thread died", { cause: error }),
     );

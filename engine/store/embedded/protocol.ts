@@ -1,9 +1,9 @@
-/** What the embedded database's thread and the engine's thread say to each other. */
+/** The embedded database's thread and the engine's thread exchange these messages. */
 
 export interface EmbeddedWorkerData {
-  /** The PostgreSQL data directory, which is made if there is none; or null: in memory. */
+  /** PostgreSQL's data directory is created if it is missing. If this is null, the data is kept in memory. */
   readonly directory: string | null;
-  /** A data directory as a tar file to begin a new one with, or null: initialise an empty one. */
+  /** A new data directory begins as a copy of this tar file. Without one, it is initialised empty. */
   readonly snapshotFile: string | null;
 }
 

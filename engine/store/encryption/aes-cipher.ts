@@ -27,7 +27,7 @@ import { persistenceUnavailable } from '../driver/connection-errors.ts';
 const ALGORITHM = 'aes-256-gcm';
 const FORMAT = Buffer.from('enc1', 'base64');
 
-/** Where each field ends. The first two are multiples of 3, so their base64 does not depend on what follows. */
+/** The fields end at these offsets. The first two are multiples of 3, so their base64 does not depend on what follows. */
 const MARKER_END = 15;
 const FINGERPRINT_END = 21;
 const SALT_END = 33;
@@ -39,15 +39,15 @@ const MAX_DERIVED_KEYS = 4_096;
 
 export class AesCipher implements PayloadCipher {
   readonly keyLabels: string | null;
-  /** How every envelope begins. */
+  /** Every envelope begins with these bytes. */
   readonly marker: Buffer;
-  /** How the envelopes begin that this cipher writes. */
+  /** The envelopes that this cipher writes begin with these bytes. */
   readonly prefix: Buffer;
   readonly writer: EncryptionKey;
   readonly #markerText: string;
   readonly #keys: readonly EncryptionKey[];
   readonly #log: Log;
-  /** By fingerprint and salt. */
+  /** Derived keys are cached by fingerprint and salt. */
   readonly #derived = new Map<string, KeyObject>();
   #writing: { readonly head: Buffer; readonly key: KeyObject; count: number } | null = null;
 
@@ -166,7 +166,7 @@ export class AesCipher implements PayloadCipher {
   }
 }
 
-/** In lower case, because PostgreSQL accepts a UUID in either. */
+/** The owner is put in lower case, because PostgreSQL accepts a UUID in either case. */
 function ownerBytes(owner: string): Buffer {
   return Buffer.from(owner.toLowerCase());
 }

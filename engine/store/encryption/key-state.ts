@@ -50,7 +50,7 @@ WHERE revision = $1::integer
 RETURNING revision`,
 };
 
-/** False: the row has changed since `state.revision` was read, and nothing was written. */
+/** Returns false, and writes nothing, if the row has changed since `state.revision` was read. */
 export async function writeKeyState(connection: Connection, state: KeyState): Promise<boolean> {
   const { revision, needed, writable, retired, hasPlain } = state;
   return (

@@ -71,7 +71,7 @@ export class Keyring {
     this.#report(missing, writer);
   }
 
-  /** False: the state has changed, and is to be read again. */
+  /** Returns false if the state has changed and must be read again. */
   async #record(state: KeyState, writer: EncryptionKey): Promise<boolean> {
     const needed = neededWith(state.needed, writer);
     if (needed.length > 0) await guardTables(this.#database, state);

@@ -23,7 +23,7 @@ export function opening<Row>(
   };
 }
 
-/** For claims: a damaged row is left out, so that it does not hold up the others. The cipher has logged it. */
+/** A claim leaves a damaged row out, so that it does not hold up the others. The cipher has logged it. */
 export function withoutDamaged<Row>(open: OpenRows<Row>, cipher: PayloadCipher, rows: readonly Row[]): Row[] {
   return rows.filter((row) => {
     try {

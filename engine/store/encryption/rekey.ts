@@ -25,9 +25,9 @@ const MAX_LOCKED_MS = 60_000;
 
 export interface RekeyProgress {
   readonly table: string;
-  /** Of all tables. */
+  /** The count covers all tables. */
   readonly doneCount: number;
-  /** As counted at the start. Replicas rewrite and delete rows too, so fewer may be done in the end. */
+  /** The total is counted at the start. Replicas rewrite and delete rows too, so fewer may be done in the end. */
   readonly totalCount: number;
 }
 

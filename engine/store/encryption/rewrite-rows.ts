@@ -18,7 +18,7 @@ export type RowKey = readonly string[];
 
 export interface ScannedRow {
   readonly key: RowKey;
-  /** Null: it needs no rewriting. */
+  /** The size is null if the row needs no rewriting. */
   readonly bytes: number | null;
 }
 

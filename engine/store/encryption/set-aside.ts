@@ -23,7 +23,7 @@ export interface SetAsideOptions {
   readonly log: Log;
 }
 
-/** By table: the column with the id of the instance or run. */
+/** For each table, this names the column with the id of the instance or run. */
 const OWNERS: ReadonlyMap<string, string> = new Map(
   OWNED_TABLES.filter(({ name }) => name !== 'set_aside').map(({ name, column }) => [name, column]),
 );

@@ -1,4 +1,4 @@
-/** Where each backfill has got to (`engine/scheduler/backfill-loop.ts`). A migration inserts its row, and its last pass deletes it. */
+/** Stores the progress of each backfill (`engine/scheduler/backfill-loop.ts`). A migration inserts its row, and its last pass deletes it. */
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
 
@@ -54,9 +54,9 @@ WHERE (name, after_id, next_since) = ($1::text, $2::uuid, $3::timestamptz) AND N
 };
 
 export interface FilledBatch {
-  /** Null: the table has no more rows. */
+  /** The id is null if the table has no more rows. */
   readonly lastId: string | null;
-  /** False: a row could not be filled now. */
+  /** This is false if a row could not be filled now. */
   readonly isWhole: boolean;
 }
 

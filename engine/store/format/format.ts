@@ -66,7 +66,7 @@ export async function requireFormat(transaction: Connection, format: Format, fea
   if (await mustRaiseFormat(transaction, format, feature)) await raiseFormat(transaction, format);
 }
 
-/** For a write that is frequent and a single statement: it costs a transaction only until the database has the format. */
+/** Use this for a frequent write of one statement. It costs a transaction only until the database has the format. */
 export function withFormat<Result>(
   database: Database,
   format: Format,

@@ -10,7 +10,7 @@ import type { Connection, Statement } from '../driver/database.ts';
 import { LISTENER_LOCK } from '../driver/session-settings.ts';
 import type { Replica } from './replicas.ts';
 
-/** A guess: a replica that has work writes many times meanwhile. */
+/** A replica that has work writes many times within this time, which is a guess. */
 const QUIET_MS = 3_000;
 const PROBE_INTERVAL_MS = 250;
 
@@ -51,7 +51,7 @@ export async function listOldReplicas(connection: Connection): Promise<Replica[]
   return connection.run<Replica>(LIST_OLD_REPLICAS, []);
 }
 
-/** Those that are wanted and alive. One that has only just stopped has also written lately, so this waits for its next write. */
+/** Returns the wanted replicas that are alive. One that has just stopped has also written lately, so this waits for its next write. */
 export async function findOldReplicas(
   connection: Connection,
   isWanted: (replica: Replica) => boolean,

@@ -11,11 +11,11 @@ export interface Replica {
   readonly release: string;
   /** It reads every format up to this one. */
   readonly format: number;
-  /** Null: it is not known, or it is a Unix socket. */
+  /** The host is null if it is unknown or a Unix socket. */
   readonly host: string | null;
-  /** Its process on that host. Null: the release does not tell it. */
+  /** This is the replica's process on that host, or null if its release does not report it. */
   readonly pid: number | null;
-  /** For a release without heartbeats: its session in `pg_stat_activity`, if it keeps one. */
+  /** A release without heartbeats is known by its session in `pg_stat_activity`, if it keeps one. */
   readonly sessionPid: number | null;
   readonly seenAt: Date;
 }
@@ -61,7 +61,7 @@ ORDER BY host, pid`,
 
 export const listReplicas = returningRows<Replica>(LIST_REPLICAS);
 
-/** As in `0.3.0 on web-1 (pid 7)`. */
+/** Returns a string such as `0.3.0 on web-1 (pid 7)`. */
 export function describeReplica({ release, host, pid, sessionPid }: Replica): string {
   const where = host === null ? release : `${release} on ${host}`;
   if (pid !== null) return `${where} (pid ${pid})`;

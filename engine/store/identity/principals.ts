@@ -167,7 +167,7 @@ WHERE $4::timestamptz IS NULL OR $4::timestamptz > now()
 RETURNING id, created_at AS "createdAt", expires_at AS "expiresAt"`,
 };
 
-/** Null: `expiresAt` has passed already. */
+/** Returns null if `expiresAt` has already passed. */
 export async function insertPrincipalKey(
   runner: StatementRunner,
   key: {
@@ -194,7 +194,7 @@ WHERE id = $1::uuid AND principal_id = $2::uuid
 RETURNING id`,
 };
 
-/** False: the principal has no such key. */
+/** Returns false if the principal has no such key. */
 export async function deletePrincipalKey(
   runner: StatementRunner,
   principalId: string,
@@ -229,9 +229,9 @@ export interface PrincipalWithKeys<Grant> extends PrincipalFields<Grant> {
 
 interface Credentials<Grant> {
   readonly now: Date;
-  /** Null: no principal was ever created. */
+  /** The revision is null if no principal was ever created. */
   readonly revision: string | null;
-  /** Null: they are as they were at the known revision. */
+  /** The list is null if nothing has changed since the known revision. */
   readonly principals: readonly PrincipalWithKeys<Grant>[] | null;
 }
 

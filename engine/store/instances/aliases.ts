@@ -47,7 +47,7 @@ export const FIND_UNIQUE_CONFLICTS = {
   text: selectHolders('AND alias.is_unique OFFSET 0'),
 };
 
-/** Who holds which of these unique values already. */
+/** Finds the instances that already hold these unique values. */
 export const findUniqueConflicts = returningRows<AliasRow, [keys: readonly AliasKey[]]>(
   FIND_UNIQUE_CONFLICTS,
   { bind: aliasColumns },
@@ -66,7 +66,7 @@ ON CONFLICT DO NOTHING
 RETURNING is_unique`,
 };
 
-/** How many *unique* rows are new; fewer than given means that another commit took a value meanwhile. */
+/** Returns the number of new unique rows. If it is lower than was given, another commit has taken a value meanwhile. */
 export async function insertAliases(
   runner: StatementRunner,
   rows: readonly (AliasRow & { readonly isUnique: boolean })[],

@@ -7,7 +7,7 @@ import { raiseFormat } from '../format/format.ts';
 export interface NewBlock {
   readonly instanceId: string;
   readonly reason: string;
-  /** Null: authentication is off. */
+  /** There is no actor while authentication is off. */
   readonly actor: string | null;
 }
 

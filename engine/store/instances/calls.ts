@@ -36,7 +36,7 @@ DELETE FROM instance_call
 WHERE instance_id = ANY($1::uuid[])`,
 };
 
-/** Of instances that have ended, or that call nothing any more. */
+/** Deletes the calls of instances that have ended, or that no longer call anything. */
 export const deleteCalls = returningNothing<[instanceIds: readonly string[]]>(DELETE_CALLS);
 
 export interface CalledInstanceWrite {

@@ -26,11 +26,11 @@ export interface RecordName {
   readonly tenant: string;
   readonly store: string;
   readonly key: string;
-  /** Absent: it is in `data_record`. */
+  /** A record without a table of its own is in `data_record`. */
   readonly table?: StoreTable;
 }
 
-/** How often a record was written, and when last. */
+/** A revision says how often a record was written, and when last. */
 export interface Revision {
   readonly rev: number;
   readonly atMs: number;
@@ -42,19 +42,19 @@ export interface RecordRequest extends RecordName {
 }
 
 export interface RecordState extends RecordName {
-  /** Null: there is no such record. */
+  /** The value is null if there is no such record. */
   readonly value: string | null;
   /**
    * `read`: as of now. `locked`: nobody else changes it before the commit, or, when there is none, a write
    * finds out whether somebody has made one. `locked-elsewhere`: it was asked for update and somebody has it.
    */
   readonly access: 'read' | 'locked' | 'locked-elsewhere';
-  /** Absent: there is no such record. */
+  /** The revision is absent if there is no such record. */
   readonly revision?: Revision;
 }
 
 export interface RecordWrite extends RecordName {
-  /** Null: it goes. */
+  /** A null value deletes the record. */
   readonly value: string | null;
   /** There was a record when it was read for update. */
   readonly exists: boolean;
@@ -223,7 +223,7 @@ export async function writeRecords(
   return counts.every((isWhole) => isWhole);
 }
 
-/** Whether every one of the writes changed a row. */
+/** Says whether every one of the writes changed a row. */
 async function change(
   runner: StatementRunner,
   kind: 'insert' | 'update' | 'delete',

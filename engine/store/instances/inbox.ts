@@ -64,7 +64,7 @@ LEFT JOIN (
 ) AS i ON true`,
 };
 
-/** Where no key is to be found, for a fraction of what it takes to set up the search. */
+/** A batch without keys to look up reads only the time, which costs a fraction of the search. */
 export const READ_TURN_TIME = {
   name: 'read_turn_time',
   text: `
@@ -110,7 +110,7 @@ ON CONFLICT DO NOTHING
 RETURNING dedup_key`,
 };
 
-/** Answers how many were inserted; fewer than given means that another commit took a key meanwhile. */
+/** Returns the number of inserted rows. If it is lower than was given, another commit has taken a key meanwhile. */
 export async function insertInboxRows(
   runner: StatementRunner,
   rows: readonly (InboxRow & { readonly reply: StoredReply | null })[],

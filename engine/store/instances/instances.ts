@@ -10,7 +10,7 @@ export interface LockedInstance {
   readonly deploymentId: string;
   readonly tenant: string;
   readonly module: string;
-  /** Null: it is long, and `readSnapshots` reads it. */
+  /** A long snapshot is null here, and `readSnapshots` reads it. */
   readonly snapshot: string | null;
   readonly turn: number;
 }

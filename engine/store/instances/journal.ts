@@ -2,7 +2,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing } from '../driver/returning.ts';
 
-/** Of instances that end now and leave no row: from when the retention of their history counts. */
+/** An instance that ends without leaving a row needs this record, from which the retention of its history counts. */
 export const INSERT_HISTORY_ENDS = {
   name: 'insert_history_ends',
   text: `
@@ -68,7 +68,7 @@ WHERE instance_id = ANY($1::uuid[]) AND kind = 'instance-failed' AND resolved_at
 export const resolveInstanceIncidents =
   returningNothing<[instanceIds: readonly string[]]>(RESOLVE_INSTANCE_INCIDENTS);
 
-/** Of instances that have reached a terminate end event. Uses the primary key. */
+/** Marks the instances that have reached a terminate end event. Uses the primary key. */
 export const MARK_TERMINATED_BY_MODEL = {
   name: 'mark_terminated_by_model',
   text: `

@@ -18,7 +18,7 @@ export interface MigratedCall {
   readonly version: string;
   readonly processId: string;
   readonly elementId: string;
-  /** Of its policy, that which comes from the model's boundary events; empty: nothing. */
+  /** This part of the policy comes from the model's boundary events, and may be empty. */
   readonly terminalPolicy: object;
   /** The other deployment has concurrency keys. Its claims find tasks by key, so one that has none gets its own. */
   readonly needsKey: boolean;
@@ -41,7 +41,7 @@ function callColumns(calls: readonly MigratedCall[]): readonly unknown[] {
 const CALLS = `unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::jsonb[], $8::boolean[])
     AS m (instance_id, idempotency_key, deployment_id, version, process_id, element_id, terminal_policy, needs_key)`;
 
-/** Of the row `r`. */
+/** These assignments update the row `r`. */
 const MIGRATED_COLUMNS = `deployment_id = m.deployment_id, version = m.version, process_id = m.process_id,
     element_id = m.element_id,
     policy = CASE WHEN m.needs_key THEN jsonb_build_object('fairnessKey', r.id) ELSE '{}' END
@@ -81,8 +81,8 @@ GROUP BY channel`,
 };
 
 /**
- * To be sent behind `migrateOutboxRows` (M3). Answers how many of the tasks can be fetched, per channel: after the
- * commit there is work for fetches that know the channel by the other deployment.
+ * Send this after `migrateOutboxRows` (M3). It returns the number of fetchable tasks for each channel, because after the commit there is work
+ * for fetches that know the channel by the other deployment.
  */
 export const migrateTasks = returningChannelCounts(MIGRATE_TASKS, { bind: callColumns });
 

@@ -56,7 +56,7 @@ CROSS JOIN LATERAL (
 ) AS p`,
 };
 
-/** Those of the parts that exist. One without `data` must be asked for again. */
+/** Returns the parts that exist. A part without `data` must be asked for again. */
 export const readParts = returningRows<ReadPart, [keys: readonly PartKey[]]>(READ_PARTS, {
   bind: keyColumns,
   open: openParts,
@@ -106,7 +106,7 @@ WHERE instance_part.ctid = found.ctid
 RETURNING instance_part.part_id`,
 };
 
-/** Answers how many rows were updated; the caller compares. */
+/** Returns the number of updated rows, which the caller must check. */
 export async function updateParts(runner: StatementRunner, writes: readonly PartWrite[]): Promise<number> {
   const rows = await runner.run(UPDATE_PARTS, writeColumns(runner, writes));
   return rows.length;

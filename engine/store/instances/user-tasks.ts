@@ -65,7 +65,7 @@ export async function upsertUserTasks(
   await runner.run(UPSERT_USER_TASKS, [sealedJson(runner, tasks)]);
 }
 
-/** For a writer outside a turn. The lock keeps a turn from ending a task between the check and the insert. */
+/** A writer outside a turn uses this. The lock keeps a turn from ending a task between the check and the insert. */
 export const INSERT_MISSING_USER_TASKS = {
   name: 'insert_missing_user_tasks',
   text: `
@@ -76,7 +76,7 @@ inserted AS (${INSERT}
 SELECT true AS "isUnchanged" FROM unchanged`,
 };
 
-/** False: the instance has had another turn since `turn`, and nothing was written. */
+/** Returns false, and writes nothing, if the instance has had another turn since `turn`. */
 export async function insertMissingUserTasks(
   runner: StatementRunner,
   { id, turn }: { readonly id: string; readonly turn: number },
@@ -104,7 +104,7 @@ WHERE id = ANY (ARRAY(
 
 export interface UserTaskDeletion {
   readonly instanceId: string;
-  /** Null: all tasks of the instance. */
+  /** A null token stands for all tasks of the instance. */
   readonly tokenId: number | null;
 }
 

@@ -151,13 +151,13 @@ export async function withdrawInstances(
   return settle(connection, [...first, ...second]);
 }
 
-/** As `withdrawInstances`, sparing nothing. The caller deletes the incidents. */
+/** This works like `withdrawInstances`, but spares nothing. The caller deletes the incidents. */
 export async function withdrawErased(connection: Connection, instanceIds: readonly string[]): Promise<void> {
   await connection.run(WITHDRAW_ERASED, [instanceIds]);
   await connection.run(WITHDRAW_ERASED, [instanceIds]);
 }
 
-/** For an operator: the instance keeps waiting. Null: there is no such task, or it is a step's or suspends its instance. */
+/** Discards a task while its instance keeps waiting. Returns null if the task is unknown, is a step's, or suspends its instance. */
 export async function discardTask(connection: Connection, taskId: string): Promise<TaskPlace | null> {
   const [row] = await connection.run<WithdrawnRow & TaskPlace>(DISCARD_TASK, [taskId]);
   if (row === undefined) return null;

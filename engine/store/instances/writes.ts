@@ -55,7 +55,7 @@ export interface TurnWrites {
   readonly history: readonly HistoryRow[];
 }
 
-/** What is written to one table. */
+/** A clause writes one table. */
 interface Clause {
   readonly given: Pick<RowParameters<never>, 'text' | 'parameterCount'>;
   readonly text: (given: GivenText) => string;
@@ -248,7 +248,7 @@ export const WRITE_TURNS = writing('write_turns', 'many', [BEGUN, ...LATER]);
 export const WRITE_FIRST_TURNS = writing('write_first_turns', 'many', FIRST);
 export const WRITE_LATER_TURNS = writing('write_later_turns', 'many', LATER);
 
-/** For the usual turns when they come alone: exactly one row in each clause. */
+/** These statements serve a usual turn that comes alone, with exactly one row in each clause. */
 export const WRITE_START = writing('write_start', 'one', [BEGUN, TOLD]);
 export const WRITE_KEYED_START = writing('write_keyed_start', 'one', FIRST);
 export const WRITE_COMPLETION = writing('write_completion', 'one', LATER);
@@ -267,8 +267,8 @@ const NARROWER = [
 ];
 
 /**
- * Answers the id of the transaction, which the rows now have as their `xmin`.
- * Rejects with an error of which `isWriteConflict` is true when a row was not as this transaction had found it.
+ * Returns the id of the transaction, which the rows now have as their `xmin`. If a row was not as this transaction had found it, it rejects
+ * with an error that `isWriteConflict` recognises.
  */
 export function writeTurns(runner: StatementRunner, writes: TurnWrites): Promise<string> {
   const statement = NARROWER.find((narrower) => fits(narrower, writes)) ?? WRITE_TURNS;

@@ -140,7 +140,7 @@ export const PURGE_RECEIPTS: Statement = {
   text: deleting('receipt', 'ctid', `r.created_at <= ${CUTOFF}`),
 };
 
-/** What was answered to workers, kept as long as dedup keys. */
+/** Workers' receipts are kept as long as dedup keys. */
 export const purgeReceipts = purgeOf(PURGE_RECEIPTS);
 
 /** Uses `task_attempt_ended`, and scans the blocks, which are few. */
@@ -253,7 +253,7 @@ export interface EndedInstance {
   readonly id: string;
   readonly deploymentId: string;
   readonly processId: string;
-  /** As text, which keeps the microseconds. */
+  /** The time is a string, which keeps the microseconds. */
   readonly endedAt: string;
   readonly ageMs: number;
 }
@@ -270,7 +270,7 @@ ORDER BY ended_at, id
 LIMIT $4::integer`,
 };
 
-/** Those that ended at least `ageMs` ago, in that order, behind a position. */
+/** Lists the instances that ended at least `ageMs` ago, in the order of their ends, after a position. */
 export const listEndedInstances = returningRows<
   EndedInstance,
   [ageMs: number, afterEndedAt: string, afterId: string, limit: number]

@@ -11,7 +11,7 @@ const queues = tableNamesWith((table) => table.isQueue);
 /** A table and what it needs. */
 export interface TableUpkeep {
   readonly table: string;
-  /** With its schema, and quoted by the server. */
+  /** The name includes the schema, and the server has quoted it. */
   readonly qualifiedName: string;
   readonly isAnalyzeDue: boolean;
 }
@@ -113,7 +113,7 @@ SELECT pg_current_wal_insert_lsn() - redo_lsn > 32 * 1024 * 1024 AS "isDue"
 FROM pg_control_checkpoint()`,
 };
 
-/** For the embedded database: only a checkpoint lets PostgreSQL reuse or remove the files of its write-ahead log. */
+/** The embedded database needs this, because only a checkpoint lets PostgreSQL reuse or remove the files of its write-ahead log. */
 export async function checkpointIfDue(database: Database): Promise<void> {
   const [row] = await database.run<{ isDue: boolean }>(READ_CHECKPOINT_DUE, []);
   if (row?.isDue === true) await database.run({ name: '', text: 'CHECKPOINT' }, []);

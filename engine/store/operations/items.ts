@@ -16,9 +16,9 @@ export interface ItemKey {
 }
 
 export interface SettledItem extends ItemKey {
-  /** Of the instance after its turn. Null: the action was refused. */
+  /** This is the instance's status after its turn, or null if the action was refused. */
   readonly status: string | null;
-  /** Null: it has succeeded. */
+  /** An item that has succeeded has no code. */
   readonly code: string | null;
   /** JSON. */
   readonly refusal: string | null;
@@ -106,7 +106,7 @@ export async function settleOperationItems(
   ]);
 }
 
-/** For items that no turn has settled. Those that `lockOperationItems` does not give are left as they are. */
+/** Settles items that no turn has settled. Items that `lockOperationItems` does not return are left as they are. */
 export function refuseOperationItems(database: Database, items: readonly SettledItem[]): Promise<void> {
   return database.transaction(async (transaction) => {
     const held = new Set((await lockOperationItems(transaction, items)).map(itemText));

@@ -13,7 +13,7 @@ import { inScopeSql } from '../queries/scope.ts';
 export const OPERATION_STATES = lists.operations.state.type;
 export type OperationState = (typeof OPERATION_STATES)[number];
 
-/** Whose grants an operation uses. Both are null while authentication is off. */
+/** An operation uses the grants of its owner. Both fields are null while authentication is off. */
 export interface OperationOwner {
   readonly authority: object | null;
   readonly actorName: string | null;
@@ -36,7 +36,7 @@ export interface RecentItems {
 
 export interface OperationRow extends NewOperation, RecentItems {
   readonly state: OperationState;
-  /** Null: the selection is complete. */
+  /** The cursor is null when the selection is complete. */
   readonly nextCursor: string | null;
   readonly matched: number;
   readonly succeeded: number;
@@ -114,7 +114,7 @@ FROM operation
 WHERE state = 'running'`,
 };
 
-/** Null: none is running. */
+/** The time is null if no operation is running. */
 export const nextOperationDue = returningOne<{ readonly dueInMs: number | null }>(NEXT_OPERATION_DUE);
 
 /** Reserves an operation for one step. The reservation only saves double work, and ends by itself if the replica dies. */
@@ -145,11 +145,11 @@ RETURNING state, matched, succeeded, failed`,
 };
 
 export interface StepEnd extends RecentItems {
-  /** Why the operation pauses itself. Null: it goes on. */
+  /** The operation pauses itself with this code, or goes on if it is null. */
   readonly stopCode: string | null;
 }
 
-/** Null: somebody has paused or cancelled it meanwhile. */
+/** Returns null if somebody has paused or cancelled the operation meanwhile. */
 export const endOperationStep = returningFirst<
   Pick<OperationRow, 'state' | 'matched' | 'succeeded' | 'failed'>,
   [id: string, restMs: number, end: StepEnd]

@@ -172,7 +172,7 @@ export const PEEK_DELIVERIES_EXCEPT = {
   text: selectDue(notSetAside('$3', 'id')),
 };
 
-/** At most `limit` due rows that no turn holds, oldest first; `exceptIds` are left out. Changes nothing. */
+/** Reads at most `limit` due rows that no turn holds, oldest first, without those in `exceptIds`. */
 export function peekSealedDeliveries(
   runner: StatementRunner,
   transport: string,
@@ -191,12 +191,11 @@ export function openDelivery({ cipher }: StatementRunner, sealed: Delivery): Del
 export const peekDeliveries: typeof peekSealedDeliveries = async (runner, ...rest) =>
   openDeliveries(runner.cipher, await peekSealedDeliveries(runner, ...rest));
 
-/** What became of an attempt that did not get through. */
 export interface FailedAttempt {
   readonly id: string;
   /** `Delivery.attempt` of the attempt that reports. */
   readonly attempt: number;
-  /** For people: kept in `last_error`. It may quote a remote service's answer, so it is never logged. */
+  /** This text is kept in `last_error`. It may quote a remote service's answer, so it is never logged. */
   readonly error: string;
 }
 
@@ -252,7 +251,7 @@ SELECT id
 FROM rescheduled`,
 };
 
-/** How many rows were put off; fewer than asked means that others had settled or claimed the rest. */
+/** Returns the number of rescheduled rows. If it is lower than was asked, others had settled or claimed the rest. */
 export async function rescheduleDeliveries(
   runner: StatementRunner,
   reschedules: readonly Reschedule[],
@@ -269,7 +268,6 @@ export async function rescheduleDeliveries(
 }
 
 export interface Poisoning extends FailedAttempt {
-  /** Of the incident that is raised. */
   readonly incidentId: string;
   /** Why, as a stable code. */
   readonly code: string;

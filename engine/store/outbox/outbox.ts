@@ -12,7 +12,6 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
 import { returningCount, returningIdSet } from '../driver/returning.ts';
 
-/** What a turn's commit inserts. */
 export type OutboxRow = OutgoingRow;
 
 export const INSERT_OUTBOX_ROWS = {
@@ -88,5 +87,5 @@ WHERE id = ANY($1::uuid[]) AND state <> 'poisoned'
 RETURNING id`,
 };
 
-/** How many rows went; fewer than asked means that others had settled or poisoned the rest. */
+/** Returns the number of deleted rows. If it is lower than was asked, others had settled or poisoned the rest. */
 export const deleteOutboxRows = returningCount<[ids: readonly string[]]>(DELETE_OUTBOX_ROWS);

@@ -1,6 +1,6 @@
 /**
- * What a person does with a poisoned delivery: send it again, or give it up. Each closes the row's incident
- * in the same statement, so that an open incident always has its row.
+ * An operator can send a poisoned delivery again, or give it up. Each action closes the row's incident in the same statement, so that an open
+ * incident always has its row.
  */
 import { returningFirst } from '../driver/returning.ts';
 
@@ -36,10 +36,10 @@ export const REQUEUE_DELIVERY = {
   text: repairing(`UPDATE outbox SET state = 'open', visible_at = now(), attempts = 0`),
 };
 
-/** Null when no poisoned row has this id. The relay's loop of the row's transport is to be woken. */
+/** Returns null if no poisoned row has this id. The caller must wake the relay's loop for the row's transport. */
 export const requeueDelivery = returningFirst<RepairedDelivery, [id: string]>(REQUEUE_DELIVERY);
 
 export const DISCARD_DELIVERY = { name: 'discard_delivery', text: repairing('DELETE FROM outbox') };
 
-/** Null when no poisoned row has this id. An instance that waits for the answer goes on waiting. */
+/** Returns null if no poisoned row has this id. An instance that waits for the answer goes on waiting. */
 export const discardDelivery = returningFirst<RepairedDelivery, [id: string]>(DISCARD_DELIVERY);

@@ -11,7 +11,7 @@ export type BufferedMessageFilter = Scoped & FilterOf<typeof lists.bufferedMessa
 export interface BufferedMessageSummary {
   readonly id: string;
   readonly tenant: string;
-  /** Null for a Camunda 8 publication. */
+  /** A Camunda 8 publication has no module. */
   readonly module: string | null;
   readonly channel: string;
   readonly correlationKeys: readonly string[];

@@ -18,16 +18,15 @@ import type { Scoped } from './scope.ts';
 /** The alias under which an instance has its business key. */
 export const BUSINESS_KEY_ALIAS = 'businessKey';
 
-/** Absent or null: not filtered by. An empty list is matched by nothing. */
+/** A field that is absent or null does not filter. An empty list matches nothing. */
 export interface LiveInstanceFilter extends Scoped {
   readonly ids?: readonly string[] | null;
   readonly tenants?: readonly string[] | null;
   readonly processIds?: readonly string[] | null;
   readonly notProcessIds?: readonly string[] | null;
-  /** Of these deployments. */
   readonly deploymentIds?: readonly string[] | null;
   readonly businessKey?: string | null;
-  /** With an open incident, or without any. */
+  /** Only open incidents count. */
   readonly hasIncident?: boolean | null;
   /** Called by this instance. */
   readonly parentId?: string | null;
@@ -209,7 +208,7 @@ export const READ_INSTANCES = {
 WHERE id = ANY($1::uuid[])`,
 };
 
-/** Those of the instances that there are, in no order; ended ones, too, as long as they are kept. */
+/** Reads the instances that exist, in no order. That includes ended ones as long as they are kept. */
 export async function readInstances(
   database: Database,
   ids: readonly string[],

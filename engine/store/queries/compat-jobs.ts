@@ -1,4 +1,4 @@
-/** Who holds an external task: for facades whose clients report on a job without saying who they are. */
+/** Finds the holder of an external task, for the Camunda APIs whose clients report on a job without saying who they are. */
 import type { Sent } from '../../ports/transport.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningFirst } from '../driver/returning.ts';
@@ -6,13 +6,13 @@ import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
 import { findReceipts } from '../tasks/receipts.ts';
 
 export interface TaskHolder {
-  /** The owner of the unexpired lock, or of the attempt that completed the task when it has gone; null: nobody. */
+  /** This worker owns the unexpired lock, or has completed the task if that has gone. It is null if there is no such worker. */
   readonly workerId: string | null;
-  /** Of that worker; null: it has none. */
+  /** This is the worker's principal, if it has one. */
   readonly principalId: string | null;
   /** Its budget is spent. */
   readonly isTerminal: boolean;
-  /** Null: the task has gone. */
+  /** The element is null if the task has gone. */
   readonly element: TaskElement | null;
 }
 
@@ -30,7 +30,7 @@ FROM external_task
 WHERE id = $1::uuid`,
 };
 
-/** True only for the moment of the read: what acts on it must check again under its own lock. */
+/** The result holds only for the moment of the read, so code that acts on it must check again under its own lock. */
 export async function readTaskHolder(database: Database, taskId: string): Promise<TaskHolder> {
   const [task] = await database.run<TaskElement & { lockOwner: string | null; isTerminal: boolean }>(
     READ_TASK_HOLDER,
@@ -73,7 +73,7 @@ FROM instance AS i
 WHERE i.id = $1::uuid`,
 };
 
-/** Null: there is none, or it has ended and is not kept. */
+/** Returns null if there is no such instance, or it has ended and is not kept. */
 export const readInstanceStanding = returningFirst<InstanceStanding, [instanceId: string]>(
   READ_INSTANCE_STANDING,
 );

@@ -31,7 +31,7 @@ export interface Order<Field extends string = string> {
 export interface RowSearch extends Scoped {
   readonly conditions: readonly Condition[];
   readonly orders: readonly Order[];
-  /** Only the rows after the one with these values: one for each order, then its id. */
+  /** The search begins after the row with these values, which are one for each order and then its id. */
   readonly after?: readonly Cell[] | undefined;
 }
 
@@ -154,7 +154,7 @@ export function isInstanceField(field: string): boolean {
 }
 
 export interface Table<Row> {
-  /** At most `limit` rows after the first `offset`. */
+  /** Returns at most `limit` rows after the first `offset`. */
   find(database: Database, search: RowSearch, offset: number, limit: number): Promise<readonly Row[]>;
   /** Stops counting at `limit`. */
   count(database: Database, search: RowSearch, limit: number | null): Promise<number>;

@@ -16,7 +16,7 @@ import { runComposed } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 import { IS_LOCKED } from './tasks.ts';
 
-/** Absent or null: not filtered by. Of several fields a task must match each. An empty list is matched by nothing. */
+/** A task must match every field that is neither absent nor null. An empty list matches nothing. */
 export interface CompatTaskFilter extends Scoped {
   readonly ids?: readonly string[] | null;
   readonly channel?: string | null;
@@ -38,7 +38,6 @@ export interface CompatTaskFilter extends Scoped {
 
 const LOCK_EXPIRY = 'CASE WHEN lock_owner IS NOT NULL THEN visible_at END';
 
-/** By what a list can be ordered. */
 export const COMPAT_TASK_ORDERS = {
   id: 'id',
   lockExpirationTime: LOCK_EXPIRY,
@@ -61,7 +60,7 @@ export interface CompatTask extends Omit<Sent, 'module'> {
   readonly hasChosenRetries: boolean;
   readonly priority: number;
   readonly createdAt: Date;
-  /** Of the last lock, also when that has expired; null: it was given back, or there was none. */
+  /** The last lock's owner stays after its expiry. It is null if the lock was given back, or there was none. */
   readonly lockOwner: string | null;
   readonly lockExpiresAt: Date | null;
   readonly isHeld: boolean;
@@ -153,7 +152,7 @@ FROM external_task AS t
 WHERE id = ANY($1::uuid[])`,
 };
 
-/** What was last reported of each of the tasks that there are. */
+/** Reads the last reported error of each task that exists. */
 export async function readTaskErrors(
   database: Database,
   ids: readonly string[],

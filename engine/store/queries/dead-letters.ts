@@ -1,5 +1,5 @@
 import * as lists from '../../../base/operate/list-filters.ts';
-/** What operators read of dead letters: no body and no header in a list, which are whatever somebody has sent. */
+/** Reads dead letters for operators. A list has no body and no header, because a sender may have put anything there. */
 import type { DeadLetterWrite } from '../dead-letters.ts';
 import type { Database } from '../driver/database.ts';
 import { headOf, opening, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
@@ -54,7 +54,6 @@ FROM dead_letter
 WHERE id = $1::uuid`,
 };
 
-/** Null: there is no such letter. */
 export async function readDeadLetter(database: Database, id: string): Promise<DeadLetterRow | null> {
   const open = opening<DeadLetterRow>((row) => row.tenant, ['message', 'body'], ['headers']);
   const [row] = open(database.cipher, await database.run<WithHead<DeadLetterRow>>(READ_DEAD_LETTER, [id]));

@@ -1,5 +1,5 @@
 import * as lists from '../../../base/operate/list-filters.ts';
-/** What operators read of deliveries on their way: never a body or a header, which may hold what is secret. */
+/** Reads pending deliveries for operators. It never reads a body or a header, which may hold secrets. */
 import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
@@ -16,9 +16,9 @@ export interface DeliveryRow extends Sent {
   readonly expectsAnswer: boolean;
   readonly state: (typeof DELIVERY_STATES)[number];
   readonly attempts: number;
-  /** When an open one is tried (again). */
+  /** An open delivery is next tried at this time. */
   readonly visibleAt: Date;
-  /** From then on it is not tried any more. */
+  /** The delivery is not tried after this time. */
   readonly deadline: Date | null;
   readonly lastError: string | null;
   readonly createdAt: Date;
@@ -50,7 +50,7 @@ FROM outbox
 WHERE id = $1::uuid`,
 };
 
-/** Null: there is no such delivery, or it has left. */
+/** Returns null if there is no such delivery, or it has been sent. */
 export async function readDeliveryState(
   database: Database,
   id: string,

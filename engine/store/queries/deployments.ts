@@ -1,5 +1,5 @@
 import * as lists from '../../../base/operate/list-filters.ts';
-/** What operators read of deployments, and the probe by which readiness asks the database. */
+/** Reads deployments for operators, and has the probe by which readiness asks the database. */
 import type { LiveDeploymentRow } from '../deployments.ts';
 import type { Database } from '../driver/database.ts';
 import { returningFirst, returningOne, returningRows } from '../driver/returning.ts';
@@ -13,7 +13,7 @@ export type DeploymentFilter = Scoped & FilterOf<typeof lists.deployments>;
 
 export interface DeploymentRow extends Omit<LiveDeploymentRow, 'state'> {
   readonly state: (typeof DEPLOYMENT_STATES)[number];
-  /** Null: it is active. */
+  /** The time is null while the deployment is active. */
   readonly drainedAt: Date | null;
   readonly retiredAt: Date | null;
 }
@@ -75,8 +75,8 @@ export interface DeploymentLoad {
 }
 
 /**
- * What keeps a draining deployment. Uses `instance_live`, `instance_call_pkey` and `external_task_fetch`; scans the small outbox. Held
- * tasks are not counted: their failed instances are.
+ * Counts the work that keeps a deployment draining. Uses `instance_live`, `instance_call_pkey` and `external_task_fetch`, and scans the small
+ * outbox. Held tasks are not counted, because their failed instances are.
  */
 export const READ_DEPLOYMENT_LOAD = {
   name: 'read_deployment_load',

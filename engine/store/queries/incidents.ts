@@ -1,4 +1,4 @@
-/** What waits for a person: open incidents, oldest first, and how many there are of which sort. */
+/** Lists the open incidents, oldest first, and counts them by group. */
 import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
@@ -16,9 +16,9 @@ export interface IncidentRow {
   readonly kind: (typeof INCIDENT_KINDS)[number];
   readonly tenant: string;
   readonly module: string;
-  /** Of a failed instance its own; of a task or a delivery the one that sent it, which may be a called one. */
+  /** This is the failed instance's process, or the process that sent the task or delivery, which may be a called one. */
   readonly processId: string | null;
-  /** Null: of a dead letter. */
+  /** The incident of a dead letter has no instance. */
   readonly instanceId: string | null;
   readonly businessKey: string | null;
   readonly elementId: string | null;
@@ -72,7 +72,7 @@ export interface IncidentGroup {
 export interface IncidentSummary {
   /** Largest first. */
   readonly groups: readonly IncidentGroup[];
-  /** Of all incidents that the filters find, also those of groups that are not shown. */
+  /** The count includes all incidents that the filters find, also in groups that are not shown. */
   readonly incidentCount: number;
   /** There are more groups. */
   readonly isCut: boolean;

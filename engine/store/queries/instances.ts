@@ -1,4 +1,4 @@
-/** What operators read of instances: lists, one instance whole, its journal, its open work. */
+/** Reads instances for operators: lists, one whole instance, its journal and its open work. */
 import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
@@ -30,7 +30,7 @@ export interface InstanceSummary {
   readonly module: string;
   readonly processId: string;
   readonly businessKey: string | null;
-  /** The ids of the elements that have a token, separated by spaces. Null: an earlier release wrote the row last. */
+  /** These ids of the elements with a token are separated by spaces. They are null if an earlier release wrote the row last. */
   readonly activeElements: string | null;
   readonly status: InstanceRowStatus;
   readonly turn: number;
@@ -43,11 +43,11 @@ export interface InstanceSummary {
 }
 
 export interface InstanceRow extends InstanceSummary {
-  /** Null: it is long; `wholeInstance` reads it. */
+  /** A long snapshot is null here, and `wholeInstance` reads it. */
   readonly snapshot: string | null;
-  /** The texts of the large variables that it names, by id. Null: they are too long; `wholeInstance` reads them. */
+  /** These are the snapshot's large variables by id. If they are too long this is null, and `wholeInstance` reads them. */
   readonly largeValues: Readonly<Record<string, string>> | null;
-  /** Of the snapshot and those texts together. */
+  /** The size covers the snapshot and its large variables. */
   readonly textBytes: number;
 }
 
@@ -159,7 +159,7 @@ export const READ_LONG_INSTANCE = {
 WHERE id = $1::uuid`,
 };
 
-/** As `readInstance`, with a snapshot of any length. */
+/** This works like `readInstance`, but reads a snapshot of any length. */
 export async function readLongInstance(database: Database, id: string): Promise<InstanceRow | null> {
   const [row] = await database.run<InstanceRow>(READ_LONG_INSTANCE, [id]);
   return row === undefined ? null : openInstanceRow(database, row);
@@ -220,7 +220,6 @@ FROM instance_part
 WHERE instance_id = $1::uuid AND is_open`,
 };
 
-/** How many open parts there are. */
 export async function countInstanceParts(database: Database, id: string): Promise<number> {
   const [row] = await database.run<{ count: number }>(COUNT_INSTANCE_PARTS, [id]);
   return row?.count ?? 0;

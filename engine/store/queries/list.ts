@@ -13,7 +13,7 @@ import type { OpenRows } from '../encryption/open-rows.ts';
 
 export interface Page<Row> {
   readonly rows: readonly Row[];
-  /** Null: this is the last page. */
+  /** The cursor is null on the last page. */
   readonly nextCursor: string | null;
 }
 
@@ -28,7 +28,7 @@ export interface ListQuery<Row> {
   readonly list: string;
   readonly builder: Knex.QueryBuilder;
   readonly page: PageRequest;
-  /** For rows that have payloads. */
+  /** Decrypts the payloads of the rows. */
   readonly open?: OpenRows<Row>;
 }
 

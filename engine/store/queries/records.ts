@@ -1,4 +1,4 @@
-/** What operators see and change of the records of data stores. */
+/** Reads and changes the records of data stores for operators. */
 import type { Database } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
 import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
@@ -6,7 +6,7 @@ import type { RecordName } from '../instances/data-records.ts';
 import { decodeCursor, readPage, type Page, type PageRequest } from './list.ts';
 
 export interface RecordSummary extends RecordName {
-  /** Of the stored text. */
+  /** The size is that of the stored text. */
   readonly sizeBytes: number;
   readonly createdAt: Date;
   readonly updatedAt: Date;
@@ -94,7 +94,7 @@ WHERE tenant = $1::text AND store = $2::text AND key = $3::text
 RETURNING key`,
 };
 
-/** Whether there was one. */
+/** Says whether there was such a record. */
 export async function removeDataRecord(database: Database, name: RecordName): Promise<boolean> {
   const { tenant, store, key } = name;
   const rows = await database.run(REMOVE_DATA_RECORD, [tenant, store, key]);

@@ -1,5 +1,5 @@
 import * as lists from '../../../base/operate/list-filters.ts';
-/** What people and producers read of runs and their steps. */
+/** Reads runs and their steps for operators and producers. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
@@ -89,13 +89,13 @@ export interface StepRow {
   readonly replacedBy: { readonly id: string; readonly runId: string } | null;
   readonly attempts: number;
   readonly maxAttempts: number;
-  /** From when a worker can get it. Null: it runs, waits for another step, or has ended. */
+  /** A worker can get the step from this time on. It is null if the step runs, waits for another, or has ended. */
   readonly dueAt: Date | null;
   readonly terms: TaskTerms;
   readonly lastError: string | null;
-  /** Null: it has no result. */
+  /** The type is null if the step has no result. */
   readonly contentType: string | null;
-  /** Null also for one that is longer than was asked for. */
+  /** The result is also null if it is longer than was asked for. */
   readonly result: Uint8Array | null;
   readonly createdAt: Date;
   readonly endedAt: Date | null;
@@ -150,7 +150,7 @@ ORDER BY s.position
 LIMIT $3::integer`,
 };
 
-/** In the order in which they were added. @param channels null: any */
+/** Lists steps in the order in which they were added. If `channels` is null, it lists those of all channels. */
 export async function listSteps(
   database: Database,
   runId: string,

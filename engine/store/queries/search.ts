@@ -39,7 +39,7 @@ WHERE d.state <> 'retired'
 /** The deployments that may have instances. */
 export const listSearchedDeployments = returningRows<SearchedDeployment>(LIST_SEARCHED_DEPLOYMENTS);
 
-/** What finds instances without reading them. */
+/** A lookup finds instances without reading them. */
 export interface Lookup {
   readonly termIds: readonly string[];
   /** A business key, or the value of an alias. */
@@ -163,7 +163,7 @@ FROM instance
 WHERE id = (SELECT id FROM instance WHERE id < $1::uuid ORDER BY id DESC OFFSET ${WINDOW_ROWS} LIMIT 1)`,
 };
 
-/** LIST_SCANNED_INSTANCES, newest first. Uses the primary key. @param deploymentIds null: all */
+/** Lists candidates, newest first, by the primary key. If `deploymentIds` is null, it scans all deployments. */
 export async function listScannedInstances(
   database: Database,
   filter: InstanceFilter,

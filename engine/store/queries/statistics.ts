@@ -11,7 +11,7 @@ import { onlyRow } from '../driver/returning.ts';
 import { runComposed } from './list.ts';
 import { inScopeSql, rowsInScope } from './scope.ts';
 
-/** A guess at what a database counts within a second. */
+/** This is a guess at the number of rows that a database counts within a second. */
 export const MAX_COUNTED_ROWS = 250_000;
 
 export interface Counted<Row> {
@@ -187,7 +187,7 @@ export function countQueues(database: Database, scope: Scope): Promise<Counted<Q
   });
 }
 
-/** How many intervals a period is divided into. */
+/** A period is divided into this many intervals. */
 export const INTERVAL_COUNT = 30;
 
 export interface Throughput {

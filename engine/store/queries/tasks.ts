@@ -1,5 +1,5 @@
 import * as lists from '../../../base/operate/list-filters.ts';
-/** What operators read of external tasks: never a lock token or its hash, and no body in a list. */
+/** Reads external tasks for operators. It never reads a lock token or its hash, and a list has no body. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
@@ -21,9 +21,9 @@ export interface TaskSummary extends Sent {
   readonly lockOwner: string | null;
   readonly lockedAt: Date | null;
   readonly lockExpiresAt: Date | null;
-  /** When it can be fetched (again). */
+  /** The task can next be fetched at this time. */
   readonly visibleAt: Date;
-  /** By the database's clock: nobody holds it, and `visibleAt` is still ahead. */
+  /** A task is delayed if nobody holds it and `visibleAt` is still ahead by the database's clock. */
   readonly isDelayed: boolean;
   readonly retries: number;
   readonly isHeld: boolean;
@@ -31,7 +31,7 @@ export interface TaskSummary extends Sent {
   readonly deadline: Date | null;
   readonly state: (typeof TASK_STATES)[number];
   readonly lastError: string | null;
-  /** What the worker of the latest lock said last, as JSON text. */
+  /** This is the last progress that the worker of the latest lock reported, as JSON text. */
   readonly progress: string | null;
   readonly progressAt: Date | null;
   readonly failedAt: Date | null;
@@ -113,7 +113,7 @@ export async function readExternalTask(database: Database, id: string): Promise<
   const rows = openTasks(database.cipher, await database.run<TaskRow>(READ_EXTERNAL_TASK, [id]));
   const [task] = await withWholeBodies<TaskRow & StoredTask & { bodyValues?: unknown }>(database, rows);
   if (task === undefined) return null;
-  // How the body is stored is not for operators: it names each large value by its hash, also a sensitive one.
+  // Operators must not see how the body is stored, because that names each large value by its hash, even a sensitive one.
   const { valueBytes: _bytes, bodyValues: _values, ...row } = task;
   return row;
 }

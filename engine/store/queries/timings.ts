@@ -9,7 +9,7 @@ import { runComposed } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 import { MAX_COUNTED_ROWS } from './statistics.ts';
 
-/** Null: not filtered by. */
+/** A field that is null does not filter. */
 export interface TimingFilter extends Scoped {
   readonly processId: string;
   readonly deploymentId: string | null;
@@ -29,9 +29,9 @@ export interface ProcessName {
 }
 
 export interface Sample {
-  /** In an order that is as good as random, so that any first part of them is a sample too. */
+  /** The order is as good as random, so any first part of the list is a sample too. */
   readonly instances: readonly (ProcessName & { readonly id: string; readonly deploymentId: string })[];
-  /** Of how many they were drawn. */
+  /** The sample was drawn from this many instances. */
   readonly instanceCount: number;
   /** There are more than that. */
   readonly isCut: boolean;

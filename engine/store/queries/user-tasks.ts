@@ -39,7 +39,7 @@ export interface Person {
   readonly groups: readonly string[];
 }
 
-/** What a caller may see: all tasks in `all`, and in `own` those that name the person or one of their groups. */
+/** A caller may see every task in `all`, and the tasks in `own` that name the person or one of their groups. */
 export interface UserTaskAccess {
   readonly all: Scope;
   readonly own: Scope;
@@ -62,7 +62,7 @@ interface FurtherFilters {
   candidateGroups: readonly string[];
   /** Assigned to the person, or to nobody with the person or one of their groups as a candidate. */
   inboxOf: Person;
-  /** Of the instances that an index finds. */
+  /** Only the tasks of the instances that this lookup finds are listed. */
   lookup: Lookup;
 }
 
@@ -103,7 +103,7 @@ const CONDITIONS: Conditions<UserTaskFilter> = {
   value: null,
 };
 
-/** What each order sorts by before the id, which is in the order of creation. Ascending, `priority` has the highest first. */
+/** Each order sorts by its key and then by the id, which follows creation. Ascending, `priority` has the highest first. */
 const ORDERS = {
   created: null,
   due: {
@@ -177,7 +177,7 @@ export function cursorAfterTask(page: UserTaskPageRequest, row: UserTaskRow): st
   return encodeCursor(listOf(page), keyOf(page, row));
 }
 
-/** COUNT_USER_TASKS. @param limit it stops counting there; null: never */
+/** Counting stops at `limit`, unless that is null. */
 export async function countUserTasks(
   database: Database,
   access: UserTaskAccess,

@@ -10,7 +10,7 @@ import { readLongInstance, type InstanceRow, type InstanceSummary } from './inst
 
 export interface WholeInstance {
   readonly summary: InstanceSummary;
-  /** Without its parts. */
+  /** The snapshot does not include its parts. */
   readonly snapshot: Snapshot;
 }
 
@@ -45,7 +45,7 @@ export async function wholeInstance(database: Database, first: InstanceRow): Pro
   }
 }
 
-/** Null: the row came without its snapshot, or a turn has replaced a value since the row was read. */
+/** Returns null if the row came without its snapshot, or a turn has replaced a value since the row was read. */
 async function withValues(
   database: Database,
   { snapshot: text, largeValues, textBytes: _, ...summary }: InstanceRow,

@@ -13,6 +13,6 @@ WHERE t.instance_id = $1::uuid
   AND (t.state <> 'failed' OR (SELECT s.outcome FROM run_step AS s WHERE s.id = t.id) IS DISTINCT FROM 'CANCELLED')`,
 };
 
-/** The ids of the run's tasks that are not cancelled yet. @param stepId null: of all steps */
+/** Returns the ids of the run's tasks that are not cancelled yet. A null `stepId` stands for all steps. */
 export const findCancellableSteps =
   returningIds<[runId: string, stepId: string | null]>(FIND_CANCELLABLE_STEPS);

@@ -30,7 +30,7 @@ FROM run_channel
 WHERE tenant = $1::text AND module = $2::text`,
 };
 
-/** Those of a module. Nobody adds one before the transaction ends. */
+/** Lists the generated channels of a module. Nobody can add one before the transaction ends. */
 export async function lockRunChannels(
   transaction: StatementRunner,
   { tenant, module }: Pick<RunChannelRow, 'tenant' | 'module'>,
@@ -74,9 +74,9 @@ export interface ServedRow {
   readonly id: string;
   readonly state: 'active' | 'draining';
   readonly deployedAt: Date;
-  /** Null: a package that somebody deployed. */
+  /** This is null for a package that somebody deployed. */
   readonly generatedFor: 'contract' | 'step' | null;
-  /** The same in all rows. It changes with the settings of any service, so replicas need no poll of their own for those. */
+  /** All rows have the same revision. It changes with the settings of any service, so replicas need no separate poll for those. */
   readonly servicesRevision: number;
 }
 

@@ -3,7 +3,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import type { RowRange } from '../maintenance/purge.ts';
 
-/** Of a run `r`: a worker has one of its tasks, or can get one. */
+/** This condition holds for a run `r` if a worker has one of its tasks, or can get one. */
 const HAS_WORK = `EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = r.id AND t.state <> 'failed' AND NOT t.held OFFSET 0)`;
 
 const ago = (parameter: string): string =>
@@ -55,7 +55,7 @@ FROM (SELECT FROM external_task WHERE instance_id = ANY ($1::uuid[]) FOR UPDATE)
 
 export interface RunRetention {
   readonly retentionMs: number;
-  /** For a run that has not succeeded, from its last change. */
+  /** A run that has not succeeded is kept this long after its last change. */
   readonly idleRetentionMs: number;
 }
 

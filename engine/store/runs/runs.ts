@@ -8,7 +8,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 
-/** What never changes of a run. */
+/** These fields of a run never change. */
 export interface RunHead {
   readonly id: string;
   readonly tenant: string;
@@ -24,7 +24,7 @@ export interface RunHead {
 export interface RunKeys {
   readonly given: string;
   readonly apart: string;
-  /** The job's own key, which `sutra enqueue` of 0.2.0 gave its run. Null: `given` has not the form of a job's. */
+  /** `sutra enqueue` of 0.2.0 gave a run its job's own key. This is null if `given` does not have the form of a job's key. */
   readonly ofJob: string | null;
   /** A run of another name is never the earlier run. That holds for the key of a job, and for a key from a header. */
   readonly isPerName: boolean;
@@ -52,7 +52,7 @@ ON CONFLICT (tenant, module, idempotency_key) WHERE idempotency_key IS NOT NULL 
 RETURNING created_at AS "createdAt"`,
 };
 
-/** Returns when it was made. Null: there is an earlier run, or another run has the key `storedKey`. */
+/** Returns the time of creation, or null if there is an earlier run or another run has the key `storedKey`. */
 export async function insertRun(
   runner: StatementRunner,
   run: RunHead,

@@ -36,7 +36,7 @@ interface ScheduleFields extends ScheduleName {
 export interface StoredSchedule extends ScheduleFields {
   /** JSON. */
   readonly input: string;
-  /** Null: as the channel says. */
+  /** The channel decides the terms that are null. */
   readonly terms: {
     readonly retry: Partial<Backoff> | null;
     readonly timeoutMs: number | null;
@@ -44,7 +44,7 @@ export interface StoredSchedule extends ScheduleFields {
   };
 }
 
-/** What callers see. The input is never shown, as that of a step is not. */
+/** Callers see these fields. Like a step's input, a schedule's input is never shown. */
 export interface ShownSchedule extends ScheduleFields {
   readonly id: string;
   readonly nextAt: Date | null;
@@ -91,7 +91,7 @@ WHERE ${isInScope('$12')}
 RETURNING ${SHOWN}`,
 };
 
-/** A schedule that is replaced keeps its id. Null: the scope does not cover the one that exists. */
+/** A schedule that is replaced keeps its id. Returns null if the scope does not cover the existing schedule. */
 export async function putSchedule(
   runner: StatementRunner,
   schedule: StoredSchedule & { readonly id: string; readonly dueAtMs: number },
@@ -181,7 +181,7 @@ WHERE id = $1::uuid AND revision = $2::bigint
 FOR UPDATE OF s SKIP LOCKED`,
 };
 
-/** Null: it has changed since it was read, or somebody else has it. */
+/** Returns null if the schedule has changed since it was read, or another transaction has locked it. */
 export const lockSchedule = returningFirst<
   { readonly nowMs: number; readonly isLastOpen: boolean },
   [id: string, revision: string]

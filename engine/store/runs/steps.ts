@@ -64,7 +64,7 @@ export function findStepsByKey(
 export interface StepStanding {
   readonly id: string;
   readonly runId: string;
-  /** Null: it has an open task. */
+  /** The outcome is null while the step has an open task. */
   readonly outcome: StepOutcome | null;
   readonly isDebounced: boolean;
 }

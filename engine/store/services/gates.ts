@@ -30,7 +30,7 @@ export interface GateState {
   /** Oldest first. Empty unless the policy has a rate. */
   readonly starts: Starts;
   readonly failures: number;
-  /** Null: the circuit is closed. Otherwise the earliest time for the next probe. */
+  /** This is the earliest time for the next probe, or null if the circuit is closed. */
   readonly openUntilMs: number | null;
   /** The last probe, until its outcome is recorded. */
   readonly probeId: string | null;
@@ -49,7 +49,7 @@ WHERE id = ANY ($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
 };
 
-/** Those that nobody else has locked. */
+/** Locks and returns the gates that nobody else has locked. */
 export const tryLockGates = returningIdSet(TRY_LOCK_GATES);
 
 /** Uses the primary keys of `service` and `external_task`. */

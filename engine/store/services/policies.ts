@@ -16,7 +16,7 @@ export interface ServiceName {
   readonly name: string;
 }
 
-/** What packages and operators set. */
+/** Packages and operators choose these settings. */
 export interface ServiceSettings {
   /** 0: it has no policy yet. */
   readonly policyVersion: number;

@@ -38,7 +38,7 @@ WHERE id = $1::uuid
 RETURNING channel`,
 };
 
-/** The owner stays, so that the channel's rules for a lost lock apply. Answers the channel; null: the lock had ended. */
+/** Expires a lock but keeps its owner, so that the rules for a lost lock apply. Returns the channel, or null if the lock had ended. */
 export async function expireLock(connection: Connection, lock: TaskLock): Promise<string | null> {
   const [row] = await connection.run<{ readonly channel: string }>(EXPIRE_LOCK, [
     lock.taskId,

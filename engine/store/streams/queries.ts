@@ -54,7 +54,7 @@ WHERE id = $1::uuid
 RETURNING request`,
 };
 
-/** Null: another replica was first, or its caller has stopped waiting. */
+/** Returns null if another replica was first, or the query's caller has stopped waiting. */
 export async function takeQuery(connection: Connection, head: QueryHead): Promise<Query | null> {
   const [row] = await connection.run<{ readonly request: string }>(TAKE_QUERY, [head.id]);
   return row === undefined

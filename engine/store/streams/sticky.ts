@@ -13,7 +13,7 @@ import type { NewLock } from '../tasks/tasks.ts';
 /** An instance that has had no sticky task for this long prefers nobody. It also bounds the table. */
 export const STICKY_MINUTES = 60;
 
-/** Of a task `t`: nobody has had it yet. */
+/** This condition holds for a task `t` that no worker has had yet. */
 const IS_UNTOUCHED = `t.generation = 0 AND t.lock_owner IS NULL AND t.state NOT IN ('failed', 'blocked') AND NOT t.held`;
 
 /** Uses `sticky_instance_pkey`. Rows are locked in the order of their ids, so two streams cannot deadlock. */
@@ -59,7 +59,7 @@ export interface Preference {
   readonly lockOwner: string;
 }
 
-/** In the commit that parks the tasks. Answers those whose instance's last worker is connected. */
+/** Call this in the commit that parks the tasks. It returns those whose instance's last worker is connected. */
 export function preferWorkers(
   runner: StatementRunner,
   tasks: readonly { readonly id: string; readonly instanceId: string; readonly waitMs: number }[],

@@ -18,7 +18,7 @@ import { tableStatements, type StoreTable } from './table-records.ts';
 
 export interface StoreSetup {
   readonly url: string;
-  /** Null: the URL has it. */
+  /** If this is null, the URL names the user. */
   readonly user: string | null;
   readonly password: string | null;
   readonly migrations: readonly { readonly path: string; readonly sql: string }[];
@@ -71,7 +71,7 @@ interface FoundTable {
   readonly isGranted: boolean;
 }
 
-/** Null: the store needs no table. @throws StoreUnusable */
+/** Returns null if the store needs no table. @throws StoreUnusable */
 export async function prepareTable(database: Database, setup: StoreSetup): Promise<StoreTable | null> {
   if (database.kind === 'embedded')
     throw new StoreUnusable(`its URL ${OWN_DATABASE}, and this engine has the embedded one`);
@@ -115,7 +115,7 @@ function targetOf({ url, user, password }: StoreSetup, own: Identity): PgTarget 
     throw new StoreUnusable(
       `its URL has the unknown parameter ${target.ignored.join(', ')}; search_path chooses the schema`,
     );
-  // Without them, the driver would take the engine's own from PGUSER, PGPASSWORD or .pgpass.
+  // Without a user and a password, the driver would take the engine's own from PGUSER, PGPASSWORD or .pgpass.
   const named = user ?? target.user;
   if (named === null || named === '') throw new StoreUnusable('it has no user: give it a username-ref');
   const given = password ?? target.password ?? '';

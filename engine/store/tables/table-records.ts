@@ -69,7 +69,7 @@ export class TableRefusal extends Error {
   }
 }
 
-/** By SQLSTATE class: bad data, a constraint, a missing schema, table or right, and an exception of a trigger. */
+/** These SQLSTATE classes mean bad data, a constraint, a missing schema, table or right, or an exception of a trigger. */
 const OF_THE_TABLE = /^(?:22|23|27|3F|42|44|P0)...$/;
 
 /** `error` itself if it is not the table's doing, such as an outage. */

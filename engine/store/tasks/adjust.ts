@@ -11,10 +11,10 @@ import { HAS_CONTRACT, lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
 import type { TaskPlace } from './tasks.ts';
 
 export interface TaskAdjustment {
-  /** Null: as it is; so are the others. */
+  /** Each field that is null leaves the task's value as it is. */
   readonly retries: number | null;
   readonly priority: number | null;
-  /** From now; the deadline bounds it. */
+  /** The duration counts from now, and the deadline bounds it. */
   readonly lockDurationMs: number | null;
 }
 
@@ -42,7 +42,7 @@ RETURNING t.channel, t.instance_id AS "instanceId", t.state = 'failed' AS "isTer
 
 type Adjusted = TaskPlace & { readonly isTerminal: boolean };
 
-/** Null: there is no such task, no lock to extend, or J4 applies. */
+/** Returns null if there is no such task or no lock to extend, or if J4 applies. */
 export async function adjustTask(
   connection: Connection,
   taskId: string,

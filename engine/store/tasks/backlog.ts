@@ -8,7 +8,7 @@ export interface BacklogRow {
   /** A worker could take them now. */
   readonly ready: number;
   readonly locked: number;
-  /** For how long the first of the ready ones has been ready. 0 without any. */
+  /** The oldest ready task has been ready for this long. The age is 0 if none is ready. */
   readonly oldestAgeSeconds: number;
 }
 

@@ -13,7 +13,7 @@ import type { BodyValue, SentContent } from '../../ports/transport.ts';
 import { isDamage } from '../encryption/open-rows.ts';
 import { forEachValue, READ_TASK_VALUES, type ValueKey } from '../instances/values.ts';
 
-/** A guess: the values of the tasks that a replica at full load makes in some seconds. */
+/** The size is a guess at the values of the tasks that a replica at full load makes in some seconds. */
 const MAX_CACHED_BYTES = 32 * 1024 * 1024;
 
 /**
@@ -32,7 +32,7 @@ export function storedIdOf({ id, partOf }: BodyValue): string {
   return partOf?.id ?? id;
 }
 
-/** What the column `body` holds, before encryption. */
+/** Returns the content of the column `body`, before encryption. */
 export function storedBody({ body, bodyValues }: SentContent): Uint8Array {
   if (bodyValues === undefined) return body;
   return Buffer.concat([Buffer.from(`${JSON.stringify(bodyValues)}\n`), ...partsAround(body, bodyValues)]);
@@ -52,7 +52,7 @@ export function partsAround(body: Uint8Array, bodyValues: readonly BodyValue[]):
 /** A task's row, decrypted. */
 export interface StoredTask {
   readonly instanceId: string;
-  /** Null: it was not asked for. */
+  /** The body is null unless it was asked for. */
   readonly body: Uint8Array | null;
   /** The column `value_bytes`. */
   readonly valueBytes?: number | null;

@@ -17,7 +17,7 @@ import { fairCandidates, withinAllowance } from './fair-claim.ts';
  */
 export const maxLevels = 16;
 
-/** Of a task `t`: `external_task_fetch` has it under the channel and deployment of `pair`, in the index's collation. */
+/** This holds for a task `t` that `external_task_fetch` has under the channel and deployment of `pair`, in the index's collation. */
 export const isQueuedOn = (pair: string): string => `t.channel = ${pair}.channel COLLATE "C"
       AND t.deployment_id = ${pair}.deployment_id COLLATE "C"
       AND t.state = 'open'
@@ -49,13 +49,13 @@ level (queue, channel, deployment_id, wanted, priority, depth) AS (
   WHERE level.depth < ${maxLevels}
 )`;
 
-/** Of a task `t`: it is queued on `pair`, and its time has come. */
+/** This holds for a task `t` that is queued on `pair` and whose time has come. */
 const isDue = (pair: string): string => `${isQueuedOn(pair)}
       AND t.visible_at <= now()
       AND (t.deadline IS NULL OR t.deadline > now())
       AND ${IS_SETTLED}`;
 
-/** Of a task `t`: it is queued on `pair`, and may be handed out now. */
+/** This holds for a task `t` that is queued on `pair` and may be handed out now. */
 const isReady = (pair: string): string => `${isDue(pair)}
       AND t.id <> ALL ($1::uuid[])`;
 
@@ -95,7 +95,7 @@ ${name} AS (
   WHERE level.depth = ${maxLevels}
 )`;
 
-/** Of a candidate `c`. */
+/** These are the columns of a candidate `c`. */
 const TASK = 'c.id, c.address, c.queue, c.channel, c.deployment_id, c.priority, c.visible_at, c.size_bytes';
 
 /** Each queue is one group's. */
@@ -258,5 +258,5 @@ WITH RECURSIVE${ASKED},${fairCandidates({ isReady, isDue, readyTasks, maxLevels,
 /** The claim within allowances, with fairness keys: one parameter more. */
 export const FAIR_CLAIM = fairClaim(false);
 
-/** That with limits for each key: three parameters more. */
+/** The fair claim with limits for each key takes three more parameters. */
 export const CLAIM_WITHIN_KEY_LIMITS = fairClaim(true);

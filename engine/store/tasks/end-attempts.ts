@@ -19,19 +19,19 @@ import type { TaskRecord } from './settle.ts';
 
 /** A task that stays, and has no lock any more. */
 export interface TaskChange {
-  /** As it was judged. */
+  /** This is the task as it was when the decision was made. */
   readonly task: TaskRecord;
   readonly isTerminal: boolean;
   readonly retries: number;
   /** The attempt counts for the backoff. */
   readonly isFailure: boolean;
   readonly lostLocks: number;
-  /** Until the next attempt, counted from the expiry if the lock was lost. Null: the task returns to its old place. */
+  /** The next attempt waits this long, from the expiry if the lock was lost. With null, the task returns to its old place. */
   readonly delayMs: number | null;
-  /** Null: the last error and its details stay. */
+  /** Without a message, the last error and its details stay. */
   readonly message: string | null;
   readonly details: string | null;
-  /** Null: nobody is alerted. */
+  /** Without a code, no incident is raised. */
   readonly incidentCode: string | null;
   /** The call's boundary event takes the place of the incident: a timer that is due at once lets it throw. */
   readonly isCaught: boolean;
@@ -93,7 +93,7 @@ FROM ${ATTEMPTS.text('many', before).rows} AS a
 WHERE ${condition}
 ${guardKey('(task_id, generation)', 'retries')}`;
 
-/** For attempts whose tasks have all gone. */
+/** This statement is for attempts whose tasks have all gone. */
 export const INSERT_ATTEMPTS: Statement = { name: 'insert_attempts', text: inserting(0) };
 
 /** Uses `external_task_pkey`, `incident_instance`. */

@@ -11,16 +11,16 @@
 import { BODY_BYTES } from './bodies.ts';
 import { keyGate, scopeOf } from './key-limits.ts';
 
-/** Of a task `t`, as `external_task_fair` has it. */
+/** This is the key of a task `t`, written as the index `external_task_fair` has it. */
 const FAIRNESS_KEY = `(t.policy ->> 'fairnessKey') COLLATE "C"`;
 
-/** Of one fair queue in one claim. A level reads up to a quarter of its square in rows, which takes a few milliseconds. */
+/** One claim takes at most this many tasks of a fair queue. A level reads up to a quarter of its square in rows, in a few milliseconds. */
 export const MAX_FAIR_TASKS = 128;
 
 export interface ClaimParts {
-  /** Of a task `t` and a row with the pair's columns: it is of that pair, and may be handed out now. */
+  /** Returns the condition that a task `t` belongs to the row `pair` and may be handed out now. */
   readonly isReady: (pair: string) => string;
-  /** As `isReady`, also for the tasks that an earlier round found locked by others. */
+  /** This is like `isReady`, but includes the tasks that an earlier round found locked by others. */
   readonly isDue: (pair: string) => string;
   /** The fetchable tasks of a `level`, oldest first. */
   readonly readyTasks: (priorities: string, moreColumns?: string) => string;

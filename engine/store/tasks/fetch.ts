@@ -46,30 +46,30 @@ export interface QueuePair extends LivePair {
   readonly queue: string;
 }
 
-/** The same for all pairs of a queue. */
+/** All pairs of a queue have the same limit. */
 export interface QueueLimit {
   /** Queues of the same group share the count. */
   readonly group: string;
   /** May be Infinity. */
   readonly count: number;
-  /** The fairness key whose turn is next, or any text before it. Null: the queue has no keys. */
+  /** This is the fairness key whose turn is next, or any string before it. It is null if the queue has no keys. */
   readonly nextKey: string | null;
   /** Its keys have limits. The claim's transaction must hold the gate's row, and debit the keys. */
   readonly perKey?: ScopedKeyLimit;
 }
 
 export interface FetchPair extends QueuePair {
-  /** Absent: the queue has neither a gate nor fairness keys. */
+  /** The limit is absent if the queue has neither a gate nor fairness keys. */
   readonly limit?: QueueLimit;
   /** How many tasks the claim could use of it. */
   readonly wanted: number;
 }
 
-/** What a fetch asks of one of its channels beside what it asks of all of them. */
+/** A fetch can set these terms for one channel, beside its terms for all of them. */
 export interface ChannelTerms {
-  /** Null: as the slot says. */
+  /** If this is null, the slot's duration counts. */
   readonly lockDurationMs: number | null;
-  /** Null: as many as the group has slots. */
+  /** If this is null, the channel may fill all slots of the group. */
   readonly maxTasks: number | null;
 }
 
@@ -82,7 +82,6 @@ export interface FetchShare {
   readonly group: number;
   readonly shareIndex: number;
   readonly shareCount: number;
-  /** Absent: none of its own. */
   readonly terms?: ChannelTerms;
 }
 
@@ -92,7 +91,7 @@ export interface FetchSlot {
   readonly position: number;
   readonly workerId: string;
   readonly tokenHash: Uint8Array;
-  /** Null: the task's own policy, else `defaultLockDurationMs`. */
+  /** If this is null, the task's own policy counts, or else `defaultLockDurationMs`. */
   readonly lockDurationMs: number | null;
 }
 
@@ -115,12 +114,12 @@ export interface FetchedTask extends Sent, SentContent {
   readonly retries: number;
   readonly priority: number;
   readonly lockExpiresAt: Date;
-  /** How long the lock lasts, by the database's clock. */
+  /** The lock lasts this long by the database's clock. */
   readonly lockMs: number;
   readonly createdAt: Date;
   readonly deadline: Date | null;
   readonly policy: StoredPolicy;
-  /** How many locks in a row have expired before this one. */
+  /** This many locks in a row have expired before this one. */
   readonly lostLocks: number;
 }
 
@@ -139,19 +138,19 @@ export interface FetchResult {
 /** The text says what it uses, and why. */
 export const FETCH_AND_LOCK: Statement = { name: 'fetch_and_lock', text: CLAIM };
 
-/** For claims in which groups share a queue or have terms for one. */
+/** This statement is for claims in which groups share a queue or have terms for one. */
 export const FETCH_AND_LOCK_IN_FULL: Statement = { name: 'fetch_and_lock_in_full', text: CLAIM_IN_FULL };
 
-/** For claims in which a gate allows only so many tasks. */
+/** This statement is for claims in which a gate limits the number of tasks. */
 export const FETCH_AND_LOCK_WITHIN_LIMITS: Statement = {
   name: 'fetch_and_lock_within_limits',
   text: CLAIM_WITHIN_LIMITS,
 };
 
-/** For claims that have a queue with fairness keys. */
+/** This statement is for claims that have a queue with fairness keys. */
 export const FETCH_AND_LOCK_FAIRLY: Statement = { name: 'fetch_and_lock_fairly', text: FAIR_CLAIM };
 
-/** For claims that have a queue with concurrency keys. */
+/** This statement is for claims that have a queue with concurrency keys. */
 export const FETCH_AND_LOCK_BY_KEY: Statement = {
   name: 'fetch_and_lock_by_key',
   text: CLAIM_WITHIN_KEY_LIMITS,
@@ -306,8 +305,8 @@ GROUP BY n.queue`,
 };
 
 /**
- * In how many milliseconds, by the database's clock, each queue has a task to fetch: 0 when it has one
- * now. Queues that will have none are absent.
+ * Returns for each queue the milliseconds until it has a task to fetch, by the database's clock, or 0 if it has one now. Queues that will have
+ * none are absent.
  */
 export async function nextVisibleAt(
   connection: Connection,

@@ -27,7 +27,7 @@ const listed = (condition: string, row = 'g'): string => `unnest(${row}.task_ids
           LIMIT 1
         ) AS t`;
 
-/** Of a task `t` (L2). Not asked as open, so that the planner goes by the id. */
+/** This holds for a task `t` that keeps its key (L2). The state is not asked as open, so that the planner goes by the id. */
 const KEEPS_KEY = `t.state NOT IN ('failed', 'blocked') AND NOT t.held AND (t.deadline IS NULL OR t.deadline > now())`;
 
 /** The parameters of a claim that have the limits, by pair. */
@@ -35,7 +35,7 @@ const [SCOPES, MAX_CONCURRENT, PER_MINUTE] = ['$22::text[]', '$23::integer[]', '
 
 const ofQueue = (parameter: string, row: string): string => `(${parameter})[${row}.queue + 1]`;
 
-/** Of a row with a `queue`. Null: that queue has no limits for its keys. */
+/** Returns SQL for the scope of the row's `queue`, which is null if that queue has no limits for its keys. */
 export const scopeOf = (row: string): string => `${ofQueue(SCOPES, row)} COLLATE "C"`;
 
 /**
@@ -114,7 +114,7 @@ export function debitKeys(transaction: Connection, debits: readonly KeyDebit[]):
   ]);
 }
 
-/** Of a key's row: it limits nothing, once its last hand-out is a minute ago. */
+/** This holds for a key's row that limits nothing once its last hand-out is a minute old. */
 export const isKeyFree = (row: string): string =>
   `NOT EXISTS (SELECT FROM ${listed(`t.state <> 'failed'`, row)})`;
 
@@ -140,7 +140,7 @@ FROM (
 WHERE next.at > now()`,
 };
 
-/** In how many milliseconds time alone may let a task of the pairs pass. Null: never. */
+/** Returns the milliseconds after which time alone may let a task of the pairs pass, or null if it never will. */
 export async function nextKeyOpeningMs(
   connection: Connection,
   pairs: readonly { readonly channel: string; readonly deploymentId: string }[],

@@ -18,7 +18,7 @@ export function workerIdOf(lockOwner: string): string {
   return lockOwner.replace(PRINCIPAL_PATTERN, '');
 }
 
-/** Null: the lock was taken without a principal. */
+/** Returns null if the lock was taken without a principal. */
 export function principalIdOf(lockOwner: string): string | null {
   return PRINCIPAL_PATTERN.exec(lockOwner)?.[1] ?? null;
 }

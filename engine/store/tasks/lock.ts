@@ -12,11 +12,11 @@ import type { Connection, Statement } from '../driver/database.ts';
 import { lockEnd, provesLock, IS_INTERRUPTED } from './contract-rules.ts';
 import type { TaskPlace } from './tasks.ts';
 
-/** Who asks for a task, with what proof. */
+/** A claimant is a worker that asks for a task, with its proof. */
 export interface TaskClaimant {
   readonly taskId: string;
   readonly workerId: string;
-  /** Null: the caller gave no token. `TOKENLESS`: its API has none. */
+  /** The hash is null if the caller gave no token, and `TOKENLESS` if its API has none. */
   readonly tokenHash: Uint8Array | null;
 }
 
@@ -46,7 +46,7 @@ WHERE ${HELD}
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
-/** From now, whatever is left of the lock: a shorter duration shortens it. */
+/** The duration counts from now, whatever is left of the lock, so a shorter duration shortens it. */
 export async function extendLock(
   connection: Connection,
   { taskId, workerId, tokenHash }: TaskClaimant,
@@ -103,7 +103,7 @@ WHERE t.id = $1::uuid
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
-/** Null: it has another worker's lock or an expired one, or it is not to be had: gone, terminal, held, past its deadline. */
+/** Returns null if the task has another worker's lock or an expired one, or is gone, terminal, held or past its deadline. */
 export async function lockTask(
   connection: Connection,
   lock: TaskClaimant & {

@@ -1,6 +1,6 @@
 /**
- * What was answered to workers. `receipt` has one row for each task that has gone, and `task_attempt` one for each attempt
- * whose worker gets a receipt. Running replicas of earlier releases read both, so a completion can have a row in each.
+ * Stores the answers that workers got. `receipt` has one row for each task that has gone, and `task_attempt` one for each attempt whose worker
+ * gets a receipt. Running replicas of earlier releases read both, so a completion can have a row in each.
  */
 import type { FailureKind, ReceiptStatus } from '../../ports/task-completion.ts';
 import type { Statement } from '../driver/database.ts';
@@ -18,19 +18,19 @@ export interface Attempt {
   readonly lockOwner: string;
   readonly tokenHash: Uint8Array;
   readonly completionId: string | null;
-  /** Of the report. Null: it was rejected, or there was none. */
+  /** This is the report's hash, or null if the report was rejected or there was none. */
   readonly bodyHash: Uint8Array | null;
   /** Why the engine did not accept the output. */
   readonly reasonCode: string | null;
   readonly errorCode: string | null;
   readonly outcome: FailureKind | null;
   readonly error: string | null;
-  /** What the task had left. Null: the task went. */
+  /** The task had this many retries left. The number is null if the task was removed. */
   readonly retries: number | null;
   readonly endedAt: Date;
 }
 
-/** How a task ended. `ignored`: its instance had the result from elsewhere. */
+/** A receipt says how a task ended. With `ignored`, its instance had the result from elsewhere. */
 export interface Receipt extends Pick<
   Attempt,
   'taskId' | 'generation' | 'completionId' | 'bodyHash' | 'channel' | 'instanceId'
@@ -84,7 +84,7 @@ ORDER BY task_id, r.of DESC, generation DESC`,
 
 const openReceipts = opening<FoundReceipt>((receipt) => receipt.taskId, ['bodyHash']);
 
-/** For each task: how it ended or that it was cancelled, and then its attempts, the latest first. */
+/** Returns for each task how it ended or that it was cancelled, and then its attempts, the latest first. */
 export const findReceipts = returningRows<FoundReceipt, [taskIds: readonly string[]]>(FIND_RECEIPTS, {
   open: openReceipts,
 });

@@ -16,10 +16,10 @@ import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
 import { lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
 
-/** What decisions read of the column `policy`. */
+/** Decisions read these fields of the column `policy`. */
 export interface StoredPolicy {
   readonly contract?: TaskTerms;
-  /** Null: the operator's default. */
+  /** If this is null, the operator's default applies. */
   readonly retryTimeoutMs?: number | null;
   /** The hash of its fairness or concurrency key. */
   readonly fairnessKey?: string;
@@ -42,18 +42,16 @@ export interface TaskRecord extends Omit<Sent, 'version' | 'processId'> {
   /** Somebody holds it and the lock has not expired. */
   readonly isLockCurrent: boolean;
   readonly state: 'open' | 'failed' | 'blocked';
-  /** Null: its channel has no contract. */
+  /** The terms are null if the task's channel has no contract. */
   readonly terms: TaskTerms | null;
   readonly policy: StoredPolicy;
   readonly retries: number;
-  /** How many attempts have failed. */
   readonly failures: number;
-  /** How many locks in a row have expired before the current one. */
+  /** This many locks in a row have expired before the current one. */
   readonly lostLocks: number;
   readonly contentType: string;
-  /** Null: it was not asked for. */
+  /** The body is null unless it was asked for. */
   readonly body: Uint8Array | null;
-  /** What the last attempt that failed reported. */
   readonly lastError: string | null;
   readonly lockedAt: Date | null;
   readonly createdAt: Date;

@@ -124,8 +124,8 @@ const OF_VALUES = `, r.value_bytes,
       WHERE v.instance_id = r.instance_id AND v.id = ANY (string_to_array(r.value_keys, ',')))`;
 
 /**
- * As `PARK_TASKS` writes them; the reserved headers never get out of the core. A row with a lock owner is born locked:
- * its worker has been waiting for it. Not once its deadline has passed: then there is no attempt to begin.
+ * Inserts tasks as `PARK_TASKS` does; the reserved headers never leave the core. A row with a lock owner is inserted locked, because its
+ * worker is waiting for it. That does not hold once its deadline has passed, when there is no attempt to begin.
  */
 const inserting = (form: Form, tasks = NEW_TASKS): string => `
 WITH parked AS (
@@ -168,7 +168,7 @@ export const INSERT_TASKS_WITH_VALUES: Statement = {
 export interface NewLock {
   readonly workerId: string;
   readonly tokenHash: Uint8Array;
-  /** Null: the task's own policy, else the default. */
+  /** If this is null, the task's own policy counts, or else the default. */
   readonly lockDurationMs: number | null;
 }
 
@@ -180,8 +180,8 @@ export interface BornLocked {
 }
 
 /**
- * Parks what a turn sends, in the turn's own commit: it never was in the outbox. Answers what is born locked.
- * @param locks one for each row; null: it is born free
+ * Parks the tasks of a turn in its own commit, without the outbox, and returns those that were inserted locked.
+ * @param locks has an entry for each row, which is null for a task without a lock
  */
 export function insertTasks(
   runner: StatementRunner,

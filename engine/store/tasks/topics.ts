@@ -27,7 +27,7 @@ export interface OpenCounts {
   readonly locked: number;
   /** Their retry time is ahead. */
   readonly delayed: number;
-  /** For how many seconds the longest waiting of the open ones has been fetchable; null without any. */
+  /** The oldest open task has been fetchable for this long. The age is null if none is open. */
   readonly oldestAgeSeconds: number | null;
 }
 
@@ -86,7 +86,7 @@ FROM seen AS s
 GROUP BY s.channel`,
 };
 
-/** Of channels that have any; the others are absent. Tasks of failed instances are not counted. */
+/** Channels without open tasks are absent from the result. Tasks of failed instances are not counted. */
 export function countOpenTasks(
   connection: Connection,
   pairs: readonly LivePair[],
@@ -146,7 +146,7 @@ export const COUNT_TERMINAL_TASKS_IN_SCOPE: Statement = {
   text: countingTerminal(` AND ${inScopeSql('$2', 't', true)}`),
 };
 
-/** By channel. */
+/** Returns a count for each channel. */
 export async function countTerminalTasks(
   connection: Connection,
   scope: Scope,

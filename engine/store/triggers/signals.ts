@@ -55,7 +55,7 @@ WHERE ctid = ANY(ARRAY(
 RETURNING instance_id`,
 };
 
-/** How many rows went; the caller, whose instance is locked, compares. */
+/** Returns the number of deleted rows. The caller has locked the instance, and checks that number. */
 export const deleteSignalWaits = returningCount(DELETE_SIGNAL_WAITS, { bind: waitColumns });
 
 export interface ThrownSignal {
@@ -63,12 +63,12 @@ export interface ThrownSignal {
   readonly name: string;
   /** An encoded value. */
   readonly payload: string;
-  /** It has had the signal already; null: thrown from outside. */
+  /** The instance that threw the signal has already had it. A signal from outside has no thrower. */
   readonly throwerId: string | null;
   readonly trace?: TraceContext | undefined;
 }
 
-/** To how many instances and to how many start events a throw went. */
+/** A signal went to this many instances and start events. */
 export interface SignalReach {
   readonly instances: number;
   readonly starts: number;
@@ -146,7 +146,7 @@ WHERE id = ANY($1::bigint[])
 RETURNING id`,
 };
 
-/** How many rows went; the caller holds their locks and compares. */
+/** Returns the number of deleted rows. The caller holds their locks, and checks that number. */
 export const deleteSignalDeliveries = returningCount<[ids: readonly number[]]>(DELETE_SIGNAL_DELIVERIES);
 
 /** Uses `signal_delivery_pkey`. */
@@ -159,7 +159,7 @@ WHERE id = ANY($1::bigint[])
 RETURNING id`,
 };
 
-/** For a turn that locked them and found their instance failed, which it has locked too (D3). */
+/** A turn calls this when it has locked the deliveries and their instance, and found that instance failed (D3). */
 export const holdSignalDeliveries = returningCount<[ids: readonly number[]]>(HOLD_SIGNAL_DELIVERIES);
 
 /** Uses `signal_delivery_held`. */
@@ -172,7 +172,7 @@ WHERE instance_id = ANY($1::uuid[]) AND held
 RETURNING id`,
 };
 
-/** For a turn that made these instances something else than failed. Answers how many are due again. */
+/** A turn calls this when these instances are no longer failed. It returns the number of deliveries that are due again. */
 export const releaseSignalDeliveries =
   returningCount<[instanceIds: readonly string[]]>(RELEASE_SIGNAL_DELIVERIES);
 
@@ -184,7 +184,7 @@ DELETE FROM signal_delivery
 WHERE instance_id = ANY($1::uuid[]) AND held`,
 };
 
-/** For a turn with which these failed instances have ended. */
+/** A turn calls this when it ends these failed instances. */
 export const dropHeldSignalDeliveries =
   returningNothing<[instanceIds: readonly string[]]>(DROP_HELD_SIGNAL_DELIVERIES);
 
@@ -196,7 +196,7 @@ export interface DueSignal {
   readonly payload: string;
   readonly target: SignalTarget;
   readonly trace?: TraceContext;
-  /** How long ago it was thrown. */
+  /** The signal was thrown this long ago. */
   readonly lagMs: number;
 }
 
@@ -261,7 +261,7 @@ interface DueSignalRow {
   readonly lagMs: number;
 }
 
-/** At most `limit`, and about `maxBytes` of payload, in the order of their throws; `away` has ids of deliveries and instances to leave out. */
+/** Reads at most `limit` deliveries and about `maxBytes` of payload, oldest first, without the deliveries and instances in `away`. */
 export async function dueSignalDeliveries(
   runner: StatementRunner,
   away: readonly string[],
@@ -309,7 +309,7 @@ SELECT EXISTS (
 ) AS "isDue"`,
 };
 
-/** Is there any? Somebody may hold it. */
+/** A due delivery counts even if another transaction holds it. */
 export async function isSignalDue(runner: StatementRunner): Promise<boolean> {
   const [row] = await runner.run<{ isDue: boolean }>(IS_SIGNAL_DUE, []);
   return row?.isDue === true;

@@ -30,7 +30,7 @@ export interface StartTimerTimes {
 export type StartTimerRow = StartTimerKey & StartTimerTimes;
 
 export type LockedStartTimer = StartTimerRow & {
-  /** When its deployment became active, which is when the timer was armed. */
+  /** The timer was armed at this time, when its deployment became active. */
   readonly activatedAtMs: number;
 };
 
@@ -126,7 +126,7 @@ DELETE FROM signal_start
 WHERE deployment_id = ANY(ARRAY(SELECT id FROM ended))`,
 };
 
-/** Of all deployments of this one's module that are not active (any more). */
+/** Disarms every deployment of this deployment's module that is not active. */
 export const disarmModule = returningNothing<[deploymentId: string]>(DISARM_MODULE);
 
 /** Uses `start_timer_pkey`. Reads the clock of this moment, not of the transaction's start. */
@@ -180,7 +180,7 @@ WHERE t.deployment_id = r.deployment_id AND t.process_id = r.process_id
 RETURNING t.deployment_id`,
 };
 
-/** To their next times. The caller holds their locks and compares the count. */
+/** Moves timers to their next times. The caller holds their locks and checks the count. */
 export const moveStartTimers = returningCount(MOVE_START_TIMERS, { bind: rowValues });
 
 /** Uses `start_timer_pkey`. */
@@ -194,13 +194,13 @@ WHERE t.deployment_id = k.deployment_id AND t.process_id = k.process_id
 RETURNING t.deployment_id`,
 };
 
-/** Those that have fired for the last time. The caller holds their locks and compares the count. */
+/** Deletes timers that have fired for the last time. The caller holds their locks and checks the count. */
 export const deleteStartTimers = returningCount(DELETE_START_TIMERS, { bind: keyValues });
 
 export interface DueStartTimer extends StartTimerKey {
   readonly tenant: string;
   readonly module: string;
-  /** How long it has been due. */
+  /** The timer has been due for this long. */
   readonly lateMs: number;
 }
 
@@ -227,7 +227,7 @@ export const DUE_START_TIMERS_EXCEPT = {
   ),
 };
 
-/** At most `limit` due timers that no turn holds, the longest due first. */
+/** Reads at most `limit` due timers that no turn holds, the longest due first. */
 export const dueStartTimers = returningDue<DueStartTimer>(DUE_START_TIMERS, DUE_START_TIMERS_EXCEPT);
 
 /** `dueStartTimers` leaves a timer out by this key. */
@@ -237,7 +237,6 @@ export function startTimerKeyText({ deploymentId, processId, startEventId, trigg
 
 export const NEXT_START_TIMER_DUE = { name: 'next_start_timer_due', text: selectNextDue('start_timer') };
 
-/** As `nextTimerDue`, of the start timers. */
 export const nextStartTimerDue = returningOne<NextTimer>(NEXT_START_TIMER_DUE);
 
 /** Uses `start_timer_pkey`. */
@@ -259,5 +258,5 @@ export interface ShownStartTimer {
   readonly intervalMs: number | null;
 }
 
-/** What the deployment will start by itself, the soonest first. */
+/** Reads the start timers of a deployment, the soonest first. */
 export const readStartTimers = returningRows<ShownStartTimer, [deploymentId: string]>(READ_START_TIMERS);

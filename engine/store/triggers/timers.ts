@@ -19,7 +19,7 @@ export interface TimerRow extends TimerKey {
   readonly elementId: string;
   /** Milliseconds since the epoch by the database's clock. */
   readonly dueAtMs: number;
-  /** The part of the snapshot that holds the wait; null: none. */
+  /** This part of the snapshot holds the wait, if any part does. */
   readonly partId: number | null;
 }
 
@@ -64,7 +64,6 @@ WHERE t.ctid = found.ctid
 RETURNING t.instance_id`,
 };
 
-/** How many rows went. */
 export const deleteTimers = returningCount(DELETE_TIMERS, { bind: keyValues });
 
 /**
@@ -87,11 +86,11 @@ CROSS JOIN LATERAL (
 };
 
 export interface LockedTimer extends TimerKey {
-  /** The part of the snapshot that holds the wait; null: none. */
+  /** This part of the snapshot holds the wait, if any part does. */
   readonly partId: number | null;
 }
 
-/** Those that are now locked by this transaction: due, not held, and held by nobody else. */
+/** Locks and returns the timers that are due, are not held, and are not locked by another transaction. */
 export const lockTimers = returningRows<LockedTimer, [keys: readonly TimerKey[]]>(LOCK_TIMERS, {
   bind: keyValues,
 });
@@ -135,11 +134,11 @@ export const DUE_TIMERS_EXCEPT = {
 };
 
 export interface DueTimer extends TimerKey {
-  /** How long it has been due. */
+  /** The timer has been due for this long. */
   readonly lateMs: number;
 }
 
-/** At most `limit` due timers that no turn holds, the longest due first. */
+/** Reads at most `limit` due timers that no turn holds, the longest due first. */
 export const dueTimers = returningDue<DueTimer>(DUE_TIMERS, DUE_TIMERS_EXCEPT);
 
 /** `dueTimers` leaves a timer out by this key, or by the id of its instance. */
@@ -166,7 +165,7 @@ export interface NextTimer {
   readonly nowMs: number;
   /** A timer is due already: somebody holds it, or it came due after the last look. */
   readonly isOneDue: boolean;
-  /** When the earliest timer that is not due yet will be, or null when there is none. */
+  /** The next timer that is not yet due falls due at this time, if there is one. */
   readonly nextDueAtMs: number | null;
 }
 

@@ -1,4 +1,4 @@
-/** What workers ask for and use below the ceilings, and who was refused, over all replicas. */
+/** Records, over all replicas, what workers ask for and use below the ceilings, and who was refused. */
 import type { Scope } from '../../ports/scope.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningNothing } from '../driver/returning.ts';

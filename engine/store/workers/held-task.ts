@@ -12,10 +12,10 @@ export interface HeldTask {
   readonly instanceId: string;
   readonly idempotencyKey: string;
   readonly contentType: string;
-  /** Empty unless it was asked for. */
+  /** The body is empty unless it was asked for. */
   readonly body: Uint8Array;
   readonly generation: number;
-  /** The channel's own. Null: the operator's default applies. */
+  /** If the channel has no duration of its own, this is null and the operator's default applies. */
   readonly lockDurationMs: number | null;
   readonly lockedAt: Date;
   readonly lockExpiresAt: Date;
@@ -38,7 +38,7 @@ FROM external_task AS t
 WHERE ${HELD}`,
 };
 
-/** Null: the claimant does not hold the lock. */
+/** Returns null if the claimant does not hold the lock. */
 export async function readHeldTask(
   connection: Connection,
   { taskId, workerId, tokenHash }: TaskClaimant,

@@ -66,5 +66,5 @@ WHERE ${isLately('last_contact_at')}
   AND lock_owner NOT IN (SELECT id::text FROM worker WHERE revoked_at IS NOT NULL)`,
 };
 
-/** What the present workers ask for. Workers that ask for the same are one entry. */
+/** Reads the requests of the present workers. Workers that ask for the same are one entry. */
 export const readPollers = returningRows<Poller>(READ_POLLERS);

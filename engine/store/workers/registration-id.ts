@@ -4,7 +4,7 @@
  */
 import { isUuid, newId } from '../../../base/new-id.ts';
 
-/** Also in the predicate of the index `external_task_worker`. */
+/** The predicate of the index `external_task_worker` has this mark too. */
 const MARK = '8a5e-b07a';
 const MARK_AT = 14;
 

@@ -7,17 +7,17 @@ export const EFFECTS = ['unknown', 'idempotent', 'once'] as const;
 /** A channel that a release can serve. */
 export interface Capability {
   readonly channel: string;
-  /** Null: the release does not say. */
+  /** The effect is null if the release does not declare one. */
   readonly effect: (typeof EFFECTS)[number] | null;
   /** The release may ask for the channel's credentials. */
   readonly credentials: boolean;
-  /** How long an attempt may take. Only the Weave worker protocol declares it. */
+  /** An attempt may take this long. Only the Weave worker protocol declares it. */
   readonly timeoutMs?: number;
 }
 
 export interface NewRelease {
   readonly digest: string;
-  /** Null: any. The same holds for `module`. */
+  /** A null tenant or module stands for any. */
   readonly tenant: string | null;
   readonly module: string | null;
   readonly capabilities: readonly Capability[];
@@ -42,7 +42,7 @@ ON CONFLICT DO NOTHING
 RETURNING ${RELEASE_COLUMNS}`,
 };
 
-/** Null: this digest was admitted before for the same tenant and module. */
+/** Returns null if this digest was admitted before for the same tenant and module. */
 export async function insertRelease(
   connection: Connection,
   id: string,

@@ -14,10 +14,10 @@ import type { Capability } from './releases.ts';
 export interface NewRegistration {
   readonly id: string;
   readonly name: string | null;
-  /** Null: authentication was off. */
+  /** There is no principal if authentication was off. */
   readonly principalId: string | null;
   readonly releaseId: string;
-  /** Null: any. The same holds for `module`. */
+  /** A null tenant or module stands for any. */
   readonly tenant: string | null;
   readonly module: string | null;
   readonly channels: readonly string[];
@@ -43,7 +43,7 @@ FOR SHARE
 RETURNING id`,
 };
 
-/** False: the release was withdrawn. */
+/** Returns false if the release was withdrawn. */
 export async function insertWorker(connection: Connection, worker: NewRegistration): Promise<boolean> {
   const { id, name, principalId, releaseId, tenant, module, channels, capacity } = worker;
   const values = [id, name, principalId, releaseId, tenant, module, channels, capacity];
@@ -73,7 +73,7 @@ WHERE w.id = $1::uuid
   AND w.revoked_at IS NULL`,
 };
 
-/** Null: it is unknown or revoked. */
+/** Returns null if the worker is unknown or revoked. */
 export const touchWorker = returningFirst<Registration, [id: string]>(TOUCH_WORKER);
 
 const lockingWorkers = (locking: string): string => `
@@ -119,11 +119,11 @@ export interface WorkerLoad {
   readonly id: string;
   readonly capacity: number;
   readonly lockCount: number;
-  /** In how many milliseconds the first of its locks stops counting. Null: it has none. */
+  /** The first of the worker's locks stops counting after this time, which is null if it has none. */
   readonly firstEndMs: number | null;
 }
 
-/** By id. A revoked or unknown worker is absent. `busy`: another transaction has its row. */
+/** Returns each worker's load by id, or `busy` if another transaction has its row. A revoked or unknown worker is absent. */
 export async function tryLockWorkers(
   transaction: Connection,
   ids: readonly string[],
@@ -136,7 +136,7 @@ export async function tryLockWorkers(
   return new Map(loads.map((load) => [load.id, ours.has(load.id) ? load : 'busy']));
 }
 
-/** Waits for the row. Null: it is revoked or unknown. A lock on `exceptTaskId` is not counted. */
+/** Waits for the worker's row, and returns null if it is revoked or unknown. A lock on `exceptTaskId` is not counted. */
 export async function lockWorker(
   transaction: Connection,
   id: string,
