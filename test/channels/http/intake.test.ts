@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
 import { connect } from 'node:net';
 import { describe, it } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -71,9 +72,10 @@ async function withServer(
   endpoints: readonly ChannelEndpoint[],
   run: (server: TestServer) => Promise<void>,
   admit: () => void = () => {},
+  maxHoldMs = 1_000,
 ): Promise<void> {
   const { transport, intake } = createHttpTransport({
-    maxHoldMs: 1_000,
+    maxHoldMs,
     maxPayloadBytes: 1_000,
     log: silentLog,
     meter: silentMeter,
@@ -210,6 +212,30 @@ describe('an HTTP channel answers what became of the message', () => {
     await withServer(port, [endpoint()], async (server) => {
       assertProblem(await post(server), 422, 'SUTRA.INBOUND.NO_SUBSCRIBER');
     });
+  });
+
+  it('to GitHub within its ten seconds, however long other senders are held', async () => {
+    const holding = signalled<number>();
+    const { port } = inbound(ended, {
+      settled: (holdMs) => {
+        holding.fire(holdMs);
+        return Promise.resolve({ kind: 'running' });
+      },
+    });
+    const signed = endpoint({ auth: { kind: 'github', reference: 'env:TOKEN', name: null } });
+    const headers = {
+      'x-hub-signature-256': `sha256=${createHmac('sha256', 'Sésame').update('{}').digest('hex')}`,
+    };
+    const post = async (server: TestServer) => {
+      const response = await fetch(`http://127.0.0.1:${server.port}/channels/orders`, {
+        method: 'POST',
+        headers,
+        body: '{}',
+      });
+      assert.equal((await response.json()).status, 'running');
+    };
+    await withServer(port, [signed], post, undefined, 30_000);
+    assert.ok((await holding.promise) <= 8_000);
   });
 
   it('to nobody, when the sender hung up: the hold ends', async () => {
