@@ -33,7 +33,7 @@ export type { Warning } from './feel/compile/evaluation.ts';
 export type VariableLookup = (name: string, isVariable?: boolean) => Value | undefined;
 
 export interface CompiledExpression {
-  /** As written, without a leading `=`. */
+  /** The text is as its author wrote it, without a leading `=`. */
   readonly text: string;
   readonly dialect: FeelDialect;
   /** With offsets into `text`. */

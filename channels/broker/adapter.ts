@@ -5,7 +5,7 @@ import { isError } from '../../base/as-error.ts';
  */
 import type { BrokerAddress } from '../../base/broker-address.ts';
 
-/** For connecting, and for an answer of the broker while setting up. A guess. */
+/** This timeout applies to connecting, and to each answer of the broker during the set-up. It is a guess. */
 export const CONNECT_TIMEOUT_MS = 15_000;
 /** A connection that is silent for about twice as long counts as lost. */
 export const HEARTBEAT_SECONDS = 20;
@@ -22,7 +22,7 @@ export interface Connection {
   readonly ended: AbortSignal;
   /** Aborts after the closing steps have run, or have taken too long: sockets are to be destroyed. */
   readonly closed: AbortSignal;
-  /** Why the operator does not allow another address of this broker. Null: it is allowed. */
+  /** Returns why the operator does not allow another address of this broker, or null if it is allowed. */
   readonly refusalOf: (url: URL) => string | null;
   readonly lost: (cause: unknown) => void;
   /** Reports that the broker is not as the channel declares it. The connection stays open. */

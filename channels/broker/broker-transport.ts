@@ -36,12 +36,12 @@ export class BrokerTransport implements Transport {
   readonly name: string;
   readonly #adapter: BrokerAdapter;
   readonly #options: ConsumerOptions;
-  /** Both by `declarationOf`. */
+  /** Consumers and producers are both keyed by `declarationOf`. */
   #consumers = new Map<string, Consumer>();
   #producers = new Map<string, Link<Publish>>();
-  /** By deployment and channel. */
+  /** Outlets are keyed by deployment and channel. */
   #outlets = new Map<string, Outlet>();
-  /** By channel: what a draining version still has on the broker. */
+  /** A channel has a note here while a draining version still receives something else from the broker. */
   #notes = new Map<string, string>();
   readonly #leftovers: Leftovers;
   readonly #closing = new Set<Promise<void>>();

@@ -252,7 +252,7 @@ export class Consumer {
     return isLeft ? 'left' : { kind: 'accepted' };
   }
 
-  /** Only the first message of a partition is refused or made to wait. The others try again. Null: the consumer has halted. */
+  /** Only the first message of a partition is refused or made to wait; the others try again. Returns null once the consumer has halted. */
   async #submitInOrder(arrival: Arrival): Promise<Outcome | null> {
     const { inPartition, halt } = arrival;
     for (;;) {

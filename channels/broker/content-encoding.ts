@@ -6,7 +6,7 @@ import type { InboundDelivery } from '../../engine/ports/transport.ts';
 import { unpack } from '../http/content-encoding.ts';
 
 const BYTE_ORDER_MARK = Buffer.from('\ufeff');
-/** Those that the engine cannot unpack are listed too, so that their refusal names the cause. */
+/** The list includes compressions that the engine cannot unpack, so that their refusal names the cause. */
 const COMPRESSION = /^(?:x-)?(?:gzip|deflate|br|zstd|lz4|snappy|zip|bzip2|compress)$/;
 
 /** @throws EngineError SUTRA.CODEC.PAYLOAD_INVALID if the body cannot be unpacked, SUTRA.INTAKE.CAPACITY */

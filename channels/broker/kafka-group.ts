@@ -16,11 +16,11 @@ import { assignors } from './kafka-assignor.ts';
 import { explained, RETRY, typeOf, type KafkaClient } from './kafka-client.ts';
 import { pause } from './link.ts';
 
-/** What is settled but not committed comes again after a crash, as duplicates. A guess. */
+/** Records that are settled but not committed come again after a crash, as duplicates. The interval is a guess. */
 const COMMIT_INTERVAL_MS = 200;
 /** How long a broker holds an empty fetch. Stopping and resuming a partition wait for it. */
 const FETCH_WAIT_MS = 250;
-/** As much as one fetch brings of a partition. */
+/** One fetch brings this many bytes of a partition. */
 const MAX_WAITING_BYTES = 2 ** 20;
 const REBALANCING = new Set(['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID']);
 

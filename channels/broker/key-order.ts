@@ -1,7 +1,7 @@
 /** Lets the messages that share a key take turns, in the order in which they have joined. */
 
 export interface PlaceInOrder {
-  /** Resolves when every earlier message with one of the keys has left. Null: there is none. */
+  /** Resolves when every earlier message with one of the keys has left. It is null if there is no such message. */
   readonly ahead: Promise<unknown> | null;
   /** To be called after `ahead`. It may be called again. */
   readonly leave: () => void;
@@ -10,7 +10,7 @@ export interface PlaceInOrder {
 const FREE: PlaceInOrder = { ahead: null, leave: () => {} };
 
 export class KeyOrder {
-  /** By key: the last message that has joined, until it leaves. */
+  /** Each key has the last message that has joined with it, until that message leaves. */
   readonly #last = new Map<string, Promise<void>>();
 
   join(keys: readonly string[]): PlaceInOrder {

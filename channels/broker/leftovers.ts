@@ -32,7 +32,7 @@ export class Leftovers {
   readonly loop: WakeLoop;
   readonly #adapter: BrokerAdapter;
   readonly #options: LeftoverOptions;
-  /** Both by `#keyOf`. */
+  /** This map and the next are keyed by `#keyOf`. */
   #wanted = new Map<string, BrokerEndpoint>();
   #unrecorded = new Map<string, BrokerEndpoint>();
   /** This replica lacks a variable of theirs, so it cannot tell which places their modules want. */
@@ -40,7 +40,7 @@ export class Leftovers {
   #closed: Promise<void> = Promise.resolve();
   #hasRows = true;
   readonly #failingSince = new Map<string, number>();
-  /** By channel: what could not be removed. */
+  /** Each channel's note says what could not be removed from the broker. */
   readonly #notes = new Map<string, string>();
   #link: Link<void> | null = null;
 

@@ -175,7 +175,7 @@ export class Link<Session> {
   }
 }
 
-/** What to install for this adapter. Null: nothing. */
+/** Returns a message that says which library to install for this adapter, or null if none is missing. */
 export async function missingClient({ name, client }: BrokerAdapter): Promise<string | null> {
   if (client === null) return null;
   try {

@@ -72,7 +72,7 @@ export function mqtt(replicaName: string | null): BrokerAdapter {
       if (kept.some((each) => sessionOf(each) === sessionId)) return;
       let messageCount = 0;
       const client = await resume(connection, () => Promise.resolve(void (messageCount += 1)));
-      // What the session holds arrives before the answer.
+      // The messages that the session holds arrive before the broker's answer.
       await client.unsubscribeAsync(filterOf(connection, topic));
       if (messageCount > 0) connection.differs(`session ${sessionId} is no longer read, and has messages`);
       else connection.onClose(() => client.endAsync(false, { properties: { sessionExpiryInterval: 0 } }));

@@ -7,7 +7,7 @@ import { codeOf, type Connection } from './adapter.ts';
 export const ACK_WAIT_MS = 10_000;
 export const NANOS_PER_MS = 1_000_000;
 const MARK = 'Created by Sutra';
-/** Of a stream and of a consumer. */
+/** JetStream has these error codes for a missing stream and a missing consumer. */
 const NOT_FOUND: readonly unknown[] = [10_059, 10_014];
 
 /** Replies get a stream of their own, because a stream drops a reply that has the id of its request. */

@@ -19,7 +19,7 @@ export interface PlaceInPartition {
 }
 
 interface Member {
-  /** Null: it has not asked for a turn. */
+  /** It is null until the message has asked for a turn. */
   begin: ((sequence: PlaceInSequence) => void) | null;
   turn: Promise<PlaceInSequence> | null;
 }

@@ -51,9 +51,9 @@ export class Spool {
   readonly #maxBytes: number;
   readonly #takeOverMs: number;
   readonly #order = new KeyOrder();
-  /** By claim. */
+  /** The files under way are keyed by their claim. */
   readonly #held = new Map<string, Promise<void>>();
-  /** What the last scan saw, and since when each entry has looked like that. */
+  /** Holds each entry that the last scan saw, with the time since which it has been unchanged. */
   #seen = new Map<string, number>();
 
   /** @param isAlone no other replica takes files, so the claims that it finds are left over */

@@ -79,7 +79,7 @@ export interface Peer {
   readonly endpoint: ChannelEndpoint;
 }
 
-/** By deployment and channel: two versions of a module may dial different peers. */
+/** Peers are keyed by deployment and channel, because two versions of a module may send to different services. */
 export function bindPeers(endpoints: readonly ChannelEndpoint[]): ReadonlyMap<string, Peer> {
   const peers = new Map<string, Peer>();
   for (const endpoint of endpoints) {

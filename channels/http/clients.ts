@@ -21,9 +21,9 @@ export interface ClientOptions {
 
 type Pems = NonNullable<ChannelEndpoint['tls']>;
 
-/** Of all channels of a module that have the same `tls` and `auth`. */
+/** All channels of a module that have the same `tls` and `auth` share one of these. */
 interface Kept {
-  /** By whether the usual authorities count too. */
+  /** The key says whether the usual certificate authorities are trusted too. */
   readonly fetches: Map<boolean, { readonly pems: string; readonly fetch: typeof fetch | Failure }>;
   tokens?: TokenCache;
 }

@@ -7,7 +7,7 @@ import { charsetOf } from '../../base/http/charset.ts';
 import type { Delivery } from '../../engine/ports/transport.ts';
 
 interface Binding {
-  /** Of an attribute's header. The first one is written. */
+  /** The header of an attribute may have any of these prefixes, and the engine writes the first. */
   readonly prefixes: readonly [string, ...string[]];
   readonly isPercentEncoded: boolean;
   /** `datacontenttype` is a header like the other attributes. */
@@ -20,7 +20,7 @@ interface Binding {
 
 const HTTP: Binding = { prefixes: ['ce-'], isPercentEncoded: true };
 
-/** By transport. Any other one follows HTTP. */
+/** A transport that is not listed here follows the binding of HTTP. */
 const BINDINGS: Readonly<Record<string, Binding>> = {
   rabbitmq: { prefixes: ['cloudEvents_', 'cloudEvents:'], isPercentEncoded: false, hasHttpHeadersToo: true },
   nats: { ...HTTP, hasTypeAttribute: true, mayBeUntyped: true },

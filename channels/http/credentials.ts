@@ -42,7 +42,7 @@ export type Credentials =
     }
   | {
       readonly kind: 'bearer' | 'basic' | 'api-key';
-      /** In lower case. */
+      /** The name is in lower case. */
       readonly headerName: string;
       /** The whole value of the header as it is on the wire: UTF-8, one character a byte. */
       readonly headerValue: string;
@@ -50,7 +50,7 @@ export type Credentials =
       readonly others?: readonly string[];
     };
 
-/** In lower case. */
+/** Returns the name of the header that carries the credentials, in lower case. */
 export function credentialHeaderOf({ kind, name }: NonNullable<ChannelEndpoint['auth']>): string {
   return ((kind === 'basic' ? null : name) ?? HEADERS[kind]).toLowerCase();
 }

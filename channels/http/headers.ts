@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { CHANNEL_AUTHORIZATION } from './credentials.ts';
 
-/** Of the connection, not of the message. RFC 9110 §7.6.1. */
+/** These headers describe the connection and not the message. Source: RFC 9110 §7.6.1. */
 const HOP_BY_HOP: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
@@ -15,7 +15,7 @@ const HOP_BY_HOP: ReadonlySet<string> = new Set([
   'upgrade',
 ]);
 
-/** Of this one request: how it was framed and where it was sent. */
+/** These headers say how one request was framed and where it was sent. */
 const FRAMING: ReadonlySet<string> = new Set(['host', 'content-length', 'expect', 'content-encoding']);
 
 /** Proof of who the sender is; it must not become data that a process stores and sends on. */
@@ -30,7 +30,7 @@ const CREDENTIALS: ReadonlySet<string> = new Set([
 const RESERVED_PREFIX = 'sutra-park-';
 
 const TOKEN = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]{1,256}$/;
-/** What a header value may hold: visible ASCII, Latin-1, space and tab. Never CR, LF or NUL. */
+/** A header value may hold visible ASCII, Latin-1, space and tab, but never CR, LF or NUL. */
 const VALUE = /^[\t\u0020-\u007e\u0080-\u00ff]*$/;
 
 /** A header that cannot go on the wire as it is. */

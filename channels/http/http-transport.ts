@@ -10,9 +10,9 @@ export interface HttpTransportOptions extends HttpIntakeOptions, HttpSinkOptions
 }
 
 export interface HttpTransport {
-  /** For the engine: binds channels and takes deliveries. */
+  /** The engine uses this part to bind channels and to send deliveries. */
   readonly transport: Transport;
-  /** For the server: answers requests on bound paths. */
+  /** The server uses this part to answer requests on bound paths. */
   readonly intake: HttpIntake;
 }
 

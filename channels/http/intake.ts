@@ -114,7 +114,7 @@ export class BoundHttpIntake implements Source {
     if (guard !== undefined) checkCredentials(guard, headers);
   }
 
-  /** Null: no live channel is bound to this path. */
+  /** Returns null if no live channel is bound to this path. */
   match(path: string): PathBinding | null {
     return this.#bindings.get(path) ?? null;
   }

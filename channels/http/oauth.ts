@@ -20,9 +20,9 @@ import {
 /** Most of a delivery's default time is left for the request itself. */
 const TOKEN_TIMEOUT_MS = 15_000;
 const MAX_ANSWER_BYTES = 65_536;
-/** So that a token does not expire on its way. */
+/** A token is renewed this early, so that it does not expire on its way. */
 const RENEW_BEFORE_MS = 30_000;
-/** Of a token whose answer does not say. */
+/** A token lives this long if its answer has no `expires_in`. */
 const DEFAULT_LIFE_MS = 3_600_000;
 
 /** Providers report an outage with any status, by a code such as those of RFC 6749 §4.1.2.1, or in words. */
@@ -35,7 +35,7 @@ const REFUSAL =
 interface Token {
   readonly kind: 'token';
   readonly value: string;
-  /** By the monotonic clock. */
+  /** This is a time of the monotonic clock. */
   readonly renewAt: number;
 }
 
@@ -49,7 +49,7 @@ export class TokenCache {
     this.#client = client;
   }
 
-  /** Null: there is none that is still good. */
+  /** Returns null if there is no token that is still good. */
   held(): Token | null {
     return this.#held !== null && performance.now() < this.#held.renewAt ? this.#held : null;
   }

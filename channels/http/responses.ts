@@ -9,7 +9,7 @@ export type Failure = Extract<DeliveryResult, { kind: 'retry' | 'refused' }>;
 /** Statuses below 500 that say "not now" rather than "never". */
 const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
 
-/** Of the text in a failure. */
+/** A failure quotes at most this many characters of a response. */
 export const MAX_QUOTED_LENGTH = 1_000;
 /** Far more than is shown, because half of a secret could no longer be recognised. */
 const MAX_QUOTED_BYTES = 65_536;

@@ -15,7 +15,7 @@ interface Scheme {
   readonly idHeader?: string;
   /** Where the time is: a header, or the entry `t` among the signatures. Absent: none is signed. */
   readonly time?: string;
-  /** What is signed before the body. */
+  /** Gives the text that is signed before the body. */
   readonly prefix: (id: string, time: string) => string;
 }
 
@@ -49,7 +49,7 @@ export interface SigningKey {
   readonly toleranceSeconds: number;
 }
 
-/** What a request says about itself. Empty: it does not say. */
+/** Holds the id and the time that a request states. Each is empty if the request has none. */
 export interface Signed {
   readonly id: string;
   readonly time: string;
@@ -62,7 +62,7 @@ export function isSigned(kind: string): boolean {
   return Object.hasOwn(SCHEMES, kind);
 }
 
-/** Null: there is no key, or one that must be base64 is not. */
+/** Returns null if the secret has no key, or if a key that must be base64 is not. */
 export function signingKey(
   kind: SigningKey['kind'],
   headerName: string,

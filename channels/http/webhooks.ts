@@ -1,4 +1,4 @@
-/** What each sender of webhooks says about its message, and what it expects of the answer. */
+/** Describes where each sender of webhooks puts its message's id and type, and which answer it expects. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { sha256 } from '../../base/sha256.ts';
 import type { Signed, SigningKey } from './signatures.ts';
@@ -37,7 +37,7 @@ export function senderOf(kind: string): Sender | undefined {
   return SENDERS[kind];
 }
 
-/** Of a request whose signature is verified: the headers that the engine reads, or the text with which Slack checks a URL. */
+/** Reads a request whose signature is verified. Returns the headers that the engine reads, or the text with which Slack checks a URL. */
 export function readWebhook(
   kind: SigningKey['kind'],
   signed: Signed,

@@ -7,7 +7,7 @@ import { formatDuration } from '../../base/iso8601.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PullCode } from './codes.ts';
 
-/** Of worker ids, channel names, lock tokens, completion ids and BPMN error codes. */
+/** The limit applies to worker ids, channel names, lock tokens, completion ids and BPMN error codes. */
 export const MAX_NAME_LENGTH = 255;
 
 export interface Limit {

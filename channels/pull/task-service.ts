@@ -66,7 +66,7 @@ export interface Failure
     LockProof,
     Omit<Failed, 'kind' | Coded>,
     Partial<Pick<Failed & TaskReport, Coded | 'completionId' | 'isStrict'>> {
-  /** False: the task has no retries left. */
+  /** With false, the task has no retries left. */
   readonly retryable?: boolean | null;
 }
 
@@ -130,7 +130,7 @@ export class TaskService {
     return this.#failed(await this.#options.calls.call(failureCall(failure)), failure);
   }
 
-  /** As `completeMany`. */
+  /** Does for failures what `completeMany` does for completions. */
   async failMany(failures: readonly Failure[]): Promise<readonly PromiseSettledResult<FailureOutcome>[]> {
     const answers = await this.#options.calls.callMany(failures.map(failureCall));
     return Promise.allSettled(

@@ -1,4 +1,4 @@
-/** What there is to do on each channel, and who waits for it. */
+/** Reports the tasks of each channel, and the fetches that wait for them. */
 import type { Scope } from '../../engine/ports/scope.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { countOpenTasks, countTerminalTasks } from '../../engine/store/tasks/topics.ts';
@@ -14,7 +14,7 @@ export interface Topic {
   readonly terminal: number;
   /** For how long the longest waiting of the open ones has been fetchable; null without any. */
   readonly oldestAgeSeconds: number | null;
-  /** Of this replica. */
+  /** Only the fetches on this replica are counted. */
   readonly waitingFetches: number;
 }
 

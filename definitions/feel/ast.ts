@@ -22,7 +22,7 @@ export interface Identifier extends Span {
 
 export interface NumberLiteral extends Span {
   readonly kind: 'number';
-  /** As written, with its sign and without spaces: `-1.50`, `.5`, `1e3`. */
+  /** The text is as written, with its sign and without spaces: `-1.50`, `.5`, `1e3`. */
   readonly text: string;
 }
 
@@ -292,7 +292,7 @@ export interface FunctionType extends Span {
   readonly result: TypeExpression;
 }
 
-/** What follows `instance of`, and the colon of a formal parameter. */
+/** A type stands after `instance of`, and after the colon of a formal parameter. */
 export type TypeExpression = NamedType | ListType | RangeType | ContextType | FunctionType;
 
 /** `-`: every value passes. */

@@ -10,7 +10,7 @@
 import type { Value } from '../data/values/value.ts';
 import { FeelEvaluationError } from './errors.ts';
 
-/** What an operator allows. All are 1 or more. */
+/** The operator sets these limits. Each is 1 or more. */
 export interface CostLimits {
   /** Units that a turn may spend. */
   readonly turnUnits: number;
@@ -36,14 +36,14 @@ export const defaultCostLimits: CostLimits = {
   depth: 256,
 };
 
-/** What an evaluation costs whatever it does. */
+/** Every evaluation costs this much, whatever it does. */
 const BASE_UNITS = 20;
 /** Units for an element of a list that is made: it takes memory. */
 const MADE_ELEMENT_UNITS = 3;
 /** Characters that are copied, compared or searched for one unit. */
 const CHARACTERS_PER_UNIT = 8;
 
-/** What it costs to copy, compare or search so many characters. */
+/** Returns the cost of copying, comparing or searching this many characters. */
 export function characterUnits(count: number): number {
   return Math.ceil(count / CHARACTERS_PER_UNIT);
 }
@@ -148,7 +148,6 @@ export class Meter {
     return this.#unitsLeft;
   }
 
-  /** What the evaluation has cost so far. */
   get spentUnits(): number {
     return this.#grantedUnits - this.#unitsLeft;
   }

@@ -1,4 +1,4 @@
-/** What is refused before an expression is parsed, because the parser's time grows faster than the text. */
+/** Refuses some texts before they are parsed, because the parser's time grows faster than the text. */
 
 /** A longer text is refused. */
 export const MAX_EXPRESSION_LENGTH = 10_000;

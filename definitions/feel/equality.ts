@@ -75,7 +75,7 @@ function equal(left: FeelValue, right: FeelValue, run: Run, temporals: CompareTe
   return result;
 }
 
-/** Of what has elements only as much as can be said without them; then they are what is left to compare. */
+/** Compares two values without their elements, and returns those elements if they still have to be compared. */
 function compareOuter(
   left: FeelValue,
   right: FeelValue,

@@ -1,4 +1,4 @@
-/** What goes wrong with an expression: when it is compiled, and when it is evaluated. */
+/** Defines the errors of compiling and of evaluating an expression. */
 
 /** The text is not an expression that the engine can run. Lines and columns start at 1. */
 export class FeelSyntaxError extends Error {

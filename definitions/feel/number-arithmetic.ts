@@ -25,7 +25,7 @@ export function subtract(a: FeelNumber, b: FeelNumber): FeelNumber | null {
 export function multiply(a: FeelNumber, b: FeelNumber): FeelNumber | null {
   if (typeof a === 'number' && typeof b === 'number') {
     const product = a * b;
-    // Of -0 and 0 is 0.
+    // Adding 0 turns -0 into 0.
     if (Number.isSafeInteger(a) && Number.isSafeInteger(b) && Number.isSafeInteger(product))
       return product + 0;
     const short = multiplyShort(a, b);
@@ -34,7 +34,7 @@ export function multiply(a: FeelNumber, b: FeelNumber): FeelNumber | null {
   return compute(a, (factor) => factor.times(toDecimal(b)));
 }
 
-/** Null: `b` is 0, or the quotient is too large. */
+/** Returns null if `b` is 0, or if the quotient is too large. */
 export function divide(a: FeelNumber, b: FeelNumber): FeelNumber | null {
   if (b === 0) return null;
   if (typeof a === 'number' && typeof b === 'number') {
@@ -52,7 +52,7 @@ export function absolute(n: FeelNumber): FeelNumber {
   return typeof n === 'number' ? Math.abs(n) : n.absoluteValue();
 }
 
-/** Null: not of short decimals, or the sum is none. */
+/** Returns null unless both operands and the sum are short decimals. */
 function addShort(a: number, b: number): number | null {
   const placesA = decimalPlaces(a);
   if (placesA < 0) return null;
@@ -64,7 +64,7 @@ function addShort(a: number, b: number): number | null {
   return isShort(sum) ? sum / powerOfTen(places) : null;
 }
 
-/** Null: not of short decimals, or the product is none. */
+/** Returns null unless both operands and the product are short decimals. */
 function multiplyShort(a: number, b: number): number | null {
   const placesA = decimalPlaces(a);
   if (placesA < 0) return null;
@@ -75,7 +75,7 @@ function multiplyShort(a: number, b: number): number | null {
   return isShort(product) && !Number.isNaN(result) ? result + 0 : null;
 }
 
-/** Null: not of short decimals, or the quotient is none. `b` is not 0. */
+/** Returns null unless both operands and the quotient are short decimals. `b` must not be 0. */
 function divideShort(a: number, b: number): number | null {
   const placesA = decimalPlaces(a);
   if (placesA < 0) return null;

@@ -58,7 +58,7 @@ function powerOfPositive(base: FeelNumber, exponent: FeelNumber): FeelNumber | n
   return settleWide(new Class(decimalBase).pow(toDecimal(exponent)));
 }
 
-/** Null: the base is no integer, or the power is not exact in a double. */
+/** Returns null if the base is no integer, or if the power is not exact in a double. */
 function powerOfInteger(base: FeelNumber, exponent: FeelNumber): number | null {
   if (typeof base !== 'number' || typeof exponent !== 'number') return null;
   if (!Number.isSafeInteger(base) || !Number.isSafeInteger(exponent)) return null;
@@ -78,7 +78,7 @@ function logarithm10(n: Decimal): number {
   return n.e + Math.log10(Number(mantissa));
 }
 
-/** Null: `n` is negative. */
+/** Returns null if `n` is negative. */
 export function squareRoot(n: FeelNumber): FeelNumber | null {
   if (compare(n, 0) < 0) return null;
   return settle(toDecimal(n).squareRoot());
@@ -112,7 +112,7 @@ export function modulo(dividend: FeelNumber, divisor: FeelNumber): FeelNumber | 
   return settleWide(new WideDecimal(toDecimal(dividend)).modulo(toDecimal(divisor)));
 }
 
-/** Null: not of integers or short decimals. */
+/** Returns null unless the operands are integers or short decimals. */
 function moduloShort(dividend: number, divisor: number): number | null {
   if (Number.isSafeInteger(dividend) && Number.isSafeInteger(divisor)) return floorRest(dividend, divisor);
   const dividendPlaces = decimalPlaces(dividend);

@@ -46,7 +46,7 @@ export function round(n: FeelNumber, scale: FeelNumber, mode: RoundingMode): Fee
   return settleWide(new WideDecimal(decimal).dividedBy(unit).toDecimalPlaces(0, modes[mode]).times(unit));
 }
 
-/** Null: not of a short decimal, or the result is none. */
+/** Returns null unless the number and the result are short decimals. */
 function roundShort(n: number, places: number, mode: RoundingMode): number | null {
   const ownPlaces = decimalPlaces(n);
   if (ownPlaces < 0) return null;
@@ -56,7 +56,7 @@ function roundShort(n: number, places: number, mode: RoundingMode): number | nul
   return isShort(rounded) && !Number.isNaN(result) ? result : null;
 }
 
-/** Of integers below 1e15 and a power of ten, as an integer. */
+/** Divides an integer below 1e15 by a power of ten, and rounds to an integer. */
 function divideRounded(dividend: number, divisor: number, mode: RoundingMode): number {
   const rest = dividend % divisor;
   // Exact, and never -0.

@@ -63,7 +63,7 @@ export function parseExpressionList(text: string, options: ParseOptions = {}): r
     const tests = reader.unaryTests(root);
     if (tests.kind === 'any') throw unexpected(text, tests.from, tests.to);
     if (!tests.isNegated) return tests.tests.map(withinDepth);
-    // What negates tests is a call of a function in an expression.
+    // The `not(…)` that negates unary tests is a function call in an expression.
     const { from, to } = childAt(root, 0);
     const callee: Expression = { kind: 'name', name: 'not', from, to };
     const args: Arguments = { kind: 'positional', values: tests.tests };

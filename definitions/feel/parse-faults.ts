@@ -1,4 +1,4 @@
-/** What the parser could not read, as a fault with a sentence that helps. */
+/** Turns a place that the parser could not read into an error with a helpful sentence. */
 import { SyntaxFault } from './check-text.ts';
 import type { SyntaxNode, SyntaxTree } from './parse-nodes.ts';
 
@@ -56,7 +56,7 @@ const signHints: readonly (readonly [string, string])[] = [
   ['? ', "; FEEL writes 'if … then … else …'"],
 ];
 
-/** What the expressions that consist of several parts are made of, by the node that could not be ended. */
+/** Each hint names the parts of an expression that the parser could not finish. */
 const partHints: Readonly<Record<string, string>> = {
   IfExpression: "; 'if' goes with 'then' and 'else'",
   ForExpression: "; 'for' goes with 'in' and 'return'",

@@ -10,7 +10,7 @@ import type { SyntaxTree } from './parse-nodes.ts';
 /** Characters behind a mistake that the library may look at: they tell it what is missing. */
 const LOOK_BEHIND = 200;
 
-/** What the library throws at a mistake when it is strict. */
+/** In strict mode the library throws this message at a mistake. */
 const NO_PARSE = /^No parse at (\d+)$/;
 
 /**

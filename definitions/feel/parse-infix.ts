@@ -29,13 +29,13 @@ export interface OperandReader {
   readonly type: (node: SyntaxNode) => TypeExpression;
 }
 
-/** What stands in a row. */
+/** A chain of infix operations is a row of these items. */
 export type Item =
   | { readonly kind: 'operand'; readonly node: SyntaxNode }
   | { readonly kind: 'operator'; readonly sign: string; readonly node: SyntaxNode }
-  /** What follows `in` in parentheses. */
+  /** These tests follow `in`, in parentheses. */
   | { readonly kind: 'tests'; readonly node: SyntaxNode; readonly to: number }
-  /** What follows `instance of`. */
+  /** This type follows `instance of`. */
   | { readonly kind: 'type'; readonly node: SyntaxNode };
 
 /** The nodes that are parts of a row. */
@@ -98,7 +98,7 @@ function isComparisonSign(sign: string | null): sign is ComparisonOperator {
   return sign !== null && comparisonSigns.has(sign);
 }
 
-/** What was meant, where a second comparison follows the first. */
+/** Two comparison signs in a row usually are an operator of another language. */
 const pairHints: Readonly<Record<string, string>> = {
   '==': "; FEEL writes '='",
   '<>': "; FEEL writes '!='",

@@ -1,4 +1,4 @@
-/** What literals spell. Source: OMG DMN 1.5, 10.3.1.2 (string literal, string escape sequence, numeric literal). */
+/** Reads the values of literals. Source: OMG DMN 1.5, 10.3.1.2 (string literal, string escape sequence, numeric literal). */
 import { SyntaxFault } from './check-text.ts';
 
 /** `\u` and `\U` first with their digits, then without: those are faults. */

@@ -52,7 +52,7 @@ export function typedName(name: string): string {
   return name.replaceAll('\u2019', "'");
 }
 
-/** What stands between the words of names: white space, and signs but `?` and `_`. */
+/** White space, and all signs but `?` and `_`, separate the words of a name. */
 const wordBreak = /[\s!-/:->@[-^`{-~\u2019]+/;
 
 /** The words of a text: a name with another one is not in it, and the parser need not know it. */

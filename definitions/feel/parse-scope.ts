@@ -21,7 +21,7 @@ const nameTerms = termsOf('Name', 'VariableName', 'PathName', 'PropertyName');
 const filterTerms = termsOf('FilterExpression');
 const parameterTerms = termsOf('ParameterName');
 
-/** What the library's tokenizer reads of a state. That it has words matters, which they are does not. */
+/** Makes the part of a state that the library's tokenizer reads. It matters only whether there are words, not which. */
 function plainState(tokens: readonly string[]): object {
   const nothing = { keys: new Set(), prefixes: new Set(), originalMap: new Map() };
   return { tokens, contextCache: () => nothing };
@@ -131,9 +131,9 @@ function corrected(tracker: object): object {
 }
 
 interface ParserState {
-  /** What the scope belongs to. */
+  /** Names the construct that the scope belongs to. */
   readonly name: unknown;
-  /** What was read in it. */
+  /** Holds the scopes and values that were read inside this one. */
   readonly children: readonly unknown[];
   readonly assign: (changes: { readonly children: readonly unknown[] }) => unknown;
 }

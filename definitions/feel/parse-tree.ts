@@ -46,7 +46,7 @@ export class TreeReader implements OperandReader {
     return this.#read(node, 1);
   }
 
-  /** What stands in parentheses, which leave no node. @throws SyntaxFault */
+  /** Reads an expression in parentheses, which leave no node of their own. @throws SyntaxFault */
   inner(node: SyntaxNode): Expression {
     return this.#read(node, 0);
   }
@@ -72,7 +72,7 @@ export class TreeReader implements OperandReader {
     return this.#types.read(node);
   }
 
-  /** What a node spells, with single spaces. */
+  /** Returns the text of a node with single spaces. */
   wordsOf({ from, to }: SyntaxNode): string {
     return this.text.slice(from, to).replace(/ +/g, ' ');
   }
@@ -93,7 +93,7 @@ export class TreeReader implements OperandReader {
     };
   }
 
-  /** Those that commas divide. */
+  /** Reads a list of expressions that commas separate. */
   expressions(node: SyntaxNode): readonly Expression[] {
     return childrenOf(node)
       .filter(({ name }) => !signs.has(name))

@@ -16,7 +16,7 @@ export interface Pattern {
 export const MAX_PATTERN_LENGTH = 2_000;
 /** Compiling a pattern of that size takes some milliseconds. */
 const MAX_PATTERN_SIZE = 2_000;
-/** Of re2js. */
+/** This limit is that of re2js. */
 const MAX_REPETITIONS = 1_000;
 /** Ranges that a class by its Unicode properties has, roughly. */
 const PROPERTY_SIZE = 20;
@@ -35,7 +35,7 @@ export function readPattern(pattern: string, flags: string): Pattern {
 /** A class, which keeps its white space, or white space. A backslash and the next sign that is none stay together. */
 const SPACED = /\[\^?\]?(?:\\[^]|[^\\\]])*\]|\\[ \t\n\r]*[^ \t\n\r]|[ \t\n\r]+/g;
 
-/** What the flag `x` leaves of a pattern. Source: XPath and XQuery Functions 3.1, 5.6.2. */
+/** Removes the white space that the flag `x` ignores. Source: XPath and XQuery Functions 3.1, 5.6.2. */
 function withoutSpace(pattern: string): string {
   return pattern.replace(SPACED, (part) => (part.startsWith('[') ? part : part.replaceAll(/[ \t\n\r]/g, '')));
 }
@@ -50,7 +50,7 @@ function unsupported(what: string): FeelEvaluationError {
   return new FeelEvaluationError(`a pattern has ${what}, which is not supported`);
 }
 
-/** Of what is between two brackets: all of it, and the last thing, which a quantifier repeats. */
+/** Holds the size of a group between brackets, and that of its last item, which a quantifier repeats. */
 interface Group {
   size: number;
   lastSize: number;

@@ -14,7 +14,7 @@
 import { MatcherInput, RE2JS, RE2JSException, type Matcher } from 're2js';
 import { readPattern } from './pattern.ts';
 
-/** Who pays for what is searched. */
+/** The payer is charged for the work of a search. */
 export interface Payer {
   /** @throws when that is more than is left */
   spend(units: number): void;
@@ -48,7 +48,7 @@ export class RegularExpressions {
     if (this.#made.size > 0) this.#made.clear();
   }
 
-  /** Null: it is none (R3). @throws FeelEvaluationError, and as `payer` does */
+  /** Returns null for an invalid pattern or flag (R3). @throws FeelEvaluationError, and whatever `payer` throws */
   get(pattern: string, flags: string, payer: Payer): RegularExpression | null {
     if (!/^[smix]*$/.test(flags)) return null;
     const key = `${flags} ${pattern}`;
@@ -120,7 +120,7 @@ export class RegularExpression {
     return result + text.slice(end);
   }
 
-  /** What is between the matches. A match of nothing splits between two characters. */
+  /** Returns the texts between the matches. An empty match splits between two characters. */
   split(text: string, payer: Payer): readonly string[] {
     if (text === '' && this.isIn(text, payer)) return [];
     const matcher = this.#matcher(text, payer);

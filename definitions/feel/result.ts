@@ -19,7 +19,7 @@ import { isList } from './value-kind.ts';
  */
 const NODE_UNITS = 8;
 
-/** What the inside of a value cost, and the levels of lists and contexts that the value has. */
+/** Remembers the cost of walking a large value, and how many levels of lists and contexts it has. */
 const largeResults = new LargeValueMemo<{ readonly units: number; readonly levels: number }>();
 
 /** @throws FeelEvaluationError for a function or a range, and for what is nested too deep; TurnBudgetError */

@@ -74,7 +74,7 @@ export interface Signature {
   readonly isVariadic?: boolean;
 }
 
-/** Of one evaluation. */
+/** Holds the state of one evaluation. */
 export interface Run {
   /** The turn's time, and what the evaluation may still cost. */
   readonly meter: Meter;

@@ -1,4 +1,4 @@
-/** What it costs to compare a date, time or duration (budget.ts): more, where a zone has to be asked. */
+/** Gives the cost of comparing a date, time or duration (budget.ts), which is higher if a zone must be looked up. */
 import type { Temporal } from '../data/values/value.ts';
 
 /** Guess: its text is read the first time, which takes 1.5 µs; after that it takes 0.1 µs. */

@@ -41,7 +41,7 @@ export function isFeelContext(value: FeelValue): value is FeelContext {
   );
 }
 
-/** What has no elements. */
+/** A scalar is a value without elements. */
 export type Scalar = null | boolean | string | FeelNumber | Temporal | FeelFunction;
 
 export function isScalar(value: FeelValue): value is Scalar {

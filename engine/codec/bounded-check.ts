@@ -7,7 +7,7 @@
  */
 import { createContext, Script, type Context } from 'node:vm';
 
-/** For a form or a worker's result. */
+/** The check of a form or of a worker's result may take this long. */
 const CHECK_MS = 250;
 
 /** Up to these sizes a check runs without the timeout. */
@@ -15,7 +15,7 @@ const SMALL = { bodyBytes: 8_192, depth: 8, stringLength: 1_024 } as const;
 /** Steps of backtracking that one string may cause without the timeout. */
 const SAFE_STEPS = 100_000;
 
-/** Null: the check took too long, or a pattern overflowed its stack. */
+/** Returns null if the check took too long, or if a pattern overflowed its stack. */
 export type BoundedCheck = (data: unknown, bodyBytes: number) => boolean | null;
 
 /** @param limitMs the time that a check may take, and as much again for each MiB of the body */

@@ -20,7 +20,7 @@ import { yamlToJson } from './yaml-body.ts';
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: false });
 const BODY_LIMITS = { ...defaultJsonLimits, isOnlyCopy: true };
 
-/** What of a channel says how its bodies are read. */
+/** These settings of a channel decide how its bodies are read. */
 export type DecodedChannel = Pick<
   ChannelDefinition,
   'name' | 'codec' | 'schemaName' | 'schemas' | 'csv' | 'charset' | 'eventMode' | 'folder'
@@ -39,7 +39,7 @@ export function isJsonType(type: string | null): boolean {
   return type !== null && (type === 'application/json' || type.endsWith('+json'));
 }
 
-/** Null: neither the channel nor the content type names one. */
+/** Returns null if neither the channel nor the content type names a codec. */
 export function codecFor(channel: DecodedChannel, contentType: string | null): Codec | null {
   if (channel.codec !== null) return channel.codec;
   if (channel.schemaName !== null) return 'json';
@@ -154,7 +154,7 @@ function decodeText(body: Uint8Array, channel: string): string {
   return text;
 }
 
-/** What a delivery carries for a value: JSON, the text itself for a text type, or the parts of a multipart form. */
+/** Writes a value as a delivery's body: JSON, the text itself for a text type, or the parts of a multipart form. */
 export function encodeBody(
   contentType: string | null,
   value: Value,

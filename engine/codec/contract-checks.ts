@@ -31,7 +31,7 @@ export function inputViolation(model: PackageModel, name: string, body: Value): 
 
 type Folder = ReadonlyMap<string, unknown>;
 
-/** By schema folder and file: the files that mark a field. */
+/** Each schema folder has a search here for each of its files that marks a field as secret. */
 const searches = new WeakMap<Folder, ReadonlyMap<string, BoundedCheck>>();
 
 function searchesOf(folder: Folder): ReadonlyMap<string, BoundedCheck> {

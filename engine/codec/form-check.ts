@@ -50,9 +50,9 @@ function checkJsonSchema(schema: Context, submitted: Context, data: FormBase): C
 }
 
 interface Edited {
-  /** What is written. */
+  /** These values are written to the instance. */
   readonly variables: Context;
-  /** What the schema sees: the read-only properties as they are, and no empty field, which a browser submits as null or ''. */
+  /** The schema sees the read-only properties as they are, and no empty field, which a browser submits as null or ''. */
   readonly checked: Context;
 }
 

@@ -37,7 +37,7 @@ export interface FormBase extends FormData {
 }
 
 export interface CheckedForm {
-  /** What to write, if there are no errors. */
+  /** These values are written if there are no errors. */
   readonly variables: Context;
   readonly errors: readonly FieldError[];
 }
@@ -61,9 +61,9 @@ export function checkComponents(schema: Context, submitted: Context, data: FormB
 
 interface Walked extends FormBase {
   readonly submitted: Context;
-  /** What expressions see. */
+  /** The form's expressions see these values. */
   readonly values: Context;
-  /** Of the paths in errors. */
+  /** The paths in errors begin with this text. */
   readonly prefix: string;
   readonly budget: TurnBudget;
 }

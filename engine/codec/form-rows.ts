@@ -5,10 +5,10 @@ import { isContext, ownProperty, type Context, type Value } from '../../definiti
 
 export const MAX_FORM_ROWS = 1_000;
 
-/** For each submitted row, its position in the list that the person was shown. Null: the row is new. */
+/** Gives each submitted row its position in the list that the person was shown, or null if the row is new. */
 export type Origins = readonly (number | null)[];
 
-/** By the list's dotted path in the submitted variables. */
+/** The key is the list's dotted path in the submitted variables. */
 export type RowOrigins = Readonly<Record<string, Origins>>;
 
 export function valueAt(context: Value | undefined, path: readonly string[]): Value | undefined {
@@ -24,7 +24,7 @@ export function rowsOf(list: Value | undefined): readonly Context[] {
   return Array.isArray(list) ? (list as readonly Value[]).map((row) => (isContext(row) ? row : {})) : [];
 }
 
-/** What is wrong with the origins that a request names, as the rest of a sentence. */
+/** Returns why the origins in a request are invalid, as the rest of a sentence, or null. */
 export function originsFault(origins: Origins, shownCount: number): string | null {
   const kept = origins.filter((origin) => origin !== null);
   if (kept.some((origin) => origin >= shownCount))

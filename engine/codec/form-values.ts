@@ -39,7 +39,7 @@ function textOf(value: Value): string {
   return isFeelNumber(value) ? toText(value) : toPlainJson(value).replace(/^"|"$/g, '');
 }
 
-/** What is wrong with the value, as the rest of a sentence. @param options of a choice; null: any value */
+/** Returns why the value is invalid, as the rest of a sentence. @param options the values of a choice, or null to allow any */
 export function valueFault(
   field: Context,
   value: Value,

@@ -42,7 +42,7 @@ export function compileValidator(schema: unknown, limitMs?: number): Validator {
   return { check: (value, bodyBytes) => checkFirst(withNumberStandIns([value]), bodyBytes), compiled };
 }
 
-/** By schema folder and file, so that a retired deployment's validators go with it. */
+/** Validators are kept by schema folder and file, so that those of a retired deployment are collected with it. */
 const validators = new WeakMap<object, Map<string, Validator>>();
 
 /** @throws EngineError SUTRA.INBOUND.VALIDATION_FAILED */
@@ -67,7 +67,7 @@ export function validatePayload(
 
 const JSON_VIOLATION = 'SUTRA.PARSE.JSON.SCHEMA_VIOLATION';
 
-/** What an XSD has found when the message was decoded, or the first fault by its JSON Schema. @throws EngineError if that takes too long */
+/** Returns the issues that an XSD found in decoding, or the first one by the JSON Schema. @throws EngineError if that takes too long */
 export function issuesOf(
   model: Pick<PackageModel, 'schemas'>,
   channel: DecodedChannel,

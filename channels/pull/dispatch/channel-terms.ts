@@ -13,7 +13,7 @@ export type TermsByChannel = ReadonlyMap<string, ChannelTerms>;
 /** What a fetch may ask for, and what it comes to. */
 export interface FetchTerms {
   readonly maxTasks: number;
-  /** Null: the task's own policy, else the default. */
+  /** If it is null, the task's own policy applies, or else the default. */
   readonly lockDurationMs: number | null;
   /** Absent: none. */
   readonly terms?: TermsByChannel;
@@ -49,7 +49,7 @@ export function roomOn(channel: string, { maxTasks, terms }: FetchTerms): number
   return Math.min(maxTasks, terms?.get(channel)?.maxTasks ?? maxTasks);
 }
 
-/** Null: the task's own policy, else the default. */
+/** Returns null if the task's own policy applies, or else the default. */
 export function lockDurationOn(channel: string, { lockDurationMs, terms }: FetchTerms): number | null {
   return terms?.get(channel)?.lockDurationMs ?? lockDurationMs;
 }

@@ -36,7 +36,7 @@ const TOKEN_BYTES = 32;
 
 /** A task on its way to its worker. */
 export interface LockedTask extends Omit<FetchedTask, 'group' | 'position'> {
-  /** Null: its channel has no contract. */
+  /** It is null if the task's channel has no contract. */
   readonly terms: TaskRecord['terms'];
   /** The secret proof of this lock. Never logged; the database has its hash only. */
   readonly lockToken: string;

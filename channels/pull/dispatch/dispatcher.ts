@@ -211,7 +211,7 @@ export class TaskDispatcher implements Service {
     this.#wakeUps.addNamed(counts, 'here');
   }
 
-  /** As `parked`, by the key of the queue. */
+  /** Works like `parked`, with counts by the key of the queue. */
   parkedIn(counts: ReadonlyMap<string, number>): void {
     this.#wakeUps.add(counts, 'here');
   }
@@ -221,7 +221,7 @@ export class TaskDispatcher implements Service {
     return this.#mayHandOff(key) ? this.#waiting.reserve(key, count, (fetch) => this.#isGated(fetch)) : [];
   }
 
-  /** As `reserve`, but takes the idle fetches of the workers that have the rows' large values, whatever their age. */
+  /** Works like `reserve`, but takes the idle fetches of the workers that have the rows' large values, whatever their age. */
   reserveHolders(
     key: string,
     rows: readonly OutgoingRow[],

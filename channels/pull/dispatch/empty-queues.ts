@@ -44,7 +44,7 @@ export class EmptyQueues {
     if (place !== undefined) this.#emptyAt[place] = Math.max(this.#emptyAt[place] ?? -Infinity, askedAt);
   }
 
-  /** Those of `queues` that are not known as empty. */
+  /** Returns the queues that are not known to be empty. */
   without(queues: readonly string[], nowMs: number): readonly string[] {
     const places = this.#placesOf(queues);
     return queues.filter((_, index) => !this.#isEmpty(places[index] ?? NOWHERE, nowMs));

@@ -24,7 +24,7 @@ export interface Gate {
   enter(transaction: Connection, fetches: readonly WaitingFetch[]): Promise<Passage>;
 }
 
-/** What one gate allows in one claim. */
+/** Describes how much one gate allows in one claim. */
 export interface Passage {
   /** The most tasks that a fetch may get, or why it gets none. A fetch that is absent is not limited. */
   readonly allowed: ReadonlyMap<WaitingFetch, number | Stop>;
@@ -36,7 +36,7 @@ export type Stop =
   | { readonly kind: 'refused'; readonly error: Error };
 
 export interface GatedClaim<Fetch> {
-  /** Null: nothing was asked for. */
+  /** It is null if no task was asked for. */
   readonly claim: { readonly plan: ClaimPlan<Fetch>; readonly result: FetchResult } | null;
   readonly stopped: ReadonlyMap<Fetch, Stop>;
 }

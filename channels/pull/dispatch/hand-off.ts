@@ -53,7 +53,7 @@ export class HandOff {
     this.#options = options;
   }
 
-  /** As `TransactionalSink.park`. @param kept rows that are not handed off */
+  /** Implements `TransactionalSink.park`. @param kept rows that are not handed off */
   park(
     runner: StatementRunner,
     rows: readonly OutgoingRow[],

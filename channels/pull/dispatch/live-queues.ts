@@ -44,7 +44,7 @@ export class LiveQueues {
     return this.#of(channel).queues;
   }
 
-  /** Undefined: no live deployment has it. */
+  /** Returns undefined if no live deployment has the queue. */
   get(key: string): Queue | undefined {
     return this.#byKey.get(key) ?? this.ofChannel(splitQueueKey(key)[0]).find((queue) => queue.key === key);
   }
@@ -66,7 +66,7 @@ export class LiveQueues {
     return pairs;
   }
 
-  /** As `pairsOf`, of the deployments that are in `scope`. */
+  /** Works like `pairsOf`, but only for the deployments in `scope`. */
   pairsIn(keys: Iterable<string>, scope: Scope): LivePair[] {
     return [...keys]
       .flatMap((key) => this.get(key) ?? [])

@@ -37,7 +37,7 @@ export interface TaskNotifierOptions {
 export class TaskNotifier implements Service {
   readonly #options: TaskNotifierOptions;
   readonly #pending = new Map<string, number>();
-  /** Of its own notifications, which are most under load, and long with many channels: they are not read. */
+  /** This replica's own notifications begin like this. They are skipped, because under load they are many and long. */
   readonly #ownBeginning: string;
   #timer: NodeJS.Timeout | null = null;
   #sending: Promise<void> | null = null;
@@ -109,7 +109,7 @@ export class TaskNotifier implements Service {
     this.#sending = this.#send();
   }
 
-  /** As many of the pending counts as fit into one payload. */
+  /** Takes as many of the pending counts as fit into one payload. */
   #take(): unknown[] {
     const taken: unknown[] = [];
     let bytes = 0;

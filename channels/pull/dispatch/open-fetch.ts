@@ -27,7 +27,7 @@ export interface FetchPart {
   split(restCount: number): void;
 }
 
-/** As the reason of a fetch's abort: its wait ends, but it still takes the tasks that are being locked for it. */
+/** A fetch that is aborted with this reason stops waiting, but still takes the tasks that are being locked for it. */
 export const END_WAIT = Symbol('end the wait');
 
 /** A fetch that waits, until it is answered. */

@@ -23,7 +23,7 @@ export interface Queue {
   readonly endpoints: readonly QueueEndpoint[];
 }
 
-/** What decides which queues a fetch may take from. Plain data: its JSON is the key of a cache. */
+/** Decides which queues a fetch may take from. It is plain data, because its JSON is the key of a cache. */
 export interface QueueAccess {
   readonly scope: Scope;
   /** The digest of a registered worker's release, or `ANY_RELEASE`. Absent: only channels that pin no release. */
@@ -48,7 +48,7 @@ export function gateOf(queue: Queue | undefined): ServiceGate | undefined {
   return queue?.endpoints[0]?.gate;
 }
 
-/** Those of its newest deployment, so that a new limit also holds for the backlog. Undefined: its keys have none. */
+/** Returns the limits of the queue's newest deployment, if it has any, so that a new limit also holds for the backlog. */
 export function keyLimitOf({ endpoints }: Queue): QueueEndpoint['keyLimit'] {
   return endpoints[0]?.keyLimit;
 }

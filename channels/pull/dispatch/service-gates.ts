@@ -48,7 +48,7 @@ export interface ServiceGatesOptions {
   readonly wake: (counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere') => void;
 }
 
-/** What the gates allow in one claim. */
+/** Describes how much the gates allow in one claim. */
 export interface ServicePassage {
   /** By the id of the gate; may be Infinity. A gate that is absent allows nothing. */
   readonly allowed: ReadonlyMap<string, number>;

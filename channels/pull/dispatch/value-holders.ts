@@ -14,7 +14,7 @@ import type { OpenFetch } from './open-fetch.ts';
 
 /** Characters of workers' ids. A guess: some ten thousand instances. */
 const MAX_REMEMBERED = 512 * 1024;
-/** What an entry takes beside its worker's id, as characters. */
+/** An entry takes about the memory of this many characters beside its worker's id. */
 const ENTRY_LENGTH = 20;
 
 export class ValueHolders {
@@ -27,7 +27,7 @@ export class ValueHolders {
     getOrAdd(this.#fetches, fetch.workerId, () => new Set()).add(fetch);
   }
 
-  /** Of a fetch that was `opened`. */
+  /** The fetch must have been given to `opened` before. */
   closed(fetch: OpenFetch, tasks: readonly LockedTask[]): void {
     const { workerId } = fetch;
     const open = this.#fetches.get(workerId);

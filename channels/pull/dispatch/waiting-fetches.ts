@@ -30,7 +30,7 @@ export interface WaitingFetch extends FetchTerms {
   readonly groupKey: string;
   readonly workerId: string;
   readonly state: FetchState;
-  /** Undefined: it is an ordinary fetch. */
+  /** An ordinary fetch does not have this. */
   readonly part?: { split(restCount: number): void } | undefined;
 }
 
@@ -104,7 +104,7 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState; ma
     return this.#live.size;
   }
 
-  /** Those in which nobody waits included. */
+  /** The count includes queues in which no fetch waits. */
   get queueCount(): number {
     return this.#queues.size;
   }
@@ -193,7 +193,7 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState; ma
     return this.#takeIdle(key, count, 'due');
   }
 
-  /** As `wake`, but moved to `claiming`. None overtakes a gated one. */
+  /** Works like `wake`, but moves the fetches to `claiming`. No fetch overtakes a gated one. */
   reserve(key: string, count: number, isGated?: (fetch: Fetch) => boolean): Fetch[] {
     return this.#takeIdle(key, count, 'claiming', isGated);
   }

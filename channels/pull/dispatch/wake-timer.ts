@@ -33,7 +33,7 @@ export class WakeTimer {
   readonly #tickMs: number;
   #timer: LongTimer | null = null;
   #dueAt = Infinity;
-  /** What was expected while a look was under way, which may not have seen it. */
+  /** This due time was announced during a poll, which may not have seen it. */
   #dueAfterLook = Infinity;
   #lastLookAt = -Infinity;
   #looking: Promise<void> | null = null;

@@ -47,7 +47,7 @@ function withThoseBehind(counts: ReadonlyMap<string, number>): ReadonlyMap<strin
 /** The number of new tasks of a queue for which no claim has run yet. */
 interface Wakes {
   total: number;
-  /** Those that this replica caused, and of which the others know only if they are told. */
+  /** Counts the wake-ups that this replica caused, of which the others know only if they are told. */
   here: number;
 }
 

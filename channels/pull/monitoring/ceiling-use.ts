@@ -24,7 +24,7 @@ import { nameViolation } from '../task-limits.ts';
 /** How late another replica shows a count. */
 const WRITE_INTERVAL_MS = 10_000;
 const FORGET_INTERVAL_MS = 300_000;
-/** Of one tenant between two writes. Further refusals are counted for their principal, without the worker. */
+/** The limit is for one tenant between two writes. Further refusals are counted for their principal, without the worker. */
 const MAX_REFUSED_WORKERS = 50;
 
 const LOCK = 'sutra.external-task.max-lock-duration';
@@ -37,7 +37,7 @@ export const MEASURED_CEILINGS: readonly CeilingKey[] = [LOCK, WAIT, RETRY];
 export interface Refused {
   readonly scope: Scope;
   readonly principalId: string | null;
-  /** As the request had it, which may be anything. */
+  /** The id is taken from the request unchecked, so it may be anything. */
   readonly workerId: unknown;
 }
 

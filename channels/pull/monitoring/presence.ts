@@ -24,7 +24,7 @@ import type { FetchDemand } from '../dispatch/open-fetch.ts';
 /** How late another replica learns of a new worker. */
 const WRITE_INTERVAL_MS = 5_000;
 
-/** Of one worker id between two writes. More are not noted, which keeps the look-up short. */
+/** The limit is for one worker id between two writes. Further lists are not noted, which keeps the look-up short. */
 const MAX_LISTS = 256;
 
 export interface Contact {

@@ -1,4 +1,4 @@
-/** What the gates of services need of the task service: to hear how attempts end, and to refuse locks by id. */
+/** Connects the gates of services to the task service, so that they learn how attempts end and can refuse locks by id. */
 import { within } from '../../../base/within.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { readTasks } from '../../../engine/store/tasks/settle.ts';

@@ -37,7 +37,7 @@ export interface QueryRouterOptions {
 export class QueryRouter {
   readonly #options: QueryRouterOptions;
   readonly #directory: StreamDirectory;
-  /** What wakes the caller of each query that was offered here. */
+  /** Each query that was offered here has a function that wakes its caller. */
   readonly #waiting = new Map<string, { wake: () => void; isAnswered: boolean }>();
   readonly #relaying = new Set<Promise<void>>();
   #waitingCharacters = 0;
@@ -152,7 +152,7 @@ export class QueryRouter {
     this.#relaying.add(relaying);
   }
 
-  /** False: its caller does not wait here. */
+  /** Returns false if the query's caller does not wait on this replica. */
   #answered(id: string): boolean {
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return false;

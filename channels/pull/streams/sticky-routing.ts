@@ -49,7 +49,7 @@ export class StickyRouting {
     this.#isInUse = endpoints.some(({ task }) => task?.stickyMs !== undefined);
   }
 
-  /** Null: the task is not sticky. */
+  /** Returns null if the task is not sticky. */
   waitOf(task: LivePair): number | null {
     const queue = this.#isInUse ? this.#options.dispatcher.queueOf(task) : undefined;
     if (queue === undefined || gateOf(queue) !== undefined) return null;
@@ -147,7 +147,7 @@ export class StickyRouting {
     }
   }
 
-  /** False: the worker has no stream here. */
+  /** Returns false if the worker has no stream on this replica. */
   #notice(lockOwner: string): boolean {
     const streams = [...this.#directory.ofWorker(lockOwner)];
     for (const stream of streams) stream.noticeStickyTask();

@@ -51,7 +51,7 @@ export type QueryOutcome =
   /** `text` is JSON for a result, and a message for a failure. */
   { readonly kind: 'result' | 'failure'; readonly text: string } | { readonly kind: 'timeout' | 'lost' };
 
-/** What a stream needs of its replica. */
+/** A stream uses these services of its replica. */
 export interface StreamHost {
   /** Resolves when the queries that wait have been offered the free slots. */
   dispatchQueries(): Promise<void>;
@@ -71,9 +71,9 @@ interface OpenFetch {
   /** How many tasks it may get in all, and how many it has got. */
   total: number;
   givenCount: number;
-  /** Null: it ends with its first tasks. */
+  /** It is null if the fetch ends with its first tasks. */
   readonly push: PushTasks | null;
-  /** Of the current wait. */
+  /** This standing fetch belongs to the current wait. */
   standing: StandingFetch<StreamDemand> | null;
 }
 

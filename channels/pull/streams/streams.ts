@@ -40,7 +40,7 @@ export class Streams {
   readonly #directory: StreamDirectory;
   readonly #watch: LockWatch;
   readonly #host: StreamHost;
-  /** Those that are not closed. Null: presence does not count it. */
+  /** Holds the streams that are not closed. The contact is null for a stream that presence does not count. */
   readonly #contacts = new Map<Stream, Contact | null>();
   #slotCount = 0;
   #isStopping = false;

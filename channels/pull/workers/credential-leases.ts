@@ -29,7 +29,7 @@ export interface CredentialRequest {
   readonly lock: LockProof;
   readonly slot: string;
   readonly caller: WorkerCaller;
-  /** Null: the worker is not registered. */
+  /** It is null if the worker is not registered. */
   readonly worker: Registration | null;
 }
 

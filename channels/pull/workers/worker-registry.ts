@@ -36,7 +36,7 @@ import {
 const TRUST_MS = 1_000;
 
 export interface WorkerCaller {
-  /** Null: authentication is off. */
+  /** It is null if authentication is off. */
   readonly principalId: string | null;
   readonly scope: Scope;
 }

@@ -13,7 +13,7 @@ const ajv07 = onFirstUse<AjvClass>('ajv/dist/ajv.js');
 const metaSchema06 = onFirstUse<AnySchemaObject>('ajv/dist/refs/json-schema-draft-06.json');
 const ajvFormats = onFirstUse<(ajv: Ajv) => Ajv>('ajv-formats');
 
-/** By the draft's part of the `$schema` address. */
+/** The key is the part of the `$schema` address that names the draft. */
 const drafts: ReadonlyMap<string, (options: Options) => Ajv> = new Map([
   ['draft/2020-12', (options) => new (ajv2020())(options)],
   ['draft/2019-09', (options) => new (ajv2019())(options)],

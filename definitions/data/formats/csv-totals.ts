@@ -6,7 +6,7 @@ const LABEL = /^(?:(?:grand |sub-?)?totals?|sum|(?:zwischen|gesamt)?summe|gesamt
 
 export class Totals {
   readonly #width: number;
-  /** By column: of all rows of data so far, and of those below the last row of totals. */
+  /** Each column has two sums: one of all rows of data so far, and one of the rows below the last row of totals. */
   readonly #sums: number[] = [];
   #sectionSums: number[] = [];
   #rowCount = 0;

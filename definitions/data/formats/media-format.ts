@@ -1,6 +1,6 @@
 export type MediaFormat = 'csv' | 'xml' | 'form' | 'multipart';
 
-/** Which of the formats of this folder a content type names. Null: none. */
+/** Returns the format of this folder that a content type names, or null if it names none of them. */
 export function formatOf(contentType: string | null): MediaFormat | null {
   if (contentType === null || contentType === 'application/json') return null;
   if (/^(?:(?:text|application)\/csv|text\/tab-separated-values)\s*(?:;|$)/i.test(contentType)) return 'csv';
@@ -9,7 +9,7 @@ export function formatOf(contentType: string | null): MediaFormat | null {
   return /^[^/;]+\/(?:[^;]+\+)?xml\s*(?:;|$)/i.test(contentType) ? 'xml' : null;
 }
 
-/** The charset in the declaration of an XML text. Null: it names none. */
+/** Returns the charset in the declaration of an XML text, or null if that names none. */
 export function xmlEncodingOf(start: string): string | null {
   return /^\s*<\?xml\s[^>]*?encoding\s*=\s*["']([\w.-]+)/.exec(start.slice(0, 200))?.[1] ?? null;
 }

@@ -14,7 +14,7 @@ import { typedValue, type DecimalSign } from './typed-text.ts';
 
 export const CSV_DELIMITERS = [';', '\t', ',', '|'] as const;
 
-/** `csv` of a channel. Null: found from the text when it is read, and the usual one when it is written. */
+/** Holds the key `csv` of a channel. A null option is detected when a text is read, and has its usual value when one is written. */
 export interface CsvOptions {
   readonly delimiter: string | null;
   readonly decimal: '.' | ',' | null;
@@ -39,7 +39,7 @@ const SAMPLE_ROWS = 50;
 export const SAMPLE_CHARACTERS = 262_144;
 const NUMERIC = /^[-+]?\d[\d.,]*$/;
 
-/** What a content type says wins over the channel. Source of `header`: RFC 4180 §3. */
+/** The parameters of a content type win over the channel's options. Source of `header`: RFC 4180 §3. */
 export function csvOptionsFor<Options extends Dialect>(
   options: Options,
   contentType: string | null,
@@ -57,7 +57,7 @@ export type Dialect = Pick<CsvOptions, 'delimiter' | 'decimal' | 'hasHeader'>;
 export interface CsvLayout {
   readonly delimiter: string;
   readonly header: CsvRow | null;
-  /** Of the columns, in order. */
+  /** The columns have these names, in this order. */
   readonly names: readonly string[];
   /** Excel's first line `sep=;`, with its line end. Empty: there is none. */
   readonly hint: string;

@@ -1,4 +1,4 @@
-/** What a JSON Schema says about types. CSV and XML have only text, and need it to tell numbers, booleans and lists. */
+/** Finds the types that a JSON Schema gives. CSV and XML have only text, and need them to tell numbers, booleans and lists. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 
 type Schema = Readonly<Record<string, unknown>>;

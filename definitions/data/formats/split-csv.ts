@@ -25,7 +25,7 @@ export const MAX_ROW_BYTES = 2 ** 20;
 
 export interface SplitOptions extends Dialect {
   readonly charset: string | null;
-  /** Of the declared columns. */
+  /** The channel declares columns with these names. */
   readonly names: readonly string[];
 }
 
@@ -90,7 +90,7 @@ function amountOf(cell: string, decimal: Dialect['decimal']): number {
 
 /** The part of the file that is in memory, with `\n` as its only line end. */
 class FileWindow {
-  /** Of the text. UTF-16 is converted, because a line end must be one byte. */
+  /** The text is in this charset. UTF-16 is converted, because a line end must be one byte. */
   charset: string;
   readonly #chunks: AsyncIterator<Uint8Array>;
   #utf16: InstanceType<typeof TextDecoder> | null | undefined;

@@ -76,7 +76,7 @@ export function writeMultipart(value: Value, encode: EncodeContent): Encoded {
   return { contentType: `multipart/form-data; boundary=${boundary}`, body };
 }
 
-/** What follows the name in the part's headers, and its content. */
+/** Returns the rest of the part's headers after its name, and its content. */
 function partOf(name: string, value: Value, encode: EncodeContent): readonly [string, Uint8Array] {
   if (isContext(value) && ownProperty(value, 'filename') !== undefined) return fileOf(name, value, encode);
   if (!isContext(value) && !Array.isArray(value)) return ['', Buffer.from(textOf(value))];

@@ -19,7 +19,7 @@ const TEXT = '#text';
 /** An element that repeats is two levels of a value, and values may have 200. */
 export const MAX_XML_BODY_DEPTH = 90;
 
-/** What a schema says about an element. */
+/** Tells the reader which types a schema gives to an element and its content. */
 export interface XmlShape {
   is(type: 'array' | 'null' | 'object'): boolean;
   readonly items: XmlShape;
@@ -143,7 +143,7 @@ function elementOf(name: string, value: Value): string {
   return `<${checkedName(name)}${attributes}>${content}</${name}>`;
 }
 
-/** For text and for attributes in either kind of quotes. @throws FormatError */
+/** The result is safe as text, and in an attribute with either kind of quotes. @throws FormatError */
 export function escapeXml(text: string): string {
   if (FORBIDDEN.test(text)) throw new FormatError('it has a character that XML cannot carry');
   return escaped(text, '', /[&<>"'\t\n\r]/g);

@@ -6,7 +6,7 @@
 
 type Entries = Readonly<Record<string, unknown>>;
 
-/** What an element is to be; itself when it is to stay. `depth` is the one that was given, and one more. */
+/** Returns an element's replacement, or the element itself to keep it. `depth` is one more than that of its list or context. */
 type Change = (element: unknown, depth: number) => unknown;
 
 export function changedList(list: readonly unknown[], depth: number, change: Change): readonly unknown[] {

@@ -39,14 +39,14 @@ const NOT_UTF8: ExactJsonResult = {
   column: 1,
 };
 
-/** In bytes, from V8's layout. A decimal passes through a stand-in, and an object with keys such as "30" has a list too. */
+/** The sizes are bytes in V8's layout. A decimal passes through a stand-in, and an object with keys such as "30" has a list too. */
 export const JSON_SIZES = { collection: 64, numbered: 256, decimal: 320, key: 128 } as const;
 
 function tooMany(message: string): ExactJsonResult {
   return { ok: false, code: 'SUTRA.CODEC.TOO_MANY_VALUES', message, line: 1, column: 1 };
 }
 
-/** J4. Null: the text fits. */
+/** Returns null if the values of the text fit into the heap (J4). */
 function sizeRefusal(text: string, traits: Traits, { isOnlyCopy }: JsonLimits): ExactJsonResult | null {
   const { jsonKeyCount } = heapLimits;
   const jsonBytes = isOnlyCopy === true ? heapLimits.jsonBytes : heapLimits.copiedJsonBytes;
@@ -85,9 +85,9 @@ export function parseExactJson(bytes: Uint8Array, limits: JsonLimits = defaultJs
   return parseExactJsonText(text, limits);
 }
 
-/** In the place of a value that is JSON, but cannot be kept exactly. */
+/** Stands in for a value that is JSON, but cannot be kept exactly. */
 export class InexactJson {
-  /** As it was written. */
+  /** This is the value's JSON as the sender wrote it. */
   readonly text: string;
 
   constructor(text: string) {
@@ -95,7 +95,7 @@ export class InexactJson {
   }
 }
 
-/** As `parseExactJson`, but a value that `isMember` names is no reason to refuse the rest: it becomes an `InexactJson`. */
+/** Works like `parseExactJson`, but an inexact value that `isMember` names becomes an `InexactJson` and does not refuse the rest. */
 export function parseExactJsonAround(
   bytes: Uint8Array,
   isMember: (path: JsonPath) => boolean,
@@ -117,7 +117,7 @@ export function parseExactJsonAround(
   return rest;
 }
 
-/** As `parseExactJson`, for a file, which an editor may also have saved as UTF-16. */
+/** Works like `parseExactJson` for a file, which an editor may also have saved as UTF-16. */
 export function parseExactJsonFile(
   content: Uint8Array,
   limits: JsonLimits = defaultJsonLimits,
@@ -126,7 +126,7 @@ export function parseExactJsonFile(
   return text === null ? NOT_UTF8 : parseExactJsonText(text, limits);
 }
 
-/** As `parseExactJson`, for text that is already decoded. */
+/** Works like `parseExactJson` for text that is already decoded. */
 export function parseExactJsonText(text: string, limits: JsonLimits = defaultJsonLimits): ExactJsonResult {
   const traits = scan(text, limits);
   const { spans } = traits;

@@ -30,7 +30,7 @@ export interface JsonLimits {
   readonly numbers: keyof typeof numberReaders;
 }
 
-/** Null: the literal is refused. */
+/** Each reader returns null for a literal that it refuses. */
 export const numberReaders = { all: readNumberLiteral, doubles: readDoubleLiteral } as const;
 
 /** The first fault of `text`, or null. */
@@ -129,7 +129,7 @@ class Reader {
     if (!member.isExact) this.inexact.push({ path: [...this.#path], start, end: this.#at });
   }
 
-  /** Of a value that cannot be kept exactly. Within a member that is only noted. */
+  /** Says whether an inexact value refuses the whole text. Inside a member it only marks that member. */
   #isRefused(): boolean {
     if (this.#member !== null) this.#member.isExact = false;
     return this.#member === null;
@@ -214,7 +214,7 @@ class Reader {
     return role === 'key' ? `a key of ${this.#shownPath()}` : `the text at ${this.#shownPath()}`;
   }
 
-  /** By hand: a pattern over the whole of a long text would exhaust the pattern matcher's stack. */
+  /** The string is scanned in a loop, because a pattern over a long text would exhaust the matcher's stack. */
   #takeString(): string | null {
     let end = this.#at + 1;
     while (end < this.#text.length && this.#text[end] !== '"') end += this.#text[end] === '\\' ? 2 : 1;

@@ -2,7 +2,7 @@
 import { Decimal } from 'decimal.js';
 import { Temporal } from './value.ts';
 
-/** In bytes, rounded from V8's layout on 64 bits. Strings and keys add one for each character, or two (`WIDE`). */
+/** The sizes are bytes, rounded from V8's layout on 64 bits. Strings and keys add one for each character, or two (`WIDE`). */
 export const MEMORY_SIZES = {
   scalar: 8,
   string: 24,

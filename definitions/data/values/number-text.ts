@@ -12,7 +12,7 @@ const READ_DIGITS = 60;
 /** Exponents beyond are above all numbers, or below. */
 const MAX_READ_EXPONENT = 10_000;
 
-/** As JavaScript and the library write it. */
+/** JavaScript and decimal.js write a number with an exponent in this form. */
 const EXPONENTIAL = /^(-?)(\d+)(?:\.(\d+))?e([+-]\d+)$/;
 
 const MINUS = 0x2d;
@@ -72,7 +72,7 @@ function isDigit(char: number): boolean {
   return char >= ZERO && char <= ZERO + 9;
 }
 
-/** What is written from `at` to the end: nothing, or an exponent. Null: neither. */
+/** Reads the exponent from `at` to the end. Returns 0 if nothing is there, and null if something else is. */
 function readExponent(text: string, at: number): number | null {
   if (at === text.length) return 0;
   if ((text.charCodeAt(at) | 0x20) !== LOWER_E) return null;

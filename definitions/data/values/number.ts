@@ -27,7 +27,7 @@ const MAX_EXPONENT = 6_144;
 const MIN_NORMAL_EXPONENT = -6_143;
 /** Every number has at most so many decimal places (N5). */
 export const MAX_PLACES = 6_176;
-/** What a JS number may hold (N1): far from where doubles get fewer digits, and from their end. */
+/** A JS number may have exponents up to this one (N1), which is far from where doubles lose digits or end. */
 const MAX_DOUBLE_EXPONENT = 300;
 
 /**
@@ -59,7 +59,7 @@ export function isFeelNumber(value: unknown): value is FeelNumber {
   return typeof value === 'number' || value instanceof Decimal;
 }
 
-/** A double from outside as the decimal that its shortest text spells. Null: it is no finite number. */
+/** Converts a double from outside to the decimal that its shortest text spells. Returns null if it is not finite. */
 export function canonical(double: number): FeelNumber | null {
   if (Number.isSafeInteger(double)) return double + 0;
   if (decimalPlaces(double) >= 0) return double;
@@ -84,7 +84,7 @@ export function isInteger(n: FeelNumber): boolean {
   return typeof n === 'number' ? Number.isInteger(n) : n.isInteger();
 }
 
-/** For the files of numbers only: everyone else has no need to know the form. */
+/** Only code that computes with digits needs this. Other code should not depend on a number's form. */
 export function toDecimal(n: FeelNumber): Decimal {
   return typeof n === 'number' ? new Decimal128(n) : n;
 }
@@ -111,7 +111,7 @@ export function settleWide(result: Decimal): FeelNumber | null {
   return settle(new Decimal128(rounded));
 }
 
-/** What `operation` computes from `n`, with the precision of the decimal it is given, rounded once. */
+/** Applies `operation` to `n` and rounds once. The operation must use the precision of the decimal that it is given. */
 export function compute(n: FeelNumber, operation: (n: Decimal) => Decimal): FeelNumber | null {
   const decimal = toDecimal(n);
   const result = operation(decimal);

@@ -28,7 +28,7 @@ export function toPlainJson(data: unknown): string {
 
 const largeJson = new LargeValueMemo<Buffer>();
 
-/** As `toPlainJson`, in UTF-8. A large value is encoded only once. */
+/** Returns `toPlainJson` in UTF-8. A large value is encoded only once. */
 export function toRememberedJson(value: Value): Buffer {
   if (typeof value !== 'object' || value === null) return Buffer.from(toPlainJson(value));
   const bytes = largeJson.get(value) ?? Buffer.from(toPlainJson(value));
@@ -36,7 +36,7 @@ export function toRememberedJson(value: Value): Buffer {
   return bytes;
 }
 
-/** As `toPlainJson`, in UTF-8. A large entry of a context is encoded only once, however many messages carry it. */
+/** Returns `toPlainJson` in UTF-8. A large entry of a context is encoded only once, however many messages carry it. */
 export function toPlainJsonBytes(value: Value): Buffer {
   if (!isContext(value) || !Object.values(value).some((entry) => knownMemorySize(entry) > 0))
     return Buffer.from(toPlainJson(value));
@@ -60,7 +60,7 @@ export function toPlainJsonBytes(value: Value): Buffer {
 /** The `memorySize` above which data is written in pieces. */
 const PIECE_BYTES = 16 * 1024 * 1024;
 
-/** As `toPlainJson`, but large data gives bytes: its text, in one piece, might not fit into the heap beside it. */
+/** Works like `toPlainJson`, but returns bytes for large data, whose text might not fit into the heap beside it. */
 export function toPlainJsonContent(data: unknown): string | Uint8Array {
   const hasDecimal = holdsDecimal(data, 0);
   if (memorySize(data) <= PIECE_BYTES) return hasDecimal ? written(data) : JSON.stringify(data);

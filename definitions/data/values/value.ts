@@ -26,7 +26,7 @@ export class Temporal {
     Object.freeze(this);
   }
 
-  /** What the outside sees in JSON: the ISO text. Snapshots use `encodeValue`, which keeps the kind. */
+  /** JSON shows only the ISO text. Snapshots use `encodeValue`, which keeps the kind. */
   toJSON(): string {
     return this.text;
   }

@@ -1,4 +1,4 @@
-/** What is read at most. Far above any file of a modeler; each has its own refusal. */
+/** These limits are far above any file of a modeler, and each has its own refusal. */
 export const xmlBounds = {
   /** 10 MiB: the largest file of the public model collections we know has 0.5 MB. */
   maxBytes: 10 * 1024 * 1024,

@@ -6,7 +6,7 @@ import { decodeAttribute, decodeText, rawIndex } from './entities.ts';
 import type { LineIndex } from './line-index.ts';
 
 export interface XmlAttribute {
-  /** As written, prefix included. */
+  /** The name is as the file has it, with its prefix. */
   readonly name: string;
   /** Empty for an attribute without a prefix: it belongs to its element. */
   readonly namespace: string;
@@ -15,7 +15,7 @@ export interface XmlAttribute {
 }
 
 export interface XmlElement {
-  /** As written, prefix included. */
+  /** The name is as the file has it, with its prefix. */
   readonly name: string;
   /** Empty when no namespace is declared. */
   readonly namespace: string;
@@ -29,7 +29,7 @@ export interface XmlElement {
   readonly textAt?: number;
   /** Where the start tag's `<` stands in the decoded file. */
   readonly offset: number;
-  /** For values that are QNames. */
+  /** A value that is a QName is resolved by these prefixes. */
   readonly prefixes: XmlPrefixes;
 }
 

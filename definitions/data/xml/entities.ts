@@ -10,7 +10,7 @@ export function decodeText(raw: string): string {
   return raw.includes('&') ? raw.replace(REFERENCE, replaceReference) : raw;
 }
 
-/** As `decodeText`, after the normalisation of XML 1.0 §3.3.3: a tab or line end as written is a space. */
+/** Works like `decodeText`, but a literal tab or line end first becomes a space. Source: XML 1.0 §3.3.3. */
 export function decodeAttribute(raw: string): string {
   return decodeText(raw.replace(/[\t\n]/g, ' '));
 }

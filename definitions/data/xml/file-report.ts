@@ -8,7 +8,7 @@ const MAX_FINDINGS = 1_000;
 /** A search for what was meant costs more than the finding. */
 const MAX_SUGGESTIONS = 100;
 
-/** What differs from one kind of files to another. */
+/** Holds the parts of a report that depend on the kind of file. */
 export interface ReportKind<Code extends string> {
   /** The id of an element that an author can find in the model; null: the element is no such one. */
   readonly ownerIdOf: (element: XmlElement) => string | null;
@@ -29,7 +29,7 @@ export class FileReport<Code extends string> {
     this.#ownerIds = ownerIds(document.root, kind.ownerIdOf);
   }
 
-  /** In the order of the file. */
+  /** Lists the findings in the order of the file. */
   get findings(): readonly Finding[] {
     const listed = this.#findings.toSorted((left, right) => comparePlaces(left.place, right.place));
     if (this.#unlistedCount === 0) {

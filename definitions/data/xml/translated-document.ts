@@ -12,7 +12,7 @@ export type PlaceSource = () => Place;
 /** Where the character at an index of a value or text comes from. */
 export type IndexedPlaceSource = (index: number) => Place;
 
-/** What is known of made elements and attributes. Entries go with the trees they are of. */
+/** Records where generated elements and attributes come from. An entry is collected with its tree. */
 export class Origins {
   readonly #elements = new WeakMap<XmlElement, PlaceSource>();
   readonly #texts = new WeakMap<XmlElement, IndexedPlaceSource>();

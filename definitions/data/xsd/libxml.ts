@@ -17,10 +17,10 @@ let libxml: typeof Libxml | undefined;
 /** Validates a document, and collects only its first faults. */
 let withFirstFaults: (maxFaults: number, validate: () => void) => void;
 let loading: Promise<void> | undefined;
-/** What imports may read while a schema is compiled. */
+/** Imports may read only these files while a schema is compiled. */
 let readable: ReadonlyMap<string, PackageFile> = new Map();
 
-/** Null: these files can be compiled now. Otherwise they have a schema, and the library is on its way. */
+/** Returns null if these files can be compiled now, or else a promise that resolves once the library is loaded. */
 export function prepareXsd(files: readonly PackageFile[]): Promise<void> | null {
   if (libxml !== undefined || !files.some(({ path }) => /^schemas\/.*\.xsd$/i.test(path))) return null;
   return (loading ??= load().finally(() => (loading = undefined)));

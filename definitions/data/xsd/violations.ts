@@ -1,4 +1,4 @@
-/** What libxml2 says about an invalid document, without the values that it quotes: refusals are logged and kept. */
+/** Rewords libxml2's errors without the values that they quote, because refusals are logged and kept. */
 import type { XmlElement } from '../xml/document.ts';
 import type { XsdFault } from './libxml.ts';
 

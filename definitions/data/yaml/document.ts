@@ -14,7 +14,7 @@ import {
 
 export type { YamlFault, YamlLimits, YamlText };
 
-/** As `parseYaml`, and also refuses aliases, anchors and repeated keys. */
+/** Works like `parseYaml`, and also refuses aliases, anchors and repeated keys. */
 export function composeYaml(text: string, limits: YamlLimits): YamlText {
   const parsed = parseYaml(text, limits);
   if (parsed.faults.length > 0) return parsed;

@@ -20,14 +20,14 @@ export function offsetInScalar(source: string, scalar: Scalar.Parsed, index: num
 
 const known = new WeakMap<Scalar.Parsed, readonly number[]>();
 
-/** What stands at one place of the source, and how long it is there. */
+/** Holds the text that one place of the source stands for, and its length in the source. */
 interface Unit {
   readonly text: string;
   readonly length: number;
 }
 
 const HEX_LENGTHS: Readonly<Record<string, number>> = { x: 2, u: 4, U: 8 };
-/** What is not spelled by itself behind a `\`. */
+/** After a backslash, these characters stand for another one. */
 const ESCAPES: Readonly<Record<string, string>> = {
   0: '\0',
   a: '\x07',
@@ -44,7 +44,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   P: '\u2029',
 };
 
-/** For each character of `value`, and its end, the offset in `written`; empty when they cannot be followed. */
+/** Lists the offset in `written` of each character of `value`, and of its end. The list is empty if they cannot be matched. */
 function followScalar(written: string, value: string, type: Scalar.Type | undefined): readonly number[] {
   const unitAt = type === 'QUOTE_DOUBLE' ? doubleQuoted : type === 'QUOTE_SINGLE' ? singleQuoted : verbatim;
   let at = type === 'BLOCK_LITERAL' || type === 'BLOCK_FOLDED' ? written.indexOf('\n') + 1 : 0;

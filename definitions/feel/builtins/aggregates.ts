@@ -22,7 +22,7 @@ const DIVIDE_UNITS = 100;
 /** Units to compare two numbers when they are sorted. */
 const COMPARE_UNITS = 2;
 
-/** Of items that have an order, the one that `isBetter` prefers; of equal ones the first. */
+/** Makes a function that gives the least or the greatest of ordered items, and the first of equal ones. */
 function extreme(name: string, sign: -1 | 1): Builtin {
   return variadic(name, (items, run) => {
     let best = items[0];
@@ -99,14 +99,14 @@ function sorted(numbers: Numbers, run: Run): Numbers {
   return numbers.toSorted(compare);
 }
 
-/** Of an even number of numbers, the mean of the two in the middle. */
+/** The median of an even count of numbers is the mean of the two in the middle. */
 function medianOf(numbers: Numbers, run: Run): FeelNumber | null {
   const inOrder = sorted(numbers, run);
   const middle = Math.floor(inOrder.length / 2);
   return meanOf(inOrder.slice(inOrder.length % 2 === 0 ? middle - 1 : middle, middle + 1), run);
 }
 
-/** Of a sample: the squares of the distances from the mean are divided by one less than there are. */
+/** This is the deviation of a sample: the squared distances from the mean are divided by one less than their count. */
 function standardDeviation(numbers: Numbers, run: Run): FeelNumber | null {
   const mean = meanOf(numbers, run);
   if (mean === null) return null;
@@ -165,7 +165,7 @@ export const aggregates: readonly Builtin[] = [
   truthOf('any', true),
   ofNumbers('product', null, (numbers, run) => orTooLarge('product', folded(numbers, 1, multiply, run), run)),
   ofNumbers('median', null, (numbers, run) => orTooLarge('median', medianOf(numbers, run), run)),
-  // Of one number there is none: the sample says nothing of how far apart others are.
+  // A single number has no deviation, because it says nothing of how far apart others are.
   ofNumbers('stddev', null, (numbers, run) =>
     numbers.length < 2 ? null : orTooLarge('stddev', standardDeviation(numbers, run), run),
   ),

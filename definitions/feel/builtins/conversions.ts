@@ -35,7 +35,7 @@ const MAKE_UNITS = 60;
 /** A text that is taken apart and put together. */
 const COPY_COST = 4;
 
-/** What a function makes of a text, or of another date, time or duration. */
+/** Converts a text, or another date, time or duration, for the function of this name. */
 function converted(
   name: string,
   value: string | Temporal,

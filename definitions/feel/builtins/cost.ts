@@ -1,4 +1,4 @@
-/** What built-in functions pay beyond their calls (../budget.ts). */
+/** Lists the costs that built-in functions pay beyond their calls (../budget.ts). */
 import type { FeelNumber } from '../../data/values/number.ts';
 import type { Meter } from '../budget.ts';
 

@@ -115,7 +115,7 @@ export function quaternary<A, B, C, D>(
   return [name, fn];
 }
 
-/** Of any number of arguments, at least one, or a list of any number (D2). */
+/** Defines a function that takes one or more arguments, or one list of any length (D2). */
 export function variadic(name: string, body: (items: readonly FeelValue[], run: Run) => FeelValue): Builtin {
   const fn = new FeelFunction([{ names: ['list'], least: 1, isVariadic: true }], ([given], run) => {
     run.meter.spend(CALL_UNITS);
@@ -124,14 +124,14 @@ export function variadic(name: string, body: (items: readonly FeelValue[], run: 
   return [name, fn];
 }
 
-/** What a variadic parameter was given, or the single list that stands for all (D2). */
+/** Returns the arguments of a variadic parameter, or the items of a single list that stands for them (D2). */
 export function itemsOf(given: FeelValue | undefined): readonly FeelValue[] {
   const all = givenOf(given);
   const [first] = all;
   return all.length === 1 && first !== undefined && isList(first) ? first : all;
 }
 
-/** What a variadic parameter was given, as the list that it always is. */
+/** Returns the arguments of a variadic parameter as a list. */
 export function givenOf(given: FeelValue | undefined): readonly FeelValue[] {
   if (given === undefined) return [];
   return isList(given) ? given : [given];

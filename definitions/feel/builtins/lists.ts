@@ -145,7 +145,7 @@ function positionsOf(items: List, match: FeelValue, run: Run): FeelValue {
   return positions;
 }
 
-/** Of equal elements the first stays. */
+/** Keeps the first of equal elements. */
 function distinct(items: List, run: Run): FeelValue {
   const keys = new ValueKeys(run);
   const seen = new Set<string | number>();
@@ -201,7 +201,7 @@ export const lists: readonly Builtin[] = [
   unary('flatten', listParameter, flattened),
 ];
 
-/** Of any number of lists. One list alone is one of them, and does not stand for all. */
+/** Defines a function over any number of lists. A single list is one argument, and does not stand for all. */
 function variadicLists(name: string, body: (lists: List, run: Run) => FeelValue): Builtin {
   return custom(name, [variadicSignatureOf(1, listParameter)], ([given], run) => body(givenOf(given), run));
 }

@@ -22,7 +22,7 @@ const scale: Parameter<FeelNumber> = ['scale', number];
 const EXPONENTIAL_UNITS = 2_700;
 /** 40 µs. */
 const ROOT_UNITS = 1_400;
-/** Of numbers that are no doubles: 2 µs, and more the further apart they are, up to a millisecond. */
+/** The modulo of numbers that are no doubles takes 2 µs, and up to a millisecond if they are far apart. */
 const MODULO_UNITS = 100;
 const MODULO_EXPONENT_UNITS = 3;
 /** Units of rounding, and more of those to a place that is far away. */

@@ -14,12 +14,12 @@ import { round } from '../number-rounding.ts';
 import { FeelFunction, FeelRange, type FeelContext, type FeelValue, type Run } from '../runtime.ts';
 import { isFeelContext, isList, kindOf, type ValueKind } from '../value-kind.ts';
 
-/** What is read of an argument that is not of its parameter's kind. */
+/** Reading an argument that is not of its parameter's kind gives this symbol. */
 export const wrong: unique symbol = Symbol('wrong argument');
 
 /** A kind of arguments, and what functions get of them. */
 export interface Kind<T> {
-  /** As in "must be a number". */
+  /** The text completes a sentence such as "must be a number". */
   readonly what: string;
   /** The kinds of values that it takes (P3). Null: all but, perhaps, null. */
   readonly takes: ReadonlySet<ValueKind> | null;
@@ -129,7 +129,7 @@ export function either<A, B>(first: Kind<A>, second: Kind<B>): Kind<A | B> {
   };
 }
 
-/** What the function gets of an argument; warns when it is `wrong`. */
+/** Reads an argument for a function, and warns if it is `wrong`. */
 export function readArgument<T>(
   functionName: string,
   [name, kind]: Parameter<T>,
@@ -159,7 +159,7 @@ const descriptions: Readonly<Record<ValueKind, string>> = {
   function: 'a function',
 };
 
-/** What kind of value it is, as it is said in a warning. */
+/** Names the kind of a value for a warning. */
 export function described(value: FeelValue | undefined): string {
   return value === undefined ? 'not given' : descriptions[kindOf(value)];
 }

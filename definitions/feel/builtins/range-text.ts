@@ -35,7 +35,7 @@ const readers: Readonly<Record<string, (text: string) => FeelValue>> = {
   duration: durationFrom,
 };
 
-/** Null: the text is no range. */
+/** Returns null if the text is no range. */
 export function rangeFromText(text: string, run: Run): FeelRange | null {
   run.meter.spend(RANGE_UNITS + text.length * CHARACTER_UNITS);
   const reader = new RangeReader(text, run);
@@ -83,14 +83,14 @@ class RangeReader {
     return this.#at === this.#text.length;
   }
 
-  /** What is next and the pattern matches, and space after it. Null: it is something else. */
+  /** Takes the next text if the pattern matches it, and skips the space after it. Otherwise it returns null. */
   take(pattern: RegExp): string | null {
     const found = this.#match(pattern)?.[0] ?? null;
     if (found !== null) this.#match(SPACE);
     return found;
   }
 
-  /** Undefined: there is none. Null: it has no value. */
+  /** Returns undefined if no endpoint follows, and null if the endpoint has no value. */
   readEnd(): FeelValue | undefined {
     const number = this.take(NUMBER);
     if (number !== null) return fromText(number);
@@ -110,7 +110,7 @@ class RangeReader {
     return read(text);
   }
 
-  /** Undefined: there is none. Null: it has an escape that stands for nothing. */
+  /** Returns undefined if no string follows, and null if the string has an invalid escape. */
   #readString(): string | null | undefined {
     const literal = this.take(STRING);
     if (literal === null) return undefined;

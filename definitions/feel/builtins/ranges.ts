@@ -15,7 +15,7 @@ import { isList } from '../value-kind.ts';
 import { custom, signatureOf, type Builtin } from './define.ts';
 import { described, either, number, range, refuse, temporal, text } from './parameter.ts';
 
-/** Of the ends of `a` to those of `b`. */
+/** Says how each end of the range `a` compares with each end of `b`. */
 interface Orders {
   readonly startToStart: Order;
   readonly startToEnd: Order;
@@ -28,7 +28,7 @@ type Relation = (orders: Orders, a: FeelRange, b: FeelRange) => boolean;
 /** Units of a function, without comparing: 2 µs. */
 const RELATION_UNITS = 40;
 
-/** What a function is given, by its two arguments. */
+/** Names the kinds of a function's two arguments. */
 type Shape = 'points' | 'point and range' | 'range and point' | 'ranges';
 
 const point = either(either(number, text), temporal);
@@ -121,7 +121,7 @@ function compareEnds(a: End, b: End, run: Run): Order | null {
   return a.side < b.side ? -1 : a.side > b.side ? 1 : 0;
 }
 
-/** Null: they do not compare. */
+/** Returns null if the ends cannot be compared. */
 function ordersOf(a: FeelRange, b: FeelRange, run: Run): Orders | null {
   const startToStart = compareEnds(startOf(a), startOf(b), run);
   const startToEnd = compareEnds(startOf(a), endOf(b), run);

@@ -46,7 +46,7 @@ function mergeRuns(
   return result;
 }
 
-/** False: the function gave no boolean. */
+/** Returns false if `precedes` gave something other than a boolean. */
 function mergeInto(
   result: FeelValue[],
   left: readonly FeelValue[],

@@ -1,4 +1,4 @@
-/** What it costs to read the text of a date, time or duration. */
+/** Charges for reading the text of a date, time or duration. */
 import type { Run } from '../runtime.ts';
 
 /** No text that is read is longer (temporal/parse.ts). */

@@ -43,7 +43,7 @@ export function writeValue(value: FeelValue, run: Run, hasBareKeys = false): str
 /** A list or a context that is being written. */
 interface Open {
   readonly values: readonly FeelValue[];
-  /** Null: it is a list. */
+  /** A list has null here. */
   readonly keys: readonly string[] | null;
   next: number;
 }
@@ -135,7 +135,7 @@ class ValueWriter {
     return `"${text.replaceAll(/["\\]/g, '\\$&')}"`;
   }
 
-  /** As it is printed, whatever it was read from. */
+  /** Writes the value in its normal form, whatever text it was read from. */
   #temporal(temporal: Temporal): string {
     this.#run.meter.spend(temporalUnits(temporal) + PRINT_UNITS);
     return textOf(fieldsOf(temporal));

@@ -57,7 +57,7 @@ function asserted(result: FeelValue, condition: FeelValue, cause: string | null)
   throw new FeelEvaluationError(`assert() failed: ${reason ?? 'its condition is not true'}`);
 }
 
-/** As Java's `trim`: spaces and control characters of ASCII. */
+/** Removes ASCII's spaces and control characters, as Java's `trim` does. */
 function trimmed(given: string, run: Run): string {
   run.meter.spendCharacters(given.length);
   let [from, to] = [0, given.length];
@@ -66,7 +66,7 @@ function trimmed(given: string, run: Run): string {
   return given.slice(from, to);
 }
 
-/** As Java's `isBlank`: a space that does not break is not white. */
+/** A non-breaking space is not white space, as in Java's `isBlank`. */
 function isBlank(given: string, run: Run): boolean {
   run.meter.spendCharacters(given.length);
   return !/[\S\u00a0\u2007\u202f\ufeff]/.test(given);

@@ -130,7 +130,7 @@ function removed(all: List, place: FeelNumber, run: Run): FeelValue {
   return index < 0 ? all : all.toSpliced(index, 1);
 }
 
-/** Of entries with the same key the last one counts. */
+/** If entries have the same key, the last one counts. */
 function contextOf(entries: List, run: Run): FeelValue {
   const parts = entries.map((entry) => standard('context').invoke([[entry]], run));
   return parts.includes(null) ? null : standard('context merge').invoke([[parts]], run);

@@ -52,7 +52,7 @@ function besideDate(value: FeelValue, other: FeelValue, run: Run): FeelValue {
   return dateTimeFrom(value) ?? value;
 }
 
-/** Undefined: JUEL cannot compare the values. */
+/** Returns undefined if JUEL cannot compare the values. */
 function areEqual(left: FeelValue, right: FeelValue, run: Run): boolean | undefined {
   const isNumeric = isFeelNumber(left) || isFeelNumber(right);
   const isLogical = typeof left === 'boolean' || typeof right === 'boolean';
@@ -62,12 +62,12 @@ function areEqual(left: FeelValue, right: FeelValue, run: Run): boolean | undefi
   return one === undefined || other === undefined ? undefined : equalValues(one, other, run) === true;
 }
 
-/** Undefined: JUEL cannot order the values. */
+/** Returns undefined if JUEL cannot order the values. */
 function orderOf(left: FeelValue, right: FeelValue, run: Run): number | undefined {
   const isNumeric = isFeelNumber(left) || isFeelNumber(right);
   const convert = (value: FeelValue, other: FeelValue): FeelValue | undefined => {
     if (isNumeric) return juelNumber(value);
-    // As strings, false comes before true too.
+    // Booleans can be ordered as strings, because "false" comes before "true".
     return typeof value === 'boolean' ? String(value) : besideDate(value, other, run);
   };
   const [one, other] = [convert(left, right), convert(right, left)];

@@ -43,7 +43,7 @@ function property(base: FeelValue, name: string, isJson: boolean, run: Run): Fee
   return deserialised(value, run.meter);
 }
 
-/** As `toString`. A list or context that is no Java object is a Spin node, whose text is JSON. */
+/** Works like Java's `toString`. A list or context that is no Java object is a Spin node, whose text is JSON. */
 export function textOf(value: FeelValue, run: Run): string {
   if (typeof value !== 'object' || value === null || isFeelNumber(value) || value instanceof Temporal)
     return javaText(value, '', run);
@@ -59,7 +59,7 @@ function javaText(value: FeelValue, className: string, run: Run): string {
   if (isFeelNumber(value)) return toText(value);
   if (value instanceof Temporal) return value.text;
   if (typeof value !== 'object' || value === null) return String(value);
-  // What is inside a collection without a type of its own is read into collections too.
+  // The content of a collection without a type of its own is read into collections too.
   const inner = /^java\.util\.\w+(?:<(?:java\.\w+\.\w+[, ]*)+>)?$/.test(className) ? className : '';
   if (isList(value) && !className.startsWith('['))
     return `[${value.map((item) => javaText(item, inner, run)).join(', ')}]`;
@@ -69,7 +69,7 @@ function javaText(value: FeelValue, className: string, run: Run): string {
   return `{${entries.join(', ')}}`;
 }
 
-/** Undefined: Java throws. Arguments are converted as JUEL does it. */
+/** A method returns undefined where Java throws. Arguments are converted as JUEL converts them. */
 type TextMethod = (
   base: string,
   args: readonly FeelValue[],

@@ -19,7 +19,7 @@ const MONTHS = 'years-months-duration';
 
 const numbers: Rule = ['number', 'number', 'number'];
 
-/** What a duration is added to, and taken from. */
+/** A duration can be added to and subtracted from these kinds of values. */
 const shifted: readonly Rule[] = [
   ['date', DAYS, 'date'],
   ['date', MONTHS, 'date'],
@@ -75,7 +75,7 @@ export function typeOfArithmetic(node: Arithmetic, checker: Checker): StaticType
   return checker.error('SUTRA.FEEL.TYPE_MISMATCH', node, message);
 }
 
-/** What was probably meant. */
+/** Suggests what the author probably meant. */
 function hint({ operator }: Arithmetic, left: StaticType, right: StaticType): string {
   const kinds = [left.kind, right.kind];
   if (kinds.includes('list')) return '; choose one of the list, as in list[1]';

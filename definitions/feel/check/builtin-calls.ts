@@ -47,7 +47,7 @@ export function typeOfBuiltinCall(
 }
 
 interface ArgumentFault {
-  /** Of the argument. Null: it is not there. */
+  /** This is the index of the argument, or null if it is not given. */
   readonly index: number | null;
   readonly message: string;
 }

@@ -34,7 +34,7 @@ const sameList: Result = ([list = anyType]) => listOf(elementsOf(list));
 const withItem: Result = ([list = anyType, ...items]) => listOf(unionOf([elementsOf(list), ...items]));
 const joined: Result = (lists) => listOf(unionOf(lists.map(elementsOf)));
 
-/** Of variadic arguments; a single list stands for its items. */
+/** Returns the type of variadic arguments. A single list stands for its items. */
 function itemsOf(types: readonly StaticType[]): StaticType {
   const [first = anyType] = types;
   return types.length === 1 ? elementsOf(first) : unionOf(types);
@@ -116,7 +116,7 @@ const pointKinds: readonly ValueKind[] = [
   'years-months-duration',
 ];
 
-/** What the items of variadic functions must be, and how that is said. */
+/** Lists the kinds that the items of each variadic function must have. */
 export const itemKinds: ReadonlyMap<string, readonly ValueKind[]> = new Map<string, readonly ValueKind[]>([
   ...['sum', 'mean', 'product', 'median', 'stddev', 'mode'].map((name): [string, ValueKind[]] => [
     name,

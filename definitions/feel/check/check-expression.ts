@@ -26,18 +26,18 @@ export type { FeelCode, FeelFinding } from './findings.ts';
 export type { CheckScope } from './scope.ts';
 
 export interface CheckedExpression {
-  /** Of what it gives. */
+  /** The expression's result has this type. */
   readonly type: StaticType;
   /** In the order of the text. */
   readonly findings: readonly FeelFinding[];
 }
 
-/** What an expression must give, null aside. */
+/** Describes the values, apart from null, that an expression must give. */
 export interface Expectation {
-  /** What its value is, in a sentence: `the condition`. */
+  /** A message calls the value by this name, such as `the condition`. */
   readonly what: string;
   readonly kinds: readonly ValueKind[];
-  /** As in "must be a list". */
+  /** The text completes a sentence such as "must be a list". */
   readonly wanted: string;
 }
 

@@ -105,7 +105,7 @@ const readers: Readonly<Partial<Record<StaticType['kind'], string>>> = {
   'years-months-duration': 'duration(text)',
 };
 
-/** What was probably meant. */
+/** Suggests what the author probably meant. */
 function hintFor(left: StaticType, right: StaticType): string {
   const other = left.kind === 'string' ? right : right.kind === 'string' ? left : null;
   const reader = other === null ? undefined : readers[other.kind];

@@ -55,7 +55,7 @@ export function checkCondition(condition: Expression, what: string, checker: Che
   return checker.error('SUTRA.FEEL.TYPE_MISMATCH', condition, message);
 }
 
-/** What is written as `true` or `false` is meant. */
+/** A literal `true` or `false` gets no warning, because its author means it. */
 function warnOfConstant(condition: Expression, what: string, checker: Checker): void {
   if (condition.kind === 'boolean' || isVarying(condition)) return;
   checker.warning(

@@ -24,7 +24,7 @@ const readers: ReadonlySet<string> = new Set([
 /** Functions that read a pattern. What they search in is no matter. */
 const matchers: ReadonlySet<string> = new Set(['matches', 'replace', 'split', 'extract']);
 
-/** What such a call gives: a value, of a kind, or null, for a reason. */
+/** A call with constant arguments gives a value of some kind, or null with a reason. */
 export type ConstantResult =
   | { readonly kind: ValueKind; readonly fault: null }
   | { readonly kind: 'null'; readonly fault: string };
@@ -35,7 +35,7 @@ export interface Fit {
   readonly places: Arrangement;
 }
 
-/** Null: it depends on the data, or is no such call. */
+/** Returns null if the result depends on the data, or if the function is not checked in this way. */
 export function resultOfConstants(
   name: string,
   fn: FeelFunction,

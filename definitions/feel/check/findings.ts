@@ -1,4 +1,4 @@
-/** What is wrong with an expression, by its offsets. */
+/** Describes the mistakes in an expression by their offsets. */
 import type { Span } from '../ast.ts';
 
 export type FeelCode =

@@ -14,7 +14,7 @@ import {
   type StaticType,
 } from './static-type.ts';
 
-/** What `partial` is: the results so far. */
+/** `partial` is the list of the results so far. */
 const partialType = listOf(anyType);
 /** Only these have steps between them. */
 const steppedKinds = ['number', 'date'] as const;
@@ -48,7 +48,7 @@ function withVariables(iterations: readonly Iteration[], checker: Checker): Chec
   return inner;
 }
 
-/** What is no list is a list of one. */
+/** A value that is no list counts as a list of one. */
 function elementIn(place: Iteration['domain'], type: StaticType, checker: Checker): StaticType {
   if (type.kind === 'list') return type.element;
   if (type.kind !== 'range') return type;

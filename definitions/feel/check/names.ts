@@ -21,7 +21,7 @@ export abstract class Names {
   /** Names that are known, the nearest first. */
   abstract known(): Iterable<string>;
 
-  /** What `?` stands for. Null: nothing. */
+  /** Returns the type of `?`, or null where `?` has no meaning. */
   abstract get input(): StaticType | null;
 }
 
@@ -82,7 +82,7 @@ export class DeclaredNames extends Names {
   }
 }
 
-/** What `?` stands for in tests. */
+/** Gives `?` its type inside unary tests. */
 export class InputNames extends Names {
   readonly #outer: Names;
   readonly input: StaticType;

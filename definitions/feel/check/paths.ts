@@ -22,7 +22,7 @@ const boolean = simple('boolean');
 const ofDay = { year: number, month: number, day: number, weekday: number };
 const ofClock = { hour: number, minute: number, second: number, timezone: string, 'time offset': daysTime };
 
-/** Of values that are no contexts. Source: DMN 1.5, tables 65 to 67. */
+/** Values that are no contexts have these properties. Source: DMN 1.5, tables 65 to 67. */
 export const properties: Readonly<Partial<Record<ValueKind, Readonly<Record<string, StaticType>>>>> = {
   date: ofDay,
   time: ofClock,
@@ -49,14 +49,14 @@ export function typeOfPath({ source, property }: Path, checker: Checker): Static
   const found = membersOf(type).map((member) => propertyOf(member, property.name));
   const types = found.filter((each) => typeof each !== 'string');
   if (types.length > 0) return unionOf(types);
-  // Of a list there is always a list, if only of nulls.
+  // A path into a list always gives a list, if only one of nulls.
   const severity = found.includes('unlikely') || mayBe(type, 'list') ? 'warning' : 'error';
   return checker.report(severity, 'SUTRA.FEEL.PATH_UNKNOWN', property, noProperty(type, property, checker));
 }
 
 type Property = StaticType | 'impossible' | 'unlikely';
 
-/** Of a list the list of what its elements have. */
+/** The property of a list is the list of its elements' properties. */
 function propertyOf(type: StaticType, name: string): Property {
   switch (type.kind) {
     case 'any':
@@ -106,7 +106,7 @@ function isLarge(type: StaticType): boolean {
   return type.kind === 'context' && (type.entries.size > MAX_LISTED || type.others !== 'impossible');
 }
 
-/** What a path goes to through lists. */
+/** Returns the type that a path reaches through any nested lists. */
 function innermost(type: StaticType): StaticType {
   return type.kind === 'list' ? innermost(type.element) : type;
 }

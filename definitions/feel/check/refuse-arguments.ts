@@ -1,10 +1,10 @@
-/** What is said of a call whose arguments fit no signature. */
+/** Words the finding for a call whose arguments fit no signature. */
 import type { Arguments, Expression, Invocation } from '../ast.ts';
 import type { Signature } from '../runtime.ts';
 import type { Checker } from './checker.ts';
 import type { StaticType } from './static-type.ts';
 
-/** As in a sentence. */
+/** Names the called function for a message. */
 export function calledName(callee: Expression): string {
   return callee.kind === 'name' ? `'${callee.name}'` : 'what is called';
 }

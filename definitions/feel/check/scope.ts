@@ -1,4 +1,4 @@
-/** What is known around an expression before it runs. */
+/** Describes the names and types that are known around an expression before it runs. */
 import type { TypeLookup } from '../compile/scope.ts';
 import type { FeelDialect } from '../dialect.ts';
 import type { StaticType } from './static-type.ts';
@@ -12,13 +12,13 @@ export interface KnownTypes {
 export interface CheckScope {
   /** The variables that there may be. */
   readonly names: KnownTypes;
-  /** What it is that a name is none of them; `nothing` where there may be others. */
+  /** An unknown name is reported with this severity. It is `nothing` where other names may exist. */
   readonly unknownNames: 'error' | 'warning' | 'nothing';
   /** A variable may be a function, as in decision models. In processes none is. Default: false. */
   readonly mayHoldFunctions?: boolean;
   /** Says which functions are built in. Default: `standard`. */
   readonly dialect?: FeelDialect;
-  /** What `?` stands for. Null: nothing. Default: null. */
+  /** This is the type of `?`. Default: null, which gives `?` no meaning. */
   readonly input?: StaticType | null;
   /** The types of a model. Default: only those of the standard. */
   readonly types?: TypeLookup;

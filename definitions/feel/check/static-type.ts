@@ -38,9 +38,9 @@ export interface ContextType {
 
 export interface FunctionType {
   readonly kind: 'function';
-  /** Null: how it is called is not known. */
+  /** It is null if the function's parameters are not known. */
   readonly signature: Signature | null;
-  /** Of the parameters in order; those that are missing are `any`. */
+  /** Lists the types of the parameters in order. A missing one is `any`. */
   readonly parameters: readonly StaticType[];
   readonly result: StaticType;
 }
@@ -104,7 +104,7 @@ export function membersOf(type: StaticType): readonly Member[] {
   return type.kind === 'union' ? type.members : [type];
 }
 
-/** What a value is that is of one of the types. */
+/** Returns the type of a value that has one of these types. */
 export function unionOf(types: readonly StaticType[]): StaticType {
   const members = new Set(types.flatMap(membersOf));
   const byKind = new Map<ValueKind, Member[]>();
@@ -145,7 +145,7 @@ function mergedOf(types: readonly Member[]): Member {
   }
 }
 
-/** Of entries that differ nothing is known (T3). One that a context cannot have is null there. */
+/** Nothing is known about entries that differ (T3). An entry that a context cannot have is null there. */
 function mergedContexts(types: readonly ContextType[]): ContextType {
   const names = new Set<string>();
   for (const { entries } of types) {
@@ -178,12 +178,12 @@ function isAlike(one: StaticType, other: StaticType): boolean {
   return isSimple && one.kind === other.kind;
 }
 
-/** What is in a list or a range. Of anything else nothing is known. */
+/** Returns the type of the elements of a list or a range, and `any` for other types. */
 export function elementOf(type: StaticType): StaticType {
   return type.kind === 'list' || type.kind === 'range' ? type.element : anyType;
 }
 
-/** What is gone through one by one: a list's elements; what is no list is a list of one. */
+/** Returns the type of the items that a loop visits. A value that is no list counts as a list of one. */
 export function elementsOf(type: StaticType): StaticType {
   return unionOf(membersOf(type).map((member) => (member.kind === 'list' ? member.element : member)));
 }
@@ -196,7 +196,7 @@ export function staticTypeOf(type: FeelType): StaticType {
   const known = ofDeclared.get(type);
   if (known !== undefined) return known;
   if (type.kind === 'context') return contextTypeOf(type, type.entries);
-  // Of a list that is in itself, without a context between, nothing more is known (T3).
+  // Nothing more is known about a list that contains itself without a context in between (T3).
   ofDeclared.set(type, anyType);
   const made = plainTypeOf(type);
   ofDeclared.set(type, made);
@@ -231,7 +231,7 @@ function plainTypeOf(type: Exclude<FeelType, { readonly kind: 'context' }>): Sta
 
 const durationKinds: readonly ValueKind[] = ['days-time-duration', 'years-months-duration'];
 
-/** As in "is a number or a string". */
+/** Names a type for a sentence such as "is a number or a string". */
 export function describe(type: StaticType): string {
   const kinds = kindsOf(type);
   if (kinds === null) return type.kind === 'null' ? 'null' : 'any value';

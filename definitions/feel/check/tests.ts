@@ -32,7 +32,7 @@ export function checkTests(
   const canPass = isEither && failing.length < tests.length;
   for (const { test, type } of failing) {
     const message = `${describe(value)} never passes this test, which is ${describe(type)}`;
-    // What is null passes a test that is null.
+    // A null value passes a test that is null.
     const isError = isValue(test) && !canPass;
     checker.report(isError ? 'error' : 'warning', 'SUTRA.FEEL.TYPE_MISMATCH', test, message);
   }
@@ -41,7 +41,7 @@ export function checkTests(
 
 function mayPass(value: StaticType, type: StaticType, test: Expression): boolean {
   const isLiteral = constantOf(test) !== undefined;
-  // What gives a boolean is a condition, unless it is written as one or the value is one.
+  // A test that gives a boolean is a condition, unless it is a literal or the tested value is a boolean.
   if (!isLiteral && mayBe(type, 'boolean')) return true;
   if (namesInput(test) && type.kind === 'null') return true;
   return membersOf(type).some((member) => mayMatch(value, member));

@@ -14,7 +14,7 @@ import type { FeelValue, Signature } from '../runtime.ts';
 interface Places {
   /** For each parameter; null: none. */
   readonly ofParameters: readonly (number | null)[];
-  /** What goes, as a list, to the parameter after those. Null: there is none. */
+  /** These arguments go as one list to the variadic parameter. It is null if there is no such parameter. */
   readonly ofList: readonly number[] | null;
   /** The signature that has the names of the arguments. Undefined: they have none. */
   readonly byNames: Signature | undefined;
@@ -41,7 +41,7 @@ export class CallArguments {
     );
   }
 
-  /** Null: none of the signatures fits. */
+  /** Returns null if none of the signatures fits. */
   placesIn(signatures: readonly Signature[]): Arrangement | null {
     if (this.#last?.signatures !== signatures) this.#last = { signatures, found: this.#find(signatures) };
     return this.#last.found;

@@ -83,7 +83,7 @@ function equality(
   return warn(frame, node, 'COMPARE', `${describe(left)} and ${describe(right)} cannot be equal`);
 }
 
-/** Null: they are of different types, or what is in them is (C1). */
+/** Returns null if the values, or their elements, are of different types (C1). */
 export function areEqual(left: FeelValue, right: FeelValue, frame: Frame): boolean | null {
   const isEqual = equalValues(left, right, frame.run);
   const isZoned = left instanceof Temporal && right instanceof Temporal && left.kind === right.kind;
@@ -120,7 +120,7 @@ const holds = {
   '>=': (order) => order >= 0,
 } satisfies Record<OrderOperator, (order: Order) => boolean>;
 
-/** Null: the two have no order. */
+/** Returns null if the two values have no order. */
 export function ordered(
   operator: OrderOperator,
   left: FeelValue,

@@ -72,7 +72,7 @@ const nodeHeights: Partial<Record<Expression['kind'], number>> = {
   for: 5,
 };
 
-/** What a node takes of the stack; the bodies of functions are left out, which have a height of their own. */
+/** Estimates the stack that a node needs. The bodies of functions are left out, because they have a height of their own. */
 export function heightOf(node: Expression): number {
   const own = nodeHeights[node.kind] ?? 1;
   if (node.kind === 'function') return own;
@@ -80,7 +80,7 @@ export function heightOf(node: Expression): number {
   return own + levels + heightOfAll(childExpressions(node));
 }
 
-/** Of those that are evaluated one after the other. */
+/** Nodes that are evaluated one after another need only the stack of the highest. */
 export function heightOfAll(nodes: readonly Expression[]): number {
   return nodes.reduce((height, node) => Math.max(height, heightOf(node)), 0);
 }

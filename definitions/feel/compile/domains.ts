@@ -37,7 +37,7 @@ export function compileDomain(node: Expression | IterationRange, scope: Scope, u
   return (frame) => elementsOf(code(frame), node, units, frame);
 }
 
-/** What a value has to go through. @param node whose value it is */
+/** Lists the items that a loop over the value visits. @param node the expression that gave the value */
 export function elementsOf(
   value: FeelValue,
   node: Span,
@@ -62,7 +62,7 @@ function notIterable(node: Span, [first = null, last = null]: readonly FeelValue
   );
 }
 
-/** Null: the range goes down, is open-ended, or its ends have no steps between them. */
+/** Returns null if the range goes down or is open-ended, or if its ends have no steps between them. */
 function stepsOfRange(range: FeelRange, frame: Frame, units: number): readonly FeelValue[] | null {
   const [start, end] = [positionOf(range.start), positionOf(range.end)];
   if (start === null || end === null || start.isDate !== end.isDate) return null;

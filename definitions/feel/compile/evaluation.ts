@@ -32,7 +32,7 @@ export interface PlacedText {
  * there is a megabyte; the rest is for who evaluates, and for what goes through deep values.
  */
 export const MAX_RUNNING_HEIGHT = 4_000;
-/** What a call adds to the height of the function's body: also one that a built-in function makes, from a loop. */
+/** A call adds this to the height of the function's body, also when a built-in function makes it from a loop. */
 const CALL_HEIGHT = 9;
 
 const nowhere: Span = { from: 0, to: 0 };
@@ -68,7 +68,7 @@ export class Evaluation implements Run {
     this.#onWarning({ code, message, from, to }, this.text);
   }
 
-  /** What is evaluated has nothing to say. */
+  /** A muted evaluation gives no warnings. */
   get isMuted(): boolean {
     return this.#isMuted;
   }
@@ -119,7 +119,7 @@ export class Variables {
   }
 }
 
-/** What the code of a program, or of the body of a function, works on. */
+/** Holds the state on which the code of a program, or of a function's body, works. */
 export class Frame {
   readonly run: Evaluation;
   readonly variables: Variables;
@@ -136,7 +136,6 @@ export class Frame {
 /** A compiled expression. */
 export type Code = (frame: Frame) => FeelValue;
 
-/** What each of them gives, in order. */
 export function evaluateAll(codes: readonly Code[], frame: Frame): FeelValue[] {
   const values: FeelValue[] = [];
   for (const code of codes) values.push(code(frame));

@@ -20,7 +20,6 @@ import { compileList } from './names.ts';
 import { ElementScope, type Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
-/** What a filter consists of. */
 export interface FilterParts {
   readonly source: Code;
   /** Where that stands. */
@@ -30,7 +29,7 @@ export interface FilterParts {
   readonly testPlace: Span;
   /** Where the element is. */
   readonly slot: number;
-  /** What the test costs, for one element. */
+  /** The test costs this much for one element. */
   readonly units: number;
   /** The value of the test is never a number. */
   readonly isTruth: boolean;
@@ -75,7 +74,7 @@ export function filtering(parts: FilterParts): Code {
   };
 }
 
-/** Of these the value is never a number. */
+/** Expressions of these kinds never give a number. */
 const truthKinds: ReadonlySet<Expression['kind']> = new Set<Expression['kind']>([
   'boolean',
   'comparison',
@@ -98,7 +97,7 @@ function listOf(value: FeelValue, place: Span, frame: Frame): readonly FeelValue
   return value === null ? warn(frame, place, 'OPERAND', 'null cannot be filtered') : [value];
 }
 
-/** Of an empty list: an index finds no element, a condition leaves none. */
+/** Filters an empty list, in which an index finds no element and a condition leaves none. */
 function ofNothing({ test, testPlace, units, isTruth }: FilterParts, frame: Frame): FeelValue {
   if (isTruth) return [];
   frame.run.meter.spend(units);

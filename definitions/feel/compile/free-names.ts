@@ -67,7 +67,7 @@ function visit(node: Expression, around: Around, found: FreeName[], isCalled = f
   }
 }
 
-/** What is declared behind them. */
+/** Returns the names that are declared after the iterations. */
 function visitIterations(iterations: readonly Iteration[], around: Around, found: FreeName[]): Around {
   let inner = around;
   for (const { variable, domain } of iterations) {

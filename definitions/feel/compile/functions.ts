@@ -23,7 +23,7 @@ import { describe, warn } from './warnings.ts';
 interface Parameter {
   readonly place: Span;
   readonly name: string;
-  /** Null: there is no type of the name that is written. */
+  /** It is null if no type has the name that is written. */
   readonly type: FeelType | null;
 }
 

@@ -88,7 +88,7 @@ function invoke(
   return called.invoke(args, run, byNames);
 }
 
-/** Undefined: nothing has the name. */
+/** The code gives undefined if nothing has the name. */
 function compileCallee(callee: Expression, scope: Scope): (frame: Frame) => FeelValue | undefined {
   if (callee.kind !== 'name') return scope.compile(callee);
   if (!scope.declares(callee.name)) scope.program.call(callee.name, callee);

@@ -22,11 +22,11 @@ export const PARTIAL = 'partial';
 /** One `variable in domain`. */
 export interface Level {
   readonly domain: Domain;
-  /** What comes after it sees. */
+  /** The expressions that follow see this scope. */
   readonly scope: NameScope;
 }
 
-/** What is done for each combination. False: it is enough. */
+/** Runs for each combination of items, and returns false to stop. */
 type Visit = (frame: Frame) => boolean;
 
 /** @param body what is evaluated for each combination of elements */
@@ -41,7 +41,7 @@ function compileLevels(iterations: readonly Iteration[], body: Expression, scope
   return levels;
 }
 
-/** Null: there was a domain that cannot be gone through. False: `visit` had enough. */
+/** Returns null if a domain cannot be iterated, and false if `visit` has stopped. */
 function visitAll(levels: readonly Level[], depth: number, frame: Frame, visit: Visit): boolean | null {
   const level = levels[depth];
   if (level === undefined) return true;
@@ -92,9 +92,9 @@ export function compileQuantified(node: Quantified, scope: Scope): Code {
 interface Quantification {
   readonly quantifier: Quantified['quantifier'];
   readonly test: Code;
-  /** What the test is of. */
+  /** The test was compiled from this part of the text. */
   readonly condition: Span;
-  /** What is neither true, false nor null makes all of it null, whatever the others are. */
+  /** A result that is neither true, false nor null makes the whole expression null, whatever the other results are. */
   readonly isStrict: boolean;
 }
 

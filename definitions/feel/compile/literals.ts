@@ -29,7 +29,7 @@ export function compileList(node: ListLiteral, scope: Scope): Code {
 export interface EntryCode {
   readonly key: string;
   readonly value: Code;
-  /** Null: no later entry names it. */
+  /** It is null if no later entry names this one. */
   readonly slot: number | null;
 }
 

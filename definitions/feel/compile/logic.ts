@@ -62,7 +62,7 @@ function unknown(node: Junction, value: FeelValue, frame: Frame): null {
   return warn(frame, node, 'CONDITION', `'${word}' takes true and false, not ${describe(value)}`);
 }
 
-/** What is not true takes `else`. */
+/** Any condition that is not true takes `else`. */
 export function compileIf(node: If, scope: Scope): Code {
   const { condition } = node;
   const test = scope.compile(condition);

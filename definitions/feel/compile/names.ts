@@ -42,7 +42,7 @@ export function compileBorrowed(node: NameReference, scope: Scope): Code {
   return (frame) => read(frame) ?? null;
 }
 
-/** What is filtered or iterated over. In Camunda's FEEL a single value is null there (camunda/exact-lists.ts). */
+/** Compiles the source of a filter or loop. In Camunda's FEEL a single value is null there (camunda/exact-lists.ts). */
 export function compileList(node: Expression, scope: Scope): Code {
   const code = node.kind === 'name' ? compileBorrowed(node, scope) : scope.compile(node);
   if (!isStrict(scope.program.builtins)) return code;
@@ -88,7 +88,7 @@ function storedField({ source, property: { name } }: Path, scope: Scope): Read |
   };
 }
 
-/** What nearly all contexts are; one look tells. */
+/** Nearly all contexts are plain objects, which one comparison recognises. */
 function isPlainContext(value: FeelValue): value is FeelContext {
   return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 }
@@ -100,7 +100,7 @@ function propertyOfAny(value: FeelValue, node: Path, frame: Frame): FeelValue {
   return warn(frame, node.property, 'PROPERTY', `${describe(value)} has no property '${name}'`);
 }
 
-/** Of a list the properties of its elements; null where one has none. */
+/** Lists a property of each element, with null for an element that lacks it. */
 function project(
   list: readonly FeelValue[],
   name: string,
@@ -114,7 +114,7 @@ function project(
   });
 }
 
-/** Undefined: it has none of that name. */
+/** Returns undefined if the value has no property of that name. */
 function propertyOfOne(value: FeelValue, name: string, frame: Frame): FeelValue | undefined {
   if (isFeelContext(value)) return propertyOf(value, name);
   if (value instanceof Temporal) {

@@ -14,7 +14,7 @@ import { compileUnaryTests } from './unary-tests.ts';
 
 export interface CompileOptions {
   readonly builtins: ReadonlyMap<string, FeelFunction>;
-  /** What the types of a model are. Those of the standard are known. Default: there are no others. */
+  /** Looks up the types that a model defines. Default: only the standard's types are known. */
   readonly types?: TypeLookup;
 }
 
@@ -24,7 +24,7 @@ interface Names {
    * the element. Called names of built-in functions are none.
    */
   readonly names: readonly string[];
-  /** Those of them that are called, and where: functions, where there are any. */
+  /** Lists the names that are called as functions, each with its place. */
   readonly calledNames: ReadonlyMap<string, Span>;
 }
 

@@ -5,7 +5,7 @@ import { anyType, namedTypes, type FeelType, type FunctionType } from './conform
 import { constantOf } from './constants.ts';
 import type { TypeLookup } from './scope.ts';
 
-/** Null: it names a type that there is not. */
+/** Returns null if the expression names a type that does not exist. */
 export function readType(node: TypeExpression, lookup: TypeLookup): FeelType | null {
   switch (node.kind) {
     case 'named-type': {

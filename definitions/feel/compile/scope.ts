@@ -14,7 +14,7 @@ import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
 import type { FeelType } from './conformance.ts';
 import type { Code, Frame } from './evaluation.ts';
 
-/** What a name of a type stands for, by the names that dots divide. Null: there is none. */
+/** Finds a type by the parts of its dotted name, and returns null if there is none. */
 export type TypeLookup = (path: readonly string[]) => FeelType | null;
 
 /** The name that `?` is declared by. No other can be written so. */
@@ -33,10 +33,10 @@ export type Location =
   | { readonly kind: 'element'; readonly slot: number; readonly name: string; readonly otherwise: Location }
   | { readonly kind: 'variable'; readonly index: number };
 
-/** Undefined: nothing has that name. */
+/** Returns undefined if nothing has that name. */
 export type Read = (frame: Frame) => FeelValue | undefined;
 
-/** What all scopes of a program share. */
+/** Holds the state that all scopes of a program share. */
 export class ProgramScope {
   readonly builtins: ReadonlyMap<string, FeelFunction>;
   readonly types: TypeLookup;
@@ -59,7 +59,7 @@ export class ProgramScope {
     return [...this.#indexes.keys()];
   }
 
-  /** Those of them that are called, and where they are first. */
+  /** Lists the names that are called as functions, each with the place of its first call. */
   get calledNames(): ReadonlyMap<string, Span> {
     return this.#called;
   }
@@ -85,7 +85,7 @@ export class Layout {
   }
 }
 
-/** What an expression sees of names. */
+/** A scope resolves the names that an expression can see. */
 export abstract class Scope {
   readonly program: ProgramScope;
   readonly layout: Layout;
@@ -134,7 +134,7 @@ export class NameScope extends Scope {
     this.#isGrowing = isGrowing;
   }
 
-  /** Null: nobody uses the name. To be asked when all that may use it is compiled. */
+  /** Returns null if nothing uses the name. Ask only after everything that may use it is compiled. */
   get slot(): number | null {
     return this.#slot;
   }
@@ -255,7 +255,7 @@ export function readerOf(location: Location): Read {
   }
 }
 
-/** As `readerOf`, for who looks at the value at once and keeps nothing but its elements. */
+/** Works like `readerOf`, for a caller that reads the value at once and keeps only its elements. */
 export function borrowerOf(location: Location): Read {
   if (location.kind !== 'slot') return readerOf(location);
   const { slot } = location;

@@ -20,7 +20,7 @@ import type { Code, Frame } from './evaluation.ts';
 import { INPUT_NAME, NameScope, type Scope } from './scope.ts';
 import { warn } from './warnings.ts';
 
-/** Null: it cannot be told. */
+/** A test returns null if it cannot be decided. */
 export type Test = (frame: Frame, value: FeelValue) => boolean | null;
 
 /** `value in (test, test)`. */

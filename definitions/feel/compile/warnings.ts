@@ -32,7 +32,7 @@ export const kindWords: Readonly<Record<ValueKind, string>> = {
   function: 'a function',
 };
 
-/** What kind of value it is: `a number`. */
+/** Names the kind of a value, such as `a number`. */
 export function describe(value: FeelValue): string {
   return kindWords[kindOf(value)];
 }

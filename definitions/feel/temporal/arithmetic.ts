@@ -164,7 +164,7 @@ function plusMonths(value: Fields, months: number): Fields | null {
   }
 }
 
-/** Null: further away than any date. */
+/** Returns null if the result is beyond the range of dates. */
 function later({ day, nanos }: Point, distance: bigint): Point | null {
   const total = BigInt(nanos) + distance;
   const days = floorDivide(total, nanosPerDay);

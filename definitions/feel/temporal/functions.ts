@@ -94,7 +94,7 @@ export function durationFrom(text: string): Temporal | null {
   return temporalOf(parseYearsMonths(text) ?? parseDaysTime(text));
 }
 
-/** What `@"text"` stands for: a date, a time, a date and time, or a duration. */
+/** Reads the text of `@"text"` as a date, a time, a date and time, or a duration. */
 export function temporalFromText(text: string): Temporal | null {
   if (/^-?P/.test(text)) return durationFrom(text);
   if (text.includes('T')) return temporalOf(parseDateTime(text) ?? parseTime(text));
@@ -150,7 +150,7 @@ function isIntegerTo(n: FeelNumber, max: number): n is number {
   return typeof n === 'number' && Number.isInteger(n) && n >= 0 && n <= max;
 }
 
-/** Null: it is not within a minute, or finer than a nanosecond. */
+/** Returns null if the second is not within a minute, or is finer than a nanosecond. */
 function nanosOfSecond(second: FeelNumber): number | null {
   // A number that is no JS number has too many digits.
   if (typeof second !== 'number' || second < 0 || second >= 60) return null;
@@ -158,7 +158,7 @@ function nanosOfSecond(second: FeelNumber): number | null {
   return fraction.length > 9 ? null : Number(whole + fraction.padEnd(9, '0'));
 }
 
-/** Undefined: no offset from UTC. */
+/** Returns undefined if the value is no valid offset from UTC. */
 function zoneOf(offset: Temporal): Zone | undefined {
   const fields = fieldsOf(offset);
   if (fields.kind !== 'days-time-duration') return undefined;

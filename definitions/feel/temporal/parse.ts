@@ -120,7 +120,7 @@ function readTime(text: string): { readonly nanos: number; readonly zone: Zone |
   return nanos > NANOS_PER_DAY ? null : { nanos, zone };
 }
 
-/** Null: there is none. Undefined: it is not one that is known. */
+/** Returns null if there is no zone, and undefined for one that is not known. */
 function readZone(text: string | undefined): Zone | null | undefined {
   if (text === undefined) return null;
   if (text.startsWith('@')) {
@@ -134,7 +134,7 @@ function readZone(text: string | undefined): Zone | null | undefined {
   return offsetZone(text.startsWith('-') ? 0 - size : size) ?? undefined;
 }
 
-/** Null: it is finer than a nanosecond. */
+/** Returns null if the fraction is finer than a nanosecond. */
 function nanosOfFraction(digits: string): number | null {
   return /[1-9]/.test(digits.slice(9)) ? null : Number(digits.slice(0, 9).padEnd(9, '0'));
 }

@@ -20,7 +20,7 @@ const NANOS_LIMIT = 10n ** 34n;
 /** The largest offset from UTC, either way. Source: DMN 1.5, table 66; XML Schema part 2, dateTime. */
 const MAX_OFFSET_SECONDS = 14 * 3_600;
 
-/** What a time or a date and time says of its place: how far from UTC it is, or the name of an IANA zone. */
+/** A zone is an offset from UTC, or the name of an IANA zone. */
 export type Zone =
   | { readonly kind: 'offset'; readonly seconds: number }
   | { readonly kind: 'iana'; readonly id: string };
@@ -37,7 +37,7 @@ export interface TimeFields {
   readonly kind: 'time';
   /** Since midnight. */
   readonly nanos: number;
-  /** Null: a local time, of no known place. */
+  /** It is null for a local time, whose place is not known. */
   readonly zone: Zone | null;
 }
 
@@ -47,7 +47,7 @@ export interface DateTimeFields {
   readonly day: number;
   /** Since local midnight. */
   readonly nanos: number;
-  /** Null: a local date and time, of no known place. */
+  /** It is null for a local date and time, whose place is not known. */
   readonly zone: Zone | null;
   /** Local time less UTC, by the zone; 0 when there is none. */
   readonly offsetSeconds: number;

@@ -22,7 +22,7 @@ const FIRST_REPEATED_DAY = dayNumber(2800, 1, 1);
 const weekdays: readonly string[] = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'];
 const CLOCK_TEXT = /^([A-Z][a-z]{2})\W+(\d\d):(\d\d):(\d\d)$/;
 
-/** What each zone's clocks show. */
+/** Each zone has a formatter that gives its local time. */
 const clocks = new RecentMemo<Intl.DateTimeFormat>(MAX_CLOCKS);
 
 function clockOf(zoneId: string): Intl.DateTimeFormat | null {
@@ -55,7 +55,7 @@ export function isKnownZone(zoneId: string): boolean {
   return clockOf(zoneId) !== null;
 }
 
-/** What is added to UTC to get the local time of a known zone. The moment is of UTC. */
+/** Returns the offset of a known zone from UTC, at an instant that is given in UTC. */
 export function offsetAtInstant(zoneId: string, utcDay: number, utcSecond: number): number {
   const clock = clockOf(zoneId);
   if (clock === null) throw new Error(`the time zone ${zoneId} is not known`);

@@ -18,7 +18,7 @@ export type BindResult =
   | { readonly ok: true; readonly bind: string; readonly direction: ChannelDirection }
   | { readonly ok: false; readonly fault: 'bind' | 'direction' | 'missing'; readonly message: string };
 
-/** What the author wrote of a channel's address. */
+/** Holds a channel's address as its author wrote it. */
 export interface WrittenBind {
   readonly transport: TransportKind;
   readonly name: string;

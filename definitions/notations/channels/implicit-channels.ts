@@ -25,7 +25,7 @@ import { ANY_JOB_TYPE, ANY_MESSAGE, type ChannelRequest } from '../../model/vend
 import { resolveBind } from './bind.ts';
 import { http, local, pull, transportKindOf, type TransportKind } from './transports.ts';
 
-/** Of tasks whose elements say it in a file of another engine; the others have none. */
+/** This policy gives a task the priority that its element has in a file of another engine, if it has one. */
 const priorityOfHeader: TaskPolicy = {
   lockDurationMs: null,
   retries: null,
@@ -129,7 +129,7 @@ function mergedNames(channel: string, uses: readonly ChannelRequest[]): readonly
   return [{ code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place: other.place }];
 }
 
-/** What the author of the channel says of its tasks wins over what the file of a model says. */
+/** A priority that the channel declares wins over one in the file of a model. */
 function withPriority(channel: ChannelDefinition, uses: readonly ChannelRequest[]): ChannelDefinition {
   const { task } = channel;
   if (!saysPriority(uses) || !transportKindOf(channel)?.hasWorkers || task?.priority) return channel;

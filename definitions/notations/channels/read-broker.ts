@@ -66,7 +66,7 @@ function formsOf({ place, isPartitioned }: BrokerKind): (typeof FORMS)[BrokerKin
   return isPartitioned ? { exact: KAFKA_NAME, filter: KAFKA_NAME } : FORMS[place];
 }
 
-/** What RabbitMQ's `host` and `port` stand for. Undefined: the channel has neither. */
+/** Returns the bind that RabbitMQ's `host` and `port` stand for, or undefined if the channel has no host. */
 export function hostBind(entry: YamlEntry): string | undefined {
   if (entry.has('port') && !entry.has('host')) entry.missing('host');
   const host = entry.text('host');
@@ -78,7 +78,7 @@ export function hostBind(entry: YamlEntry): string | undefined {
   return `${scheme}://${host}:${entry.integer('port', 1, 65_535) ?? port}`;
 }
 
-/** What RabbitMQ's `username` and `password` stand for. Null: the channel has neither, or they are wrong. */
+/** Returns the auth that RabbitMQ's `username` and `password` stand for, or null if they are absent or wrong. */
 export function readLogin(entry: YamlEntry): ChannelDefinition['auth'] {
   const keys = ['username', 'password'];
   if (!keys.some((key) => entry.has(key))) return null;

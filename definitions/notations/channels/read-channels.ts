@@ -47,7 +47,7 @@ export interface ChannelsReading {
   readonly findings: readonly Finding[];
   /** False when the file declares a channel that could not be read: then models cannot be held against it. */
   readonly isComplete: boolean;
-  /** Of the channels, with their places. */
+  /** Lists the expressions of all channels with their places. */
   readonly expressions: readonly ChannelExpression[];
 }
 
@@ -189,7 +189,7 @@ function refuseSharedBind(
   }
 }
 
-/** What is wrong with a channel's name, or null. */
+/** Returns the reason why a channel cannot have this name, or null. */
 function nameFault(name: string): string | null {
   if (name.trim() === '') return 'a channel name must not be blank';
   if (name.length > MAX_CHANNEL_NAME_LENGTH) {

@@ -17,7 +17,7 @@ const OWN_HEADERS =
   /^(?:content-(?:type|length|encoding)|host|idempotency-key|user-agent|connection|transfer-encoding|sutra-park-.*)$/i;
 const MAX_CODE_LENGTH = 255;
 
-/** Null: the channel has neither key. */
+/** Returns null if the channel has neither `request` nor `response`. */
 export function readConnector(channel: YamlEntry, base: string): Connector | null {
   if (!channel.has('request') && !channel.has('response')) return null;
   const request = channel.entry('request', 'request');

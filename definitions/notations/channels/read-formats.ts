@@ -54,7 +54,7 @@ export function readFormats(
   };
 }
 
-/** What the transport must know of them. */
+/** Picks the settings of a channel's formats that its transport must know. */
 export function brokerFormats(
   { csv, charset, eventMode }: Formats,
   edition: Edition | undefined,

@@ -29,7 +29,7 @@ export const CONTRACT_KEYS = [
 
 export const BACKOFF_KEYS = ['max-attempts', 'initial', 'multiplier', 'max', 'jitter'] as const;
 
-/** Null: `task` has none of the keys. Errors are noted in the entry's file. */
+/** Returns null if `task` has none of a contract's keys. Errors are noted in the entry's file. */
 export function readContract(
   task: YamlEntry,
   retry: RetrySettings | null,

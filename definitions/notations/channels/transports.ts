@@ -56,7 +56,7 @@ export interface TransportKind {
   readonly keys: readonly (typeof transportKeys)[number][];
   /** An HTTP path or URL, a broker's or folder's URL, or derived from the package's labels; see bind.ts. */
   readonly bindForm: 'address' | 'broker' | 'derived';
-  /** Of a broker or a folder. */
+  /** Only the transport of a broker or a folder has this. */
   readonly broker?: BrokerKind;
 }
 

@@ -14,7 +14,7 @@ export type VariableValue =
   | { readonly ok: true; readonly secret: string }
   | { readonly ok: false; readonly isForbidden: boolean; readonly message: string };
 
-/** What `package.yaml` and the engine add to `channels.yaml`. */
+/** Holds the rules for `channels.yaml` that come from `package.yaml` and from the engine. */
 export interface PackageRules {
   /** The listed variables. `any`: the list is not at hand. */
   readonly environment?: ReadonlySet<string> | 'any' | undefined;

@@ -56,7 +56,7 @@ function readForm({ path, content }: PackageFile): Form | string {
   );
 }
 
-/** A key is a form's id, or Camunda 7's `camunda-forms:deployment:<file>`. Null: it names a form of another application. */
+/** A key is a form's id, or Camunda 7's `camunda-forms:deployment:<file>`. Returns null for a form of another application. */
 export function findForm(forms: Forms, key: string): Form | null {
   const fileName = /^camunda-forms:(?:deployment|app):(?:.*\/)?(.+)$/.exec(key)?.[1];
   if (fileName === undefined) return forms.get(key) ?? null;

@@ -9,7 +9,7 @@ import { escapeJson, textOf, written, type Escaping } from './escaping.ts';
 export interface Helper {
   /** The least and the most arguments. */
   readonly arity: readonly [number, number];
-  /** What it gives is safe in this format. */
+  /** The helper's result is already escaped for this format. */
   readonly escapesFor?: Escaping;
   /** It reads parts of a value whose names the template does not spell. */
   readonly isOpaque?: true;

@@ -32,7 +32,7 @@ export const MAX_TEMPLATE_DEPTH = 64;
 const STEP_UNITS = 4;
 const BLOCKS = ['if', 'unless', 'with', 'each', 'let'];
 
-/** What a block gives to the tags inside it. */
+/** Holds the values that a block gives to the tags inside it. */
 interface Frame {
   readonly outer: Frame | null;
   readonly self: Value;
@@ -42,7 +42,7 @@ interface Frame {
   readonly data: Context;
 }
 
-/** What is known of a frame when the template is compiled. Null: the top, where names are variables. */
+/** Describes a frame when the template is compiled. It is null at the top, where names are variables. */
 type Scope = { readonly outer: Scope; readonly params: readonly string[]; readonly hasSelf: boolean } | null;
 
 type Read = (rendering: Rendering, frame: Frame | null) => Value;
@@ -264,7 +264,7 @@ class Compiler {
 
   #variable([name = ALL_VARIABLES, ...tail]: readonly string[]): Read {
     this.reads.variable(name);
-    // So that `vars.x` counts as a use of `x`.
+    // `vars.x` must count as a use of `x`.
     if (name === ALL_VARIABLES && tail[0] !== undefined) this.reads.variable(tail[0]);
     return walked((rendering) => rendering.variable(name), tail);
   }

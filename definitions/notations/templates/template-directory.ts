@@ -26,7 +26,7 @@ const STAND_IN: Template = { expression: compileExpression('vars'), contentType:
 const HELPER_NAMES = { xml: 'escapeXml', json: 'escapeJson', csv: 'escapeCsv', form: 'escapeUrl' };
 
 export class TemplateDirectory {
-  /** For a model that is read without its package, which may have any template. */
+  /** A model that is read without its package gets this directory, which has every template. */
   static readonly unknown = new TemplateDirectory(null, false);
 
   readonly #files: ReadonlyMap<string, PackageFile> | null;
@@ -46,7 +46,7 @@ export class TemplateDirectory {
     return paths.map((path) => path.slice(folder.length + 1));
   }
 
-  /** @param contentType that the element names for the text. Null: the package has no such file. */
+  /** Returns null if the package has no such file. @param contentType the type that the element names for the text */
   find(path: string, contentType: string | null): Template | null {
     if (this.#files === null) return { ...STAND_IN, contentType: contentType ?? STAND_IN.contentType };
     const file = this.#files.get(path);
@@ -55,7 +55,7 @@ export class TemplateDirectory {
     return getOrAdd(byType, contentType, () => this.#compile(file, contentType));
   }
 
-  /** What is wrong in the files, once all models have been read. */
+  /** Returns the findings of all templates. It is called once all models have been read. */
   finish(): readonly Finding[] {
     for (const [path] of this.#files ?? []) {
       if (this.#compiled.has(path)) continue;

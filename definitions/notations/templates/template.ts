@@ -73,7 +73,7 @@ export function failureAt(tag: string, { line }: Place, error: unknown): unknown
     : error;
 }
 
-/** What a template reads. */
+/** Collects the names that a template reads. */
 export class Reads {
   readonly variables = new Set<string>();
   /** The properties too. */

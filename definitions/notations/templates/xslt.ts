@@ -113,7 +113,7 @@ class Translation {
     });
   }
 
-  /** As in XPath, what is not there is empty text. */
+  /** A missing value gives empty text, as in XPath. */
   #select(element: XmlElement, expression: string): Part {
     const [name = '', ...path] = PARAMETER.exec(expression.trim())?.[1]?.split('/') ?? [];
     const wanted = FIRST_ELEMENT.exec(expression.trim())?.[2];

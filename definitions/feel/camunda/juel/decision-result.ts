@@ -34,7 +34,7 @@ const OF_ROWS: ReadonlyMap<string | null, string> = new Map([
   ['firstResult', `${DECISION_RESULT}[1]`],
 ]);
 
-/** Null: the node is no such accessor. @throws JuelFault for one that gives a typed value of Java */
+/** Returns null if the node does not read a decision's result. @throws JuelFault for an accessor that gives a typed value of Java */
 export function decisionAccessor(
   node: JuelNode,
   of: (inner: JuelNode) => FeelText,

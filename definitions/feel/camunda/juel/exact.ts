@@ -14,7 +14,7 @@ import type { JuelNode } from './tree.ts';
 type NodeOf<Kind extends JuelNode['kind']> = Extract<JuelNode, { readonly kind: Kind }>;
 type Translate = (node: JuelNode) => FeelText;
 
-/** What `juelMethod` has, by name and number of arguments, with the kind of the result. */
+/** Lists the methods of `juelMethod` by name and number of arguments, with the kind of each result. */
 const METHODS: ReadonlyMap<string, FeelKind> = new Map([
   ...['toString/0', 'trim/0', 'concat/1', 'substring/1', 'substring/2', 'toDate/0'].map(
     (key) => [key, 'string'] as const,
@@ -36,7 +36,7 @@ const UNITS: ReadonlyMap<string, string> = new Map(
   }),
 );
 
-/** Null: the ordinary translation is exact, or refuses the node. */
+/** Returns null if the ordinary translation is exact, or refuses the node. */
 export function exactly(node: JuelNode, of: Translate, replacements: Replacements): FeelText | null {
   const { offset } = node;
   const accessor = decisionAccessor(node, of, replacements);
@@ -122,7 +122,7 @@ function engineCall(
   if (method === 'getVariable') return quotedVariable(name.value, name.offset, replacements);
   const variable = of({ kind: 'name', name: name.value, offset: name.offset });
   const said = { kind: 'boolean', isTotal: true } as const;
-  // What stands for a loop's counter is null outside of a loop.
+  // The expression that stands for a loop's counter is null outside of a loop.
   return variable.isPlain
     ? called(offset, 'juelHasVariable', [variable], said)
     : called(offset, 'is defined', [variable], said);

@@ -14,7 +14,7 @@ export const levels = {
   primary: 9,
 } as const;
 
-/** What the value is, where the text alone tells; it may be null all the same, unless that is told otherwise. */
+/** Names the kind of a value, where the text alone tells it. The value may still be null, unless that is ruled out separately. */
 export type FeelKind = 'unknown' | 'number' | 'string' | 'boolean' | 'null';
 
 export interface FeelPiece {
@@ -35,7 +35,7 @@ export interface FeelText {
   readonly kind: FeelKind;
   /** Whether a boolean is never null. JUEL's never are; in FEEL a comparison with null is. */
   readonly isTotal: boolean;
-  /** What a literal string says, and the text of a literal number. Null: no literal. */
+  /** Holds the content of a string literal or the text of a number literal, and null for anything else. */
   readonly literal: string | null;
   /** Short and without effort, so that it may stand in a text more than once. */
   readonly isPlain: boolean;
@@ -68,7 +68,7 @@ export function atLeast(level: number, text: FeelText): FeelText {
   return { ...text, pieces: [open, ...pieces, { text: ')', offset }], level: levels.primary };
 }
 
-/** What JUEL has where a boolean is used as a value: never null. */
+/** Turns a boolean that may be null into true or false, because JUEL's booleans are never null. */
 export function asValue(text: FeelText): FeelText {
   if (text.kind !== 'boolean' || text.isTotal) return text;
   const said: Said = { level: levels.comparison, kind: 'boolean', isTotal: true };

@@ -12,7 +12,7 @@ export interface JuelFunctionCall {
   readonly replacements: Replacements;
 }
 
-/** Of a variable and a value; of functions with one argument the value is the variable too. */
+/** Takes a variable and a value. A function with one argument gets the variable as its value too. */
 type VariableFunction = (variable: FeelText, value: FeelText, offset: number) => FeelText;
 
 const not = (operand: FeelText, offset: number): FeelText =>

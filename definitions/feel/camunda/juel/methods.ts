@@ -16,7 +16,7 @@ export interface JuelCall {
   readonly base: FeelText;
   readonly method: string;
   readonly args: readonly FeelText[];
-  /** Of the method's name. */
+  /** The method's name begins here. */
   readonly offset: number;
   readonly replacements: Replacements;
 }
@@ -80,7 +80,7 @@ export function methodCall(call: JuelCall): FeelText {
   throw refusedMethod(call);
 }
 
-/** Of a text or of a list: which, is known at run time. */
+/** The base may be a text or a list, which often is known only at run time. */
 function contains({ base, offset }: JuelCall, [sought]: readonly [FeelText, FeelText]): FeelText {
   if (base.kind === 'string') return called(offset, 'contains', [base, sought], boolean);
   return withOperands(offset, [asCollection(base), asValue(sought)], ([of = base, part = sought]) => {

@@ -183,7 +183,7 @@ class Parser {
     return `${prefix}:${name.written}`;
   }
 
-  /** Null: no parenthesis follows. */
+  /** Returns null if no parenthesis follows. */
   #args(): readonly JuelNode[] | null {
     if (!this.#takes('(')) return null;
     if (this.#takes(')')) return [];

@@ -19,7 +19,7 @@ import {
   written,
 } from './feel-text.ts';
 
-/** What the engines of this dialect count for a loop. */
+/** The engines of this dialect keep these counters for a loop. */
 const counters: ReadonlySet<string> = new Set([
   'loopCounter',
   'nrOfInstances',

@@ -11,7 +11,7 @@ export type JuelSign = JuelBinaryOperator | '!' | 'empty' | '?' | ':' | '.' | ',
 
 export type JuelToken = {
   readonly offset: number;
-  /** As written. */
+  /** This is the token's text in the source. */
   readonly written: string;
 } & (
   | { readonly kind: 'sign'; readonly sign: JuelSign }
@@ -53,7 +53,7 @@ function isSign(text: string): text is JuelSign {
 
 const space = /\s*/y;
 const number = /(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?/y;
-/** What Java takes for an identifier. */
+/** The pattern matches an identifier of Java. */
 const word = /[\p{L}\p{Nl}\p{Sc}\p{Pc}][\p{L}\p{Nl}\p{Sc}\p{Pc}\p{Nd}\p{Mn}\p{Mc}]*/uy;
 /** Two signs that are one, here or in later versions of the language; else any. */
 const anySign = /->|\+=|&&|\|\||==|!=|<=|>=|[^]/uy;

@@ -31,7 +31,7 @@ export type JuelTranslation =
     }
   | {
       readonly kind: 'refused';
-      /** What is wrong, and what to do instead. */
+      /** The message names the mistake and the remedy. */
       readonly message: string;
       /** In the JUEL text. */
       readonly offset: number;

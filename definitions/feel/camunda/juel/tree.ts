@@ -16,14 +16,14 @@ export type JuelBinaryOperator =
   | '%';
 
 interface Placed {
-  /** Of the first sign of a literal, a name or a unary operator; of the operator between two operands. */
+  /** Points at the beginning of a literal, a name or a unary operator, or at the operator between two operands. */
   readonly offset: number;
 }
 
 export type JuelNode = Placed &
   (
     | { readonly kind: 'string'; readonly value: string }
-    /** As written: digits, perhaps a fraction and an exponent. */
+    /** A number keeps its text: digits, and perhaps a fraction and an exponent. */
     | { readonly kind: 'number'; readonly text: string }
     | { readonly kind: 'boolean'; readonly value: boolean }
     | { readonly kind: 'null' }
@@ -56,7 +56,7 @@ export type JuelNode = Placed &
       }
   );
 
-/** What stands between braces, or the text around them. */
+/** A part is an expression between braces, or the text around them. */
 export type JuelPart =
   | { readonly kind: 'text'; readonly text: string; readonly offset: number }
   | { readonly kind: 'expression'; readonly node: JuelNode };
