@@ -10,13 +10,13 @@
 const FIRST_MS = 100;
 const EAGER_MAX_MS = 1_000;
 const EAGER_TIME_MS = 120_000;
-/** Added to a `Retry-After`, of which many are told the same. */
+/** Jitter is added to a `Retry-After`, because many callers are told the same time. */
 const ASKED_JITTER = 0.1;
 
 export interface BackoffOptions {
   /** The longest wait must be at least 100 ms. */
   readonly maxMs: number;
-  /** Monotonic milliseconds. */
+  /** Returns monotonic milliseconds. */
   readonly now: () => number;
   /** Returns a number that is at least 0 and below 1. */
   readonly random: () => number;
@@ -60,7 +60,7 @@ export function retryAfterMs(value: string | null, date: string | null): number 
   return Number.isFinite(untilMs) ? Math.max(untilMs, 0) : null;
 }
 
-/** NaN: it is no date. The asctime form names no zone, and the runtime would take it for local time. */
+/** Returns NaN if the text is no date. The asctime form names no zone, and the runtime would take it for local time. */
 export function parseHttpDate(text: string): number {
   return Date.parse(/:\d\d \d{4}$/.test(text) ? `${text} GMT` : text);
 }

@@ -15,7 +15,7 @@ export class Emitter<Events extends object> {
     this.#log = log;
   }
 
-  /** @returns what removes the listener again. */
+  /** Returns a function that removes the listener. */
   on<Name extends keyof Events>(name: Name, listener: Listener<Events[Name]>): () => void {
     const listeners = this.#listeners.get(name) ?? new Set();
     this.#listeners.set(name, listeners);

@@ -12,13 +12,13 @@ import { shareClasses } from './share-classes.ts';
 export type FailureOutcome = 'not_started' | 'failed' | 'unknown';
 
 export interface RetryableOptions extends NonRetryableOptions {
-  /** ISO-8601: when the task may be fetched again. Default: the channel's retry time. */
+  /** The task may be fetched again after this ISO 8601 duration. Default: the channel's retry time. */
   readonly retryAfter?: string;
   /** Sets the failures that are left, from 0. Default: one less than before. */
   readonly retries?: number;
 }
 
-/** The work failed and may succeed later: one retry is spent. Any error that is none of these counts as one. */
+/** The work failed and may succeed later, which uses one retry. An error of no other SDK class is treated like this one. */
 export class RetryableError extends Error {
   override readonly name = 'RetryableError';
   readonly retryAfter: string | null;

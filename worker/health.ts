@@ -20,7 +20,7 @@ export interface WorkerHealth {
   /** Fetches have failed since this time. It is null if the last one succeeded. */
   readonly failingSince: Date | null;
   readonly lastError: string | null;
-  /** Tasks that are worked on. */
+  /** This many tasks are being worked on. */
   readonly inFlight: number;
   /** This many handlers still run although their signal was aborted. */
   readonly abandoned: number;
@@ -41,7 +41,7 @@ export interface HealthFacts {
 }
 
 interface Failing {
-  /** Monotonic milliseconds. */
+  /** The time is in monotonic milliseconds. */
   readonly sinceMs: number;
   readonly since: Date;
 }

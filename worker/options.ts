@@ -22,13 +22,13 @@ export interface ChannelOptions<Body = unknown> {
   readonly handler: Handler<Body>;
   /** The schema checks and converts each body. A body that does not fit fails permanently, and the error quotes no value. */
   readonly schema?: StandardSchemaV1<unknown, Body>;
-  /** ISO-8601. Default: the worker's. */
+  /** The channel's locks last for this ISO 8601 duration. Default: the worker's `lockDuration`. */
   readonly lockDuration?: string;
   /** At most this many tasks of the channel run at once. Default: the worker's `concurrency`. */
   readonly maxTasks?: number;
 }
 
-/** `Bodies`: the type of the body of each channel's tasks. Nothing checks it, unless there is a schema. */
+/** `Bodies` has the type of each channel's bodies, which only a schema checks. Durations are ISO 8601. */
 export interface WorkerOptions<Bodies extends object = Readonly<Record<string, unknown>>> {
   /** The engine's address, such as `http://127.0.0.1:8080`, may have a path. */
   readonly baseUrl: string;
@@ -51,29 +51,29 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly webSocket?: OpenWebSocket;
   /** A stream keeps this much JSON of large variables, so that they are not sent again. 0 turns that off. Default: 16 MiB. */
   readonly valueCacheBytes?: number;
-  /** 1 to 255 characters. Default: random, so that no two processes share one. */
+  /** The id has 1 to 255 characters. By default it is random, so that no two processes share one. */
   readonly workerId?: string;
   /** This many tasks run at once, and no more are claimed. Default: 8. */
   readonly concurrency?: number;
-  /** ISO-8601: how long a lock lasts unless it is extended, which it is. Default: each channel's own. */
+  /** A lock lasts this long, and the worker extends it while the handler runs. Default: each channel's own duration. */
   readonly lockDuration?: string;
-  /** ISO-8601: how long a fetch waits for tasks. Default: PT20S, or the server's ceiling if that is lower. */
+  /** A fetch waits this long for tasks. Default: PT20S, or the server's ceiling if that is lower. */
   readonly pollTimeout?: string;
-  /** ISO-8601: what a fetch is given beyond `pollTimeout` before it is taken to be dead. Default: PT5S. */
+  /** A fetch counts as dead this long after its `pollTimeout`. Default: PT5S. */
   readonly pollMargin?: string;
-  /** ISO-8601: of each other call; they are repeated. Default: PT10S. */
+  /** Any call but a fetch times out after this long, and is then repeated. Default: PT10S. */
   readonly callTimeout?: string;
-  /** ISO-8601, at least PT0.1S: the longest wait after failures, once a fault is older than two minutes. Default: PT30S. */
+  /** This is the longest wait between tries once an outage has lasted two minutes. It is at least PT0.1S. Default: PT30S. */
   readonly maxBackoff?: string;
-  /** ISO-8601: how long fetches may fail until the worker says that it is not healthy. Default: PT10S. */
+  /** The worker reports itself unhealthy once fetches have failed for this long. Default: PT10S. */
   readonly unhealthyAfter?: string;
-  /** ISO-8601: what handlers are given to finish in, at `stop`. Default: PT30S. */
+  /** At `stop`, handlers get this long to finish. Default: PT30S. */
   readonly drainTimeout?: string;
-  /** ISO-8601: what they are given after that to react to their signal, before their tasks are given back. Default: PT2S. */
+  /** After the drain, handlers get this long to react to their signal before their tasks are given back. Default: PT2S. */
   readonly abortGrace?: string;
   /** An API key or a token; or a function or client credentials, with which the worker renews its token. */
   readonly auth?: Auth;
-  /** ISO-8601: no task is fetched if a token that cannot be renewed expires sooner than this. Default: PT3M30S. */
+  /** No task is fetched if a token that cannot be renewed expires sooner than this. Default: PT3M30S. */
   readonly tokenMargin?: string;
   /** The digest or id of an admitted release. The worker registers under it, with `concurrency` as its capacity. */
   readonly release?: string;
@@ -84,7 +84,7 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly headers?: HeaderSource;
   /** Default: the runtime's. */
   readonly fetch?: typeof fetch;
-  /** A client certificate for the engine, and the authorities that it is trusted by. Not together with `fetch`. */
+  /** This has a client certificate, and the authorities by which the engine is trusted. It excludes the option `fetch`. */
   readonly tls?: TlsOptions;
   /** Turns other errors into the SDK's own. An error for which it returns undefined is a failure that may be retried. */
   readonly classify?: Classify;
@@ -102,11 +102,11 @@ export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KE
   /** Calls that name no tenant or module of their own use these. Give the labels of your package. */
   readonly tenant?: string;
   readonly module?: string;
-  /** ISO-8601: of one request. A channel may hold a request for 30 seconds. Default: PT40S. */
+  /** One request times out after this long. A channel may hold a request for 30 seconds. Default: PT40S. */
   readonly callTimeout?: string;
-  /** ISO-8601: how long a call is repeated while the engine is unavailable. Default: PT30S. */
+  /** A call is repeated for this long while the engine is unavailable. Default: PT30S. */
   readonly retryFor?: string;
-  /** `auto`: on Node, `node:http`, which is faster than `fetch`, unless the option `fetch` is given. Default: `fetch`. */
+  /** With `auto`, a client on Node uses the faster `node:http`, unless the option `fetch` is given. Default: `fetch`. */
   readonly transport?: 'fetch' | 'auto';
 }
 
@@ -152,7 +152,7 @@ export interface Settings extends Connection, StreamSettings {
   readonly concurrency: number;
   readonly lockDurationMs: number | null;
   readonly pollTimeoutMs: number;
-  /** The default may be lowered to the server's ceiling; what was asked for may not. */
+  /** The default timeout may be lowered to the server's ceiling, but one that the user asked for may not. */
   readonly isPollTimeoutAsked: boolean;
   readonly pollMarginMs: number;
   readonly callTimeoutMs: number;
@@ -171,7 +171,7 @@ export interface Settings extends Connection, StreamSettings {
 const CONNECTION_KEYS = ['baseUrl', 'auth', 'headers', 'fetch', 'tls', 'parseJson', 'stringify'] as const;
 const AUTO_KEYS = ['webSocket', 'valueCacheBytes'] as const;
 const STREAM_KEYS = ['queries', 'reservedSlots', 'stopOnRejection', ...AUTO_KEYS] as const;
-/** Some hundred orders of 50 kB. Parsed, they take about twice as much. */
+/** The cache holds some hundred orders of 50 kB. Once parsed, they take about twice as much memory. */
 const VALUE_CACHE_BYTES = 16 * 1024 * 1024;
 const KEYS = [
   ...CONNECTION_KEYS,

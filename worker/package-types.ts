@@ -40,7 +40,7 @@ export type Handlers<Types extends PackageTypes> = {
     | TypedChannelOptions<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>;
 };
 
-/** `never` unless `Types` is generated, so that `Worker<Bodies>` keeps its meaning. */
+/** This is `never` unless `Types` is generated, so that `Worker<Bodies>` keeps its meaning. */
 export type TypedWorkerOptions<Types> = Types extends PackageTypes
   ? Omit<WorkerOptions, 'channels'> & { readonly channels: Handlers<Types> }
   : never;

@@ -13,7 +13,7 @@ export interface Query<Input = unknown> {
 }
 
 /** Its result is sent as JSON. It should change nothing. */
-// A method's type, so that a handler may annotate its input.
+// The type is that of a method, so that a handler may annotate its input.
 export type QueryHandler = { handle(query: Query): unknown }['handle'];
 
 interface QuerySettings {

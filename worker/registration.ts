@@ -37,7 +37,7 @@ export class Registration {
     return { kind: 'given-up' };
   }
 
-  /** One attempt. The engine removes a registration that has been silent for long by itself. */
+  /** This is tried only once, because the engine removes a long-silent registration by itself. */
   async end(): Promise<void> {
     if (this.#id === null) return;
     const bounds = { timeoutMs: this.#settings.callTimeoutMs };

@@ -49,7 +49,7 @@ export class Slots<Run extends Running> {
     this.#runs.add(run);
   }
 
-  /** Its handler is done, and what is left is to report. */
+  /** Notes that a run's handler is done, and only its report is left. */
   handled(run: Run): void {
     if (!this.#runs.has(run)) return;
     this.#reporting.add(run);

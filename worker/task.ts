@@ -16,21 +16,21 @@ export interface Task<Body = unknown> {
   /** The headers are those that the process's author set. */
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string;
-  /** A JSON value, a string for a text type, a `Uint8Array` for anything else; after a schema: what the schema made. */
+  /** The body is a JSON value, a string for a text type, or else a `Uint8Array`. With a schema, it is the schema's output. */
   readonly body: Body;
-  /** This one included: the first is 1. */
+  /** The count includes this attempt, so it begins at 1. */
   readonly attempts: number;
-  /** Failures that it can still report before it is terminal. */
+  /** The task becomes terminal after this many more failures. */
   readonly retries: number;
-  /** Higher goes first. */
+  /** Tasks with a higher priority go first. */
   readonly priority: number;
   /** RFC 3339, by the engine's clock. */
   readonly createdAt: string;
   /** Nobody wants the result after this time, if there is one. It is in RFC 3339, by the engine's clock. */
   readonly deadline: string | null;
-  /** Present if the channel has a contract. `once`: the engine does not repeat an attempt whose outcome is unknown. */
+  /** Only a task with a contract has an effect. With `once`, the engine does not repeat an attempt whose outcome is unknown. */
   readonly effect?: 'unknown' | 'idempotent' | 'once';
-  /** RFC 3339, by the engine's clock: when this attempt ends. Present if the channel has a `timeout`. */
+  /** If the channel has a `timeout`, this attempt ends at this time. It is in RFC 3339, by the engine's clock. */
   readonly attemptDeadline?: string;
   /** Present if compensation can undo this call. The engine then takes its outcome even after it has asked the handler to stop. */
   readonly undoable?: true;
@@ -73,17 +73,17 @@ export type Handler<Body = unknown> = (task: Task<Body>, context: TaskContext) =
 export interface LockedTask {
   readonly task: Task;
   readonly lockToken: string;
-  /** Milliseconds since the epoch, by the engine's clock. */
+  /** The time is in milliseconds since the epoch, by the engine's clock. */
   readonly lockExpiresAtMs: number;
 }
 
-/** Enough to give a lock back of which nothing else is understood. */
+/** These fields are enough to unlock a task that the worker cannot otherwise read. */
 export interface LockReference {
   readonly id: string;
   readonly lockToken: string;
 }
 
-/** @returns null when it is not a task: what a handler relies on lacks. */
+/** Returns null if the value lacks a field that handlers rely on. */
 export function readTask(value: unknown): LockedTask | null {
   if (!isObject(value)) return null;
   const { id, channel, lockToken, lockExpiresAt, headers = {}, attempts, retries, deadline } = value;

@@ -8,7 +8,7 @@
 
 const MAX_TIMER_MS = 2_147_483_647;
 
-/** Monotonic milliseconds. */
+/** Returns milliseconds by a clock that never goes back. */
 export function monotonicNow(): number {
   return performance.now();
 }
@@ -30,7 +30,7 @@ export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   });
 }
 
-/** @returns what cancels it; harmless afterwards. */
+/** Returns a function that cancels the timer, and does nothing once it has fired. */
 export function startTimer(ms: number, onTime: () => void): () => void {
   const endsAt = monotonicNow() + ms;
   let timer = setTimeout(step, Math.min(Math.max(ms, 0), MAX_TIMER_MS));

@@ -88,7 +88,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   /** A worker that only polls has no stream. */
   readonly #stream: Stream | null;
   readonly #queries = new Set<Promise<void>>();
-  /** Calls that nobody waits for but `stop`. */
+  /** Only `stop` waits for these calls. */
   readonly #givingBack = new Set<Promise<unknown>>();
   #loop: PollLoop | null = null;
   #loopEnd: Promise<void> = Promise.resolve();
@@ -199,7 +199,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     });
   }
 
-  /** @returns what removes the listener again. What a listener throws is logged. */
+  /** Returns a function that removes the listener. An error that a listener throws is logged. */
   on<Name extends keyof WorkerEvents>(name: Name, listener: Listener<WorkerEvents[Name]>): () => void {
     return this.#events.on(name, listener);
   }
@@ -364,7 +364,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     const settings = this.#settings;
     const { task } = fetched.locked;
     const channel = settings.channels.get(task.channel);
-    // The fetcher has looked.
+    // The fetcher has already checked that the channel is known.
     if (channel === undefined) return;
     const { classify, stringify, sendsStacks, callTimeoutMs, maxBackoffMs } = settings;
     const run = new TaskRun({
@@ -485,7 +485,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
 
   async #write(line: string): Promise<void> {
     try {
-      // It may be asynchronous: nothing says that what gives nothing back is not.
+      // The user's function may be asynchronous, although its type returns nothing.
       await (this.#settings.log(line) as unknown);
     } catch {
       // A log that cannot be written must not end the work, nor the process.

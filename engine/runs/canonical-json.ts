@@ -1,7 +1,7 @@
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isContext, type Value } from '../../definitions/data/values/value.ts';
 
-/** JSON with the keys of every object sorted, and with all the digits of its numbers. The order of lists stays. */
+/** Writes JSON with the keys of every object sorted, and with all the digits of its numbers. Lists keep their order. */
 export function canonicalJson(value: Value): string {
   if (Array.isArray(value)) return `[${value.map(canonicalJson).join(',')}]`;
   if (!isContext(value)) return toPlainJson(value);

@@ -36,7 +36,7 @@ export function channelPackage(
     codec: schemas.output === null ? undefined : 'urn:output',
     task: contract === null ? undefined : taskOf(contract),
   };
-  // JSON is YAML.
+  // The YAML files are written as JSON, which is valid YAML.
   const files: Record<string, string> = {
     'package.yaml': JSON.stringify({
       labels: { tenant, module, version: contract === null ? 'runs' : 'published' },

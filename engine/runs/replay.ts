@@ -34,7 +34,7 @@ export interface Upgrade {
   /** This says why the target's schema refuses the stored input. It is null if the input fits. */
   readonly inputError: string | null;
   readonly isForbidden: boolean;
-  /** Everything that would differ for the task. */
+  /** This names everything that the upgrade would change for the task. */
   readonly changes: readonly string[];
 }
 
@@ -47,14 +47,14 @@ export interface ReplayPreview {
 }
 
 export interface ReplayRequest {
-  /** Further attempts. */
+  /** The task gets this many further attempts. */
   readonly maxAttempts: number;
   /** Without a target, the task stays on its version. */
   readonly targetVersion: string | null;
   /** Without an expected version, the task may be on any. */
   readonly expectedVersion: string | null;
   readonly actor: string | null;
-  /** The target's channel must be in it too. */
+  /** The scope must also cover the target's channel. */
   readonly scope: Scope;
 }
 

@@ -27,7 +27,7 @@ import type { Log } from '../telemetry/observe.ts';
 import { channelPackage, type ChannelAddress, type ContractDraft } from './channel-package.ts';
 import type { JobWarning } from './refusals.ts';
 
-/** Each is a compiled package in every replica. A guess. */
+/** Each generated channel is a compiled package in every replica, so a module's number is limited. The limit is a guess. */
 export const MAX_RUN_CHANNELS = 1_000;
 
 /** A thousand tenants may have deployed the same package, and a warning names only the first few. */
@@ -55,14 +55,14 @@ export class RunChannels {
   readonly #declarations = new WeakMap<object, ReadonlyMap<string, readonly ChannelAddress[]>>();
   /** The log tells of misplaced jobs once for each channel, so that a busy producer does not flood it. */
   readonly #logged = new WeakSet<ChannelDefinition>();
-  /** Channels that are being made, so that a burst of first steps makes one once. */
+  /** These channels are being created. Steps that arrive meanwhile wait for the same one. */
   readonly #making = new Map<string, Promise<ServedChannel>>();
 
   constructor(options: RunChannelsOptions) {
     this.#options = options;
   }
 
-  /** The pull channels of all modules, as they are now, but for those that were made for a step. */
+  /** Lists the current pull channels of all modules, except those that were generated for a step. */
   async declared(): Promise<readonly ServedChannel[]> {
     await this.#options.registry.sync();
     return [...this.#index().values()].filter(isDeclared);
@@ -228,7 +228,7 @@ function rankOf({ state, generatedFor }: LiveDeployment): number {
   return state === 'active' ? 0 : { contract: 1, package: 2, step: 3 }[generatedFor ?? 'package'];
 }
 
-/** No label has a slash. */
+/** The key is unambiguous, because no label has a slash. */
 function keyOf({ tenant, module, channel }: ChannelAddress): string {
   return `${tenant}/${module}/${channel}`;
 }

@@ -61,7 +61,7 @@ export interface RunsOptions extends TaskMaking, StepWriterOptions {
   readonly channels: RunChannels;
   readonly newBudget: () => Budget;
   readonly log: Log;
-  /** Tasks have become fetchable; by channel. */
+  /** Announces, for each channel, how many tasks have become fetchable. */
   readonly released: (counts: ReadonlyMap<string, number>) => void;
 }
 
@@ -111,7 +111,7 @@ export class Runs {
     }
   }
 
-  /** The run may have been deleted since; what acts on it finds that out. @throws EngineError SUTRA.RUN.NOT_FOUND */
+  /** The head may be that of a run that was since deleted, which a later write finds out. @throws EngineError SUTRA.RUN.NOT_FOUND */
   async head(id: string): Promise<RunHead> {
     const head = this.#heads.get(id) ?? (await readRunHead(this.#options.database, id));
     if (head === null) throw runNotFound(id);
@@ -194,7 +194,7 @@ export class Runs {
   }
 }
 
-/** The job's own key, if the run's key has the form `<name> <job's key>`. */
+/** Returns the job's own key, if the run's key has the form `<name> <job's key>`. */
 export function jobKeyOf(name: string, key: string): string | null {
   return key.startsWith(`${name} `) ? key.slice(name.length + 1) : null;
 }

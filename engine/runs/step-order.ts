@@ -1,4 +1,4 @@
-/** A step's place in its queue: the channel's `priority` and `fairness-key`, over the step's input as `payload`. */
+/** Works out a step's place in its queue from the channel's `priority` and `fairness-key`, with the input as `payload`. */
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
@@ -30,7 +30,7 @@ export function stepOrder(
     try {
       accepted = accept(expression.evaluate((name) => ownProperty(names, name), newBudget()));
     } catch {
-      // Refused below. The reason may quote the input.
+      // The error is dropped because it may quote the input. The step is refused below.
     }
     if (accepted !== null) return accepted;
     const message = `the input gives the channel ${quoteText(channel)} no ${what} (expression: ${expression.text})`;

@@ -34,7 +34,6 @@ export interface TaskWishes extends StepOrder {
 export interface TaskMaking {
   readonly outboxRowOf: OutboxRowOf;
   readonly services: Pick<ServiceCatalog, 'ofChannel'>;
-  /** `sutra.external-task.max-retries`. */
   readonly ceilings: { readonly maxRetries: number };
 }
 
@@ -44,7 +43,7 @@ export interface StepTask extends OutgoingRow {
   readonly time: StepTime | null;
 }
 
-/** The task that a send to the channel would make now. */
+/** Returns the task that a send to the channel would make now. */
 export function taskOn(
   { outboxRowOf }: TaskMaking,
   { model, channel }: ServedChannel,

@@ -33,7 +33,7 @@ import type { StepTask } from './step-task.ts';
 /** Cancelling and deleting a run are one transaction each. */
 export const MAX_STEPS = 10_000;
 
-/** Guesses, as for a batch of turns. */
+/** These limits are guesses, like those for a batch of turns. */
 const MAX_BATCH_STEPS = 250;
 export const MAX_WAITING_BYTES = 64 * 1024 * 1024;
 const BYTES_PER_STEP = 4_096;

@@ -44,7 +44,7 @@ const NAMES: Readonly<Record<string, string | null>> = {
 
 export function upgradeChanges(now: Standing, upgraded: Standing): readonly string[] {
   const [before, after] = [fieldsOf(now), fieldsOf(upgraded)];
-  // A step of 0.2.0 has not recorded it.
+  // Release 0.2.0 recorded no policy version, so the version is not compared for its steps.
   after['policyVersion'] = before['policyVersion'] === undefined ? undefined : after['policyVersion'];
   return Object.keys({ ...before, ...after })
     .filter((key) => NAMES[key] !== null && textOf(before[key]) !== textOf(after[key]))

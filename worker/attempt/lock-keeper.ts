@@ -18,9 +18,8 @@ import { lossOf, type Loss } from './verdict.ts';
 export interface LockKeeperOptions {
   /** Makes the lock last for `duration` from now. */
   readonly extend: (duration: string, timeoutMs: number, signal: AbortSignal) => Promise<Reply>;
-  /** Milliseconds. */
   readonly lockDurationMs: number;
-  /** Monotonic milliseconds. */
+  /** The time is in monotonic milliseconds. */
   readonly expiresAt: number;
   readonly callTimeoutMs: number;
   readonly backoff: BackoffOptions;
@@ -48,7 +47,7 @@ export class LockKeeper {
     this.#expiresAt = options.expiresAt;
   }
 
-  /** Monotonic milliseconds; the lock lasts at least until then. */
+  /** The lock lasts at least until this time, in monotonic milliseconds. */
   get expiresAt(): number {
     return this.#expiresAt;
   }
@@ -125,7 +124,7 @@ export class LockKeeper {
     return reply;
   }
 
-  /** The duration of a channel's own is known only nearly, and may be over the ceiling by that. */
+  /** The worker only estimates a channel's own duration, so the estimate may be over the ceiling. */
   #shorten(code: string, detail: string): void {
     if (code !== 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID') return;
     this.#options.log(`a lock could not be extended: ${detail}`);

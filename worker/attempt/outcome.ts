@@ -42,7 +42,7 @@ export async function outcomeOf(task: Task, context: TaskContext, options: Outco
     try {
       return reportOf(task, error, options);
     } catch (fault) {
-      // An error whose own fields are not what they say: without types anything may be thrown.
+      // A handler without types may throw an error whose fields have the wrong types.
       const message = `what the handler threw cannot be reported: ${messageOf(fault)}`;
       return { call: 'failure', fields: { errorMessage: message, ...failureId(task) }, error };
     }
@@ -59,7 +59,6 @@ export function failureId(task: Task): Readonly<Record<string, unknown>> {
   return task.effect === undefined ? {} : { completionId: completionIdOf(task) };
 }
 
-/** The report of what a handler threw. */
 function reportOf(task: Task, error: unknown, options: OutcomeOptions): Report {
   const failure = failureOf(error, options);
   if (!(failure instanceof BpmnError)) return failureReport(task, failure, error, options.sendsStacks);

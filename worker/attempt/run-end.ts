@@ -7,14 +7,14 @@ import type { Loss } from './verdict.ts';
 /** The engine's durable record of a reported outcome. */
 export interface Receipt {
   readonly taskId: string;
-  /** The attempt. */
+  /** The generation is the number of the attempt. */
   readonly generation: number;
   readonly completionId: string | null;
-  /** RFC 3339. */
+  /** The time is in RFC 3339. */
   readonly acceptedAt: string;
   readonly status: 'completed' | 'failed' | 'ignored' | 'rejected';
   readonly outputHash?: string | null;
-  /** Why a result was not accepted. */
+  /** This code says why a result was not accepted. */
   readonly reasonCode?: string;
   /** The instance is blocked, so the engine did not compare this report with the first. */
   readonly unavailable?: true;
@@ -30,7 +30,7 @@ export type RunEnd =
   | {
       readonly kind: 'failed';
       readonly error: unknown;
-      /** `UNKNOWN`: an answer was lost, and what the engine says since shows only that this attempt is over. */
+      /** The status is `UNKNOWN` if an answer was lost, and later answers show only that this attempt is over. */
       readonly status: 'PENDING' | 'TERMINAL' | 'UNKNOWN';
       /** The task has this many retries left. The number is null if the status is `UNKNOWN`. */
       readonly retries: number | null;

@@ -44,23 +44,22 @@ import { callErrorOf, isTooLarge, lossOf, type Loss } from './verdict.ts';
 
 export interface TaskRunOptions extends OutcomeOptions {
   readonly locked: LockedTask;
-  /** Milliseconds. */
   readonly lockDurationMs: number;
-  /** Monotonic milliseconds. */
+  /** The time is in monotonic milliseconds. */
   readonly lockExpiresAt: number;
   /** The deadline, if there is one, is in monotonic milliseconds. */
   readonly deadlineAt: number | null;
   readonly client: EngineClient;
   readonly callTimeoutMs: number;
   readonly backoff: BackoffOptions;
-  /** The handler has given its result, which is being reported. Not for a failure: its task may come again at once. */
+  /** This is called when a result is about to be reported. A failure does not count, because its task may come again at once. */
   readonly onResult: (run: TaskRun) => void;
   readonly onEnd: (run: TaskRun, end: RunEnd) => void;
 }
 
 /** A lock is extended for this long while its report gets no answer, unless a deadline comes first. The time is a guess. */
 const MAX_REPORTING_MS = 15 * 60_000;
-/** The waits after refusals for lack of capacity, for a task with a contract; the last one repeats. */
+/** A task with a contract waits these times after refusals for lack of capacity. The last one repeats. */
 const CAPACITY_WAITS_MS = [50, 100, 200, 250] as const;
 
 export class TaskRun implements Running {
@@ -72,7 +71,7 @@ export class TaskRun implements Running {
   #loss: Loss | null = null;
   #hasEnded = false;
   #isReporting = false;
-  /** Refusals for lack of capacity in a row, by call. */
+  /** This counts, for each call, the consecutive refusals for lack of capacity. */
   readonly #capacityRefusals: Partial<Record<TaskCall['call'], number>> = {};
 
   constructor(options: TaskRunOptions) {
@@ -132,13 +131,13 @@ export class TaskRun implements Running {
       const report = await outcomeOf(this.task, this.#context(), this.#options);
       if (this.task.effect === undefined) this.#keeper.stop();
       if (this.#hasEnded) return;
-      // First, so that the completion can tell a stream of the free slot.
+      // The slot is freed first, so that the completion can announce it on a stream.
       if (report.call === 'complete') this.#options.onResult(this);
       await this.#finish(report);
     } finally {
       cancelDeadline();
       this.#keeper.stop();
-      // Unreachable, unless one of the above has a fault: a run without an end would be the worst of it.
+      // Only a bug above leads here, and even then the run must have an end.
       if (!this.#hasEnded)
         this.#end({ kind: 'lost', reason: new LockLostError('the run ended in a fault'), code: null });
     }
@@ -196,7 +195,7 @@ export class TaskRun implements Running {
     }
   }
 
-  /** @param hasLock false: by our reckoning it has ended, and one try must do. */
+  /** If `hasLock` is false, the worker believes that the lock has ended, and tries the report only once. */
   async #report(report: Report, hasLock: boolean): Promise<void> {
     const { call, fields } = report;
     this.#isReporting = true;
@@ -215,12 +214,12 @@ export class TaskRun implements Running {
     const reason = lossOf(reply);
     if (reason === null) await this.#reportRefusal(report, reply, hasLock);
     else if (report.call === 'failure' && answered.mayHaveBeenTaken && this.task.effect === undefined) {
-      // The failure has no id by which the engine could know it again: taken the first time, it ended the lock itself.
+      // The engine cannot recognise a failure without an id. If it took the first try, that is what ended the lock.
       this.#end({ kind: 'failed', error: report.error, status: 'UNKNOWN', retries: null });
     } else this.#end({ kind: 'lost', reason, code: reply.code });
   }
 
-  /** The lock is still ours, and the engine does not take what we said: it is told that, in the plainest form. */
+  /** The engine has refused a report while the lock still holds. The worker reports that as a failure of the plainest form. */
   async #reportRefusal(report: Report, refused: RefusedReply, hasLock: boolean): Promise<void> {
     const { call } = report;
     this.#options.log(`task ${this.task.id}: its ${call} was refused, ${describe(refused)}`);
@@ -240,7 +239,7 @@ export class TaskRun implements Running {
       ...(retries === 0 ? { retries } : {}),
       ...(outcome === 'not_started' || outcome === 'failed' ? { outcome } : {}),
     };
-    // A retry time or a budget over its ceiling, say; what is left cannot be refused.
+    // A failure can be refused for a retry time or budget over its ceiling. If it had neither, there is nothing to leave out.
     if (Object.keys(report.fields).every((name) => name in fields)) {
       const reason = new LockLostError(`the failure could not be reported: ${describe(refused)}`);
       this.#end({ kind: 'lost', reason, code: refused.code });

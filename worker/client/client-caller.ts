@@ -43,7 +43,7 @@ export class ClientCaller {
     return this.#settings.place;
   }
 
-  /** The answer's JSON object. @throws CallError */
+  /** Returns the answer's JSON object. @throws CallError */
   async json<Answer>(call: ClientCall): Promise<Answer> {
     const answer = await this.call(call);
     const value = this.parse(answer.text);
@@ -51,7 +51,7 @@ export class ClientCaller {
     throw new CallError(`${answer.status} without what an engine's answer has`, null, answer.status);
   }
 
-  /** An answer with a status of 2xx. @throws CallError, or the signal's reason */
+  /** Returns an answer with a status of 2xx. @throws CallError, or the signal's reason */
   async call({ method, path, query = {}, headers = {}, body, signal }: ClientCall): Promise<HttpAnswer> {
     const { baseUrl, callTimeoutMs: timeoutMs, retryForMs, stringify, auth } = this.#settings;
     const search = new URLSearchParams(

@@ -25,9 +25,9 @@ export interface Sent<Reply = unknown> {
   /** The id is null if the message is buffered until an instance waits for it. */
   readonly instanceId: string | null;
   readonly duplicate: boolean;
-  /** Present if the channel waits for the instance, and that has not replied. */
+  /** The status is present if the channel waits for the instance, and the instance has not replied. */
   readonly status?: 'running' | 'completed' | 'terminated';
-  /** Present if the process replied: a JSON value, or the text of any other type. */
+  /** If the process replied, this is a JSON value, or the text of any other type. */
   readonly reply?: Reply;
 }
 
@@ -83,7 +83,7 @@ export type Retry =
       readonly delay?: string;
       readonly multiplier?: number;
       readonly maxDelay?: string;
-      /** A percentage. */
+      /** The jitter is a percentage. */
       readonly jitter?: number;
     };
 
@@ -121,14 +121,14 @@ export interface EnqueueOptions extends KeyedOptions, Place {
 
 export interface ScheduleOptions
   extends CallOptions, Place, Pick<EnqueueOptions, 'retry' | 'timeout' | 'priority'> {
-  /** Such as `0 2 * * *`. */
+  /** For example, `0 2 * * *` means every day at 2:00. */
   readonly cron: string;
   /** An IANA name, such as `Europe/Berlin`. Default: UTC. */
   readonly timeZone?: string;
   readonly channel: string;
   /** Each job gets this input. Default: `{}`. */
   readonly input?: unknown;
-  /** `skip`: no job is added while the last one is open. Default: `allow`. */
+  /** With `skip`, no job is added while the last one is open. Default: `allow`. */
   readonly overlap?: 'allow' | 'skip';
 }
 
@@ -139,7 +139,7 @@ export interface Schedule extends Required<
   /** The time is null if the cron expression matches no further time. */
   readonly nextAt: string | null;
   readonly lastAt: string | null;
-  /** `ENQUEUED`, `SKIPPED`, or the code with which the job was refused. */
+  /** The outcome is `ENQUEUED`, `SKIPPED`, or the code with which the job was refused. */
   readonly lastOutcome: string | null;
   readonly lastRunId: string | null;
   readonly warnings?: readonly Warning[];
@@ -148,7 +148,7 @@ export interface Schedule extends Required<
 export interface ScheduleFilter extends CallOptions, Place {
   readonly name?: string;
   readonly channel?: string;
-  /** The `nextCursor` of the page before. */
+  /** Pass the `nextCursor` of the page before. */
   readonly cursor?: string;
 }
 

@@ -1,6 +1,6 @@
 /**
- * `new Client<Types>(…)`. The class itself has no type parameter: its methods must go on taking any string, also in
- * programs that extend it. So the exported constructor has a second signature, which returns a stricter view of it.
+ * These types make `new Client<Types>(…)` work. The class itself has no type parameter, because its methods must go on taking any string, also
+ * in programs that extend it. So the exported constructor has further signatures, which return a stricter view of it.
  */
 import type { ClientOptions } from '../options.ts';
 import type { InputOf, PackageTypes, ResultOf } from '../package-types.ts';

@@ -56,7 +56,7 @@ export function fetchWithTls(baseUrl: string, tls: TlsOptions, send: typeof fetc
       : send(input, init);
 }
 
-/** Why these options cannot be used, or null. */
+/** Returns the reason why these options cannot be used, or null. */
 export function tlsProblem(tls: TlsOptions): string | null {
   if (process?.getBuiltinModule === undefined) return "needs a runtime that has Node's modules";
   if ((tls.cert === undefined) !== (tls.key === undefined)) return 'needs cert and key together';

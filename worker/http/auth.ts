@@ -32,7 +32,7 @@ export type Auth = string | TokenFunction | ClientCredentials;
 
 interface HeldToken {
   readonly header: string;
-  /** Monotonic milliseconds, as is `renewAt`. */
+  /** This time and `renewAt` are in monotonic milliseconds. */
   readonly expiresAt: number;
   readonly renewAt: number;
 }
@@ -61,7 +61,7 @@ export class Authorizer {
     return this.#obtain === null;
   }
 
-  /** Monotonic milliseconds: when calls will begin to fail. Infinity while renewals succeed. */
+  /** Calls will begin to fail at this time, in monotonic milliseconds. It is infinite while renewals succeed. */
   get endsAt(): number {
     return this.isFixed || this.#hasRenewalFailed ? (this.#held?.expiresAt ?? Infinity) : Infinity;
   }
@@ -123,7 +123,7 @@ function hold(given: string | AccessToken | undefined): HeldToken {
   return { header: `Bearer ${token.trim()}`, expiresAt: now + lifeMs, renewAt: now + lifeMs / 2 };
 }
 
-/** Milliseconds since the epoch. Infinity: it is no JWT, or has no `exp`. */
+/** Returns milliseconds since the epoch, or infinity if the token is no JWT or has no `exp`. */
 function expiryOfJwt(token: string): number {
   try {
     const claims: unknown = JSON.parse(

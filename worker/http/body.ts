@@ -1,4 +1,4 @@
-/** Bodies on the wire: JSON values, texts and bytes, in and out. */
+/** Encodes and decodes bodies, which are JSON values, strings or bytes. */
 import { NonRetryableError, messageOf } from '../errors.ts';
 import { shareClasses } from '../share-classes.ts';
 import { wholeJson } from './whole-json.ts';

@@ -11,7 +11,7 @@ import type { HttpAnswer, HttpCall, HttpCaller, Standing } from './http-call.ts'
 
 export type Reply = TakenReply | RefusedReply | UnansweredReply;
 
-/** The engine has done it. */
+/** The engine has carried out the call. */
 export interface TakenReply {
   readonly kind: 'taken';
   readonly body: Readonly<Record<string, unknown>>;
@@ -38,20 +38,20 @@ export interface UnansweredReply {
   /** This is the status of the unusable response, or null if there was none. */
   readonly status: number | null;
   readonly retryAfterMs: number | null;
-  /** Because the caller gave it up. */
+  /** The caller has aborted the call. */
   readonly isAborted: boolean;
-  /** The engine's code, where it had one: for a 401, a 429 or a 503, say. */
+  /** The engine's error code is present if it sent one, as with a 401, 429 or 503. */
   readonly code?: string;
 }
 
 export interface EngineClientOptions {
-  /** Or the worker's stream. */
+  /** Calls go over HTTP, or over the worker's stream. */
   readonly http: Pick<HttpCaller, 'call'>;
   /** The URL has no slash at its end. */
   readonly baseUrl: string;
   readonly workerId: string;
   readonly parseJson: (text: string) => unknown;
-  /** Told of each call that the engine refuses because the worker's registration is revoked. */
+  /** This is called for each call that the engine refuses because the worker's registration is revoked. */
   readonly onRevoked?: (reply: RefusedReply) => void;
 }
 
@@ -78,7 +78,7 @@ export interface TaskCall {
 const TASKS = '/sutra/external-tasks';
 /** The engine's answers have about 32 MB of bodies, or one task of any size; base64 makes a third more of it. */
 const MAX_FETCH_BYTES = 256 * 1024 * 1024;
-/** A problem document or a few fields. */
+/** An answer other than a fetch's is only a problem document or a few fields. */
 const MAX_ANSWER_BYTES = 1024 * 1024;
 /** These fields say what a call has done. An answer without them is not the engine's. */
 const ANSWER_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly unknown[]>>>> = {
@@ -88,12 +88,12 @@ const ANSWER_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly un
 };
 const VERDICT_STATUSES: readonly number[] = [400, 404, 409, 413, 415, 422];
 export const REVOKED = 'SUTRA.WORKER.REVOKED';
-/** A 403 that is about one secret, not about the worker's own credentials. */
+/** This 403 is about one secret, and not about the worker's own credentials. */
 const DENIED = 'SUTRA.CREDENTIAL.DENIED';
 const MAX_DETAIL_LENGTH = 300;
 
 export class EngineClient {
-  /** A registration replaces it. */
+  /** A registration replaces the worker's id. */
   workerId: string;
   readonly #options: EngineClientOptions;
 
@@ -141,7 +141,7 @@ export class EngineClient {
     };
   }
 
-  /** Any other call. @param body undefined: none */
+  /** Makes any other call. An undefined body is not sent. */
   send(method: string, path: string, body: unknown, bounds: CallBounds): Promise<Reply> {
     return this.#request(
       method,
@@ -239,7 +239,7 @@ function strange(status: number): UnansweredReply {
   return { kind: 'unanswered', message, status, retryAfterMs: null, isAborted: false };
 }
 
-/** One line about a reply that is no success. */
+/** Describes a failed reply in one line. */
 export function describe(reply: RefusedReply | UnansweredReply): string {
   return reply.kind === 'refused' ? `${reply.code}: ${reply.detail}` : reply.message;
 }

@@ -17,7 +17,7 @@ export type HeaderSource =
 
 export interface HttpCallerOptions {
   readonly fetch: typeof fetch;
-  /** Used in the place of `fetch`. */
+  /** If this is set, it is used instead of `fetch`. */
   readonly send?: SendRequest | null;
   /** Every call gets these headers. A function is called for each. */
   readonly headers: HeaderSource;
@@ -35,12 +35,12 @@ export interface HttpCall {
   readonly method?: string;
   /** The names are in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** JSON, unless `headers` names another content type. */
+  /** The body is JSON, unless `headers` names another content type. */
   readonly body: string | null;
   readonly timeoutMs: number;
   readonly maxAnswerBytes: number;
   readonly signal?: AbortSignal;
-  /** The head of the frame by which a stream makes the same call. Absent: only HTTP can. */
+  /** A stream makes the same call with a frame that has this head. Without it, the call needs HTTP. */
   readonly frame?:
     | { readonly type: 'fetch' }
     | { readonly type: 'call'; readonly call: string; readonly taskId: string }
@@ -73,7 +73,7 @@ export interface HttpAnswer {
 
 export interface NoAnswer {
   readonly kind: 'none';
-  /** The caller wanted it no more. */
+  /** The caller has aborted the call. */
   readonly isAborted: boolean;
   readonly message: string;
 }

@@ -12,7 +12,7 @@ export interface RepeatedCall {
   readonly make: (timeoutMs: number) => Promise<Reply>;
   /** Says whether repeating the call may help. */
   readonly isRepeatable: (reply: Reply) => boolean;
-  /** Monotonic milliseconds. It moves while the lock is extended. */
+  /** Returns the time at which repeating ends, in monotonic milliseconds. It moves while the lock is extended. */
   readonly until: () => number;
   readonly callTimeoutMs: number;
   readonly signal: AbortSignal;
@@ -20,9 +20,9 @@ export interface RepeatedCall {
 }
 
 export interface RepeatedReply {
-  /** The last one. */
+  /** This is the reply to the last try. */
   readonly reply: Reply;
-  /** One of the earlier ones was not answered: the engine may have taken it. */
+  /** An earlier try was not answered, so the engine may have taken it. */
   readonly mayHaveBeenTaken: boolean;
 }
 

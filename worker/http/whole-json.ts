@@ -1,4 +1,4 @@
-/** `JSON.stringify` writes a `Map` or a promise as `{}`, and `NaN` as `null`, and says nothing. This does not. */
+/** `JSON.stringify` silently writes a `Map` or a promise as `{}`, and `NaN` as `null`. This file reports such losses. */
 import { warnOnce } from '../warn-once.ts';
 
 /**

@@ -21,7 +21,7 @@ import type { Poll, PollOutcome } from './poll-loop.ts';
 export interface FetchedTask {
   readonly locked: LockedTask;
   readonly lockDurationMs: number;
-  /** Monotonic milliseconds. */
+  /** The time is in monotonic milliseconds. */
   readonly lockExpiresAt: number;
   /** The deadline, if there is one, is in monotonic milliseconds. */
   readonly deadlineAt: number | null;
@@ -37,7 +37,7 @@ export interface TaskFetcherOptions {
   readonly onUnwanted: (locks: readonly LockReference[]) => void;
 }
 
-/** The server's ceilings, once it has told. */
+/** The worker learns these ceilings from the server's refusals. */
 const CEILINGS = ['maxTasks', 'asyncResponseTimeout'] as const;
 
 export class TaskFetcher {
@@ -153,7 +153,7 @@ export class TaskFetcher {
     return { locked, lockDurationMs, lockExpiresAt: takenAt + lockDurationMs, deadlineAt };
   }
 
-  /** The batch is our own affair, and so is a wait that nobody asked for: they keep to the server's ceilings. */
+  /** The worker chooses the batch size and the default wait itself, so it may lower them to the server's ceilings. */
   #learnCeiling(reply: Exclude<Reply, TakenReply>): boolean {
     if (reply.kind !== 'refused' || reply.code !== 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID') return false;
     const field = CEILINGS.find((name) => reply.attributes['field'] === name);
@@ -171,7 +171,7 @@ export class TaskFetcher {
   }
 }
 
-/** Plain names where nothing more has to be said. */
+/** A channel without settings of its own is sent as a plain name. */
 function channelEntries(wish: Wish, { channels }: Settings, maxTasks: number): readonly unknown[] {
   return wish.channels.map(({ name, maxTasks: room }) => {
     const lockDurationMs = channels.get(name)?.lockDurationMs ?? null;

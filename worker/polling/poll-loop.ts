@@ -33,7 +33,7 @@ export type PollOutcome =
 
 export interface Poll {
   readonly wish: Wish;
-  /** Waits for tasks; false: looks once. */
+  /** A patient fetch waits for tasks, and any other returns at once. */
   readonly isPatient: boolean;
   readonly signal: AbortSignal;
   /** From here on it is not given up for P6: tasks are on their way. */
@@ -58,7 +58,6 @@ export interface PollFailure {
   readonly error: Error;
   /** This many fetches have failed in a row, including this one. */
   readonly failures: number;
-  /** Milliseconds. */
   readonly nextPollInMs: number;
 }
 
@@ -86,7 +85,7 @@ export class PollLoop {
     return this.#state;
   }
 
-  /** Monotonic milliseconds: a loop that has not moved on by then never will. */
+  /** A loop that has not moved on by this time, in monotonic milliseconds, never will. */
   get overdueAt(): number {
     return this.#overdueAt;
   }
@@ -175,7 +174,7 @@ export class PollLoop {
     try {
       this.#options.onFailed({ error, failures: this.#failures, nextPollInMs: Math.round(nextPollInMs) });
     } catch {
-      // Whoever hears of failures has a fault too. The wait that has begun is what matters.
+      // The listener for failures has thrown too. The loop only needs the pause that has already begun.
     }
     await pause;
   }
@@ -185,7 +184,7 @@ export class PollLoop {
     await sleep(ms, signal);
   }
 
-  /** @param maxMs how long it may stay. */
+  /** The loop may stay in the new state for `maxMs`. */
   #enter(state: LoopState, maxMs: number): void {
     this.#state = state;
     this.#overdueAt = this.#options.backoff.now() + maxMs;

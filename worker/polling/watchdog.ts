@@ -10,7 +10,7 @@
 import { monotonicNow } from '../timing.ts';
 
 export interface WatchdogOptions {
-  /** Milliseconds. Default: 500. */
+  /** Default: 500. */
   readonly tickMs?: number;
   /** Returns the time by which the watched work must have moved on, in monotonic milliseconds. */
   readonly overdueAt: () => number;
@@ -21,7 +21,7 @@ export interface WatchdogOptions {
 }
 
 const TICK_MS = 500;
-/** Timers and promises that are only late come in between. */
+/** The watchdog waits some ticks, so that timers and promises that are only late can still run. */
 const OVERDUE_TICKS = 4;
 
 export class Watchdog {

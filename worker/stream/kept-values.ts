@@ -57,7 +57,7 @@ function valueOf(kept: Kept): unknown {
   return copyOf(kept.parsed);
 }
 
-/** Several times as fast as `JSON.parse` or `structuredClone`, because strings are shared. */
+/** This copy is several times as fast as `JSON.parse` or `structuredClone`, because it shares strings. */
 function copyOf(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(copyOf);

@@ -25,11 +25,11 @@ interface Frame {
 }
 
 export interface ConnectionListener {
-  /** The body of the frame `register`. */
+  /** Returns the body of the frame `register`. */
   registration(): unknown;
   onCancel(lockToken: string, code: string, attributes: Readonly<Record<string, unknown>>): void;
   onQuery(name: string, request: string, connection: StreamConnection, queryId: string): void;
-  /** Tasks for a fetch that has timed out. */
+  /** Gets the tasks of a fetch that has already timed out. */
   onLateReply(text: string): void;
 }
 
@@ -44,7 +44,7 @@ interface StandingFetch {
 /** The handshake has failed. A WebSocket does not tell why. */
 export class HandshakeError extends Error {}
 
-/** Ticks of the ping interval without a frame. Counted, so that a blocked event loop is one tick. */
+/** A stream may go this many ping intervals without a frame. Ticks are counted, so that a blocked event loop costs only one. */
 const SILENT_TICKS = 3;
 const NO_TASKS = '{"tasks":[]}';
 

@@ -18,14 +18,14 @@ export interface SlotReadiness {
   /** `shared` slots take tasks and queries, `reserved` ones only queries. */
   readonly kind: 'shared' | 'reserved';
   readonly count: number;
-  /** Now. It is false for a moment while the worker reconnects. */
+  /** This is false for a moment while the worker reconnects. */
   readonly isRegistered: boolean;
   /** The permanent rejection since the last registration. */
   readonly lastRejection: CallError | null;
 }
 
 export interface WorkerReadiness {
-  /** Registered, whether or not a slot is free. A reconnect does not end it; a permanent rejection does. */
+  /** A registered worker is ready, whether or not a slot is free. A reconnect does not change that, but a permanent rejection does. */
   readonly isReady: boolean;
   /** The list is empty for a worker that polls. */
   readonly slots: readonly SlotReadiness[];
@@ -48,7 +48,7 @@ const MAX_PROBLEM_BYTES = 65_536;
 export class Stream {
   readonly #options: StreamOptions;
   readonly #closing = new AbortController();
-  /** The last one, and those that are finishing their calls. */
+  /** The set has the latest connection, and earlier ones that are finishing their calls. */
   readonly #connections = new Set<StreamConnection>();
   readonly #waiting = new Set<(failure: string | null) => void>();
   #connection: StreamConnection | null = null;
@@ -62,7 +62,7 @@ export class Stream {
     this.#options = options;
   }
 
-  /** May be called again. */
+  /** A second call has no effect. */
   start(): void {
     this.#running ??= this.#keepConnected();
   }
