@@ -4,7 +4,7 @@ import type { Backoff } from './task-contract.ts';
 
 /** No delay between two attempts is longer. */
 export const MAX_BACKOFF_MS = 86_400_000;
-/** Of the key `backoff`, and of a job's `maxAttempts`. `retry` has only the operator's ceiling. */
+/** This bounds the key `backoff` and a job's `maxAttempts`. The key `retry` has only the operator's ceiling. */
 export const MAX_BACKOFF_ATTEMPTS = 10;
 export const MAX_MULTIPLIER = 10;
 

@@ -21,6 +21,6 @@ export interface Pin<Text = string | CompiledExpression> {
 export interface DecisionCall {
   readonly decisionId: string | CompiledExpression;
   readonly binding: CallBinding;
-  /** Null: the decision's value as it is. */
+  /** With null, the task gets the decision's value unchanged. */
   readonly form: ResultForm | null;
 }

@@ -1,4 +1,4 @@
-/** What the models of a package do with its channels. */
+/** These functions find the channels that a package's processes send to, call and receive from. */
 import { constantOf } from './constant-values.ts';
 import {
   messageTriggersOf,
@@ -54,7 +54,7 @@ export function sendsOf(node: FlowNode): readonly SendDefinition[] {
   }
 }
 
-/** Null: only the data tell. */
+/** Returns null if the channel depends on the instance's data. */
 function destinationOf({ channel, destination }: SendDefinition): string | null {
   if (channel !== null || destination === null) return channel;
   const value = constantOf(destination);
@@ -75,7 +75,7 @@ export interface MessageWait {
   readonly isStart: boolean;
 }
 
-/** Not those of calls, whose answer comes under a key of its own, nor of user tasks, which a person completes too. */
+/** Leaves out calls, whose answer comes under its own key, and user tasks, which a person can complete too. */
 export function messageWaitsOf(process: ProcessDefinition): readonly MessageWait[] {
   const starting = new Set(startingIdsOf(process));
   return [...process.nodes.values()].flatMap((node) =>

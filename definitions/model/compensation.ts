@@ -10,10 +10,10 @@ export interface CompensationCatch {
 
 export interface CompensationThrow {
   readonly kind: 'compensation';
-  /** Null: everything in the scope that has completed and can be compensated. */
+  /** With null, the event compensates every completed activity of its scope that can be compensated. */
   readonly activityId: string | null;
   readonly waitsForCompletion: boolean;
-  /** Absent: BPMN's own rules apply. */
+  /** If this is absent, BPMN's own rules apply. */
   readonly nested?: NestedCompensation;
 }
 

@@ -22,12 +22,12 @@ export interface Connector {
   readonly isAnyHost: boolean;
   readonly query: ReadonlyMap<string, Computed>;
   readonly headers: ReadonlyMap<string, Computed>;
-  /** Null: the input itself, if the method takes a body. */
+  /** With null, the body is the input itself, if the method takes one. */
   readonly body: CompiledExpression | null;
   readonly contentType: string | null;
-  /** Null: the response's body. */
+  /** With null, the result is the response's body. */
   readonly result: CompiledExpression | null;
-  /** By status, as `404`, or by class, as `4xx`. */
+  /** A key is a status, such as `404`, or a class, such as `4xx`. */
   readonly statuses: ReadonlyMap<string, StatusRule>;
   /** It stands for a connector in a model: `url` is absolute, and every response is text. With `isAnyHost`, `base` is never called. */
   readonly isOfModel?: true;

@@ -6,7 +6,7 @@ import { childExpressions, type Expression } from '../feel/ast.ts';
 /** Built-in functions whose value is another at another time. */
 const changing: ReadonlySet<string> = new Set(['now', 'today', 'random number', 'uuid']);
 
-/** Undefined: it depends on something, or cannot be evaluated. */
+/** Returns undefined if the value can vary, or if the expression cannot be evaluated. */
 export function constantOf(expression: CompiledExpression): Value | undefined {
   if (expression.names.length > 0 || callsChanging(expression.tree)) return undefined;
   return valueOver(expression, () => undefined);

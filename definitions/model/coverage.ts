@@ -11,7 +11,6 @@ export interface CoverageTask {
   readonly kind: 'coverage';
   readonly action: 'report' | 'reset';
   readonly processId: string;
-  /** Those of that process. */
   readonly routes: readonly Route[];
 }
 

@@ -15,9 +15,9 @@ export interface DepthFirstModel {
   readonly wrappedIds: ReadonlyMap<string, string>;
   /** The activities whose input mappings are all evaluated outside them, so that none sees another. */
   readonly independentInputIds: ReadonlySet<string>;
-  /** By activity, the variables whose output mappings also run when the activity is interrupted. */
+  /** This lists, for each activity, the variables whose output mappings also run when it is interrupted. */
   readonly finalOutputs: ReadonlyMap<string, readonly string[]>;
-  /** By script task, the result variable that stays as it is when the script gives null. */
+  /** This names, for each script task, the result variable that keeps its value when the script gives null. */
   readonly scriptResults: ReadonlyMap<string, string>;
   /** Every conditional event, with the changes of variables for which its condition is evaluated. */
   readonly conditions: ReadonlyMap<string, ChangeFilter>;

@@ -1,5 +1,5 @@
 /**
- * Where expressions stand in the files of a package, and what they are there for.
+ * These types record the place of each expression in a package's files, and its purpose.
  *
  * A compiled expression is shared by all that have the same text, so it has no place. These are kept beside the model
  * while a package is compiled, and not after that.
@@ -45,7 +45,7 @@ export type ExpressionRole =
   | 'recordKey'
   | 'value';
 
-/** By the element, and the attribute where it is one. Everything else gives a value. */
+/** A key is an element, or an element and its attribute. Any other place has the role `value`. */
 const rolesByPlace: Readonly<Record<string, ExpressionRole>> = {
   'alias/expression': 'alias',
   'callActivity/calledElement': 'calledElement',

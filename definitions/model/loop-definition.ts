@@ -9,7 +9,7 @@ export interface StandardLoop {
   readonly kind: 'standard';
   /** Asked before each run instead of after it. */
   readonly isTestedBefore: boolean;
-  /** Null: always true. Sees `loopCounter`. */
+  /** The condition can read `loopCounter`. A loop without one runs until its maximum. */
   readonly condition: CompiledExpression | null;
   /** Most runs, at least 1, or null. Never null together with `condition`. */
   readonly maximum: number | null;
@@ -28,7 +28,7 @@ export interface MultiInstanceLoop {
   readonly outputItemVariable: string | null;
   /** Gives the output item at the end of each instance, in place of the value of `outputItemVariable`. */
   readonly outputElement?: CompiledExpression;
-  /** Where the list of output items is written when all is done: one element for each item, in item order. */
+  /** This variable gets the output items when the loop ends, one for each item and in their order. */
   readonly outputCollection: string | null;
   /** Asked after each instance that completes; true ends the rest. Sees the loop's counters. */
   readonly completionCondition: CompiledExpression | null;

@@ -10,7 +10,7 @@ type MessageType = SourceDefinition['messageType'];
 export function messageTypesOverlap(one: MessageType, other: MessageType): boolean {
   if (one.kind === 'exact') return other.kind === 'exact' && one.value === other.value;
   if (one.kind === 'pattern' && other.kind === 'pattern') {
-    // Of two regular expressions only equal ones are known to overlap. Of the others the first takes the message.
+    // Two regular expressions are known to overlap only if they are equal. Otherwise the first takes the message.
     const hasWildcards = one.hasWildcards !== false && other.hasWildcards !== false;
     return hasWildcards ? patternsOverlap(one.pattern, other.pattern) : one.pattern === other.pattern;
   }

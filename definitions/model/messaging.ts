@@ -19,7 +19,7 @@ export interface SourceDefinition {
         readonly pattern: string;
         /** The pattern as a regular expression. Absent: it is none. */
         readonly matches?: (type: string) => boolean;
-        /** False: `*` is no wildcard in it. */
+        /** If this is false, `*` is no wildcard in the pattern. */
         readonly hasWildcards?: boolean;
       }
     | { readonly kind: 'any' };
@@ -74,7 +74,7 @@ export interface ReplyDefinition {
   readonly contentType: string | null;
   readonly body: CompiledExpression | null;
   readonly headers: readonly HeaderDefinition[];
-  /** It has the attribute `continue`, which only lint reads. */
+  /** The reply has the attribute `continue`, which only lint reads. */
   readonly hasContinue?: true;
   readonly place: Place;
 }
@@ -84,13 +84,13 @@ export interface ParamDefinition {
   readonly expression: CompiledExpression;
 }
 
-/** What is checked and hidden when a message comes to an element. */
+/** These rules validate a message, and hide parts of it, when it comes to an element. */
 export interface MessageRules {
   /** Each gives the list of its hits (dmn/file-decisions.ts). */
   readonly validators: readonly Decision[];
   /** Templates that give JSON Pointers, one in each line. */
   readonly redactors: readonly CompiledExpression[];
-  /** Of `q:onValidation`. Null: an invalid message is refused, as one that its channel finds invalid. */
+  /** This comes from `q:onValidation`. With null, an invalid message is refused as its channel would refuse it. */
   readonly mode: 'route' | 'reject' | 'error' | null;
   readonly errorCode: string | null;
 }
@@ -103,7 +103,7 @@ export type MessageVariable = (typeof MESSAGE_VARIABLES)[number];
 /** The sensitive variable that holds what redactors hide. */
 export const REDACTED_VALUES = 'redactedValues';
 
-/** What a task does that renders a template. */
+/** This is the implementation of a task that renders a template. */
 export interface Rendering {
   readonly kind: 'template';
   readonly template: CompiledExpression;

@@ -35,11 +35,11 @@ import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } fr
 export interface ProcessDefinition {
   readonly id: string;
   readonly name: string | null;
-  /** What calls can be bound to. Absent: the package's version stands for it. */
+  /** A call can be bound to this tag. If it is absent, the package's version stands for it. */
   readonly versionTag?: string;
-  /** That of its package. Absent: the current one. */
+  /** A process has the edition of its package. If this is absent, the current one applies. */
   readonly edition?: Edition;
-  /** Its file was made for Camunda 7 or one of its forks. */
+  /** The process's file was made for Camunda 7 or one of its forks. */
   readonly isCamunda7?: true;
   /** `camunda:historyTimeToLive` as it is written. The package's `retention` says whether it counts. */
   readonly historyTimeToLive?: string;
@@ -51,11 +51,11 @@ export interface ProcessDefinition {
   readonly flows: ReadonlyMap<string, SequenceFlow>;
   /** Ids of the flow nodes directly inside the process. */
   readonly children: readonly string[];
-  /** Where tokens begin when the process is started by its id or called. See `ScopeStart`. */
+  /** Tokens begin at these nodes when the process is started by its id or called. */
   readonly start: ScopeStart;
   /** The start event with a trigger at which it begins then, if `start` is empty. Absent: it cannot be started so. */
   readonly fallbackStartId?: string;
-  /** Of the stores in `datastores.yaml`, once the package is deployed. */
+  /** These are the tables of the stores in `datastores.yaml`. They are known once the package is deployed. */
   readonly storeTables?: ReadonlyMap<string, StoreTable>;
   /** The transactions that write or lock such a store: each is a transaction of the database. */
   readonly atomicIds?: ReadonlySet<string>;
@@ -67,17 +67,16 @@ export interface ProcessDefinition {
   readonly isAudited?: true;
   /** Names of the package's data that are never shown in a history (sensitive-names.ts). Absent: there are none. */
   readonly sensitiveNames?: ReadonlySet<string>;
-  /** Absent: it declares none. */
   readonly routes?: readonly Route[];
   /** Variables that the engine writes, and that are as if they were declared sensitive. */
   readonly hiddenNames?: readonly string[];
-  /** Those that the process reads, and that each message therefore sets. */
+  /** The process reads these variables, so each message sets them. */
   readonly messageVariables?: readonly MessageVariable[];
   /** Mappings and event payloads follow Camunda 8's rules (engine/core/data/camunda8-mappings.ts). */
   readonly hasCamunda8Variables?: true;
   /** The condition of a flow, or a completion condition, fails if it gives null. Absent: null counts as false. */
   readonly hasStrictConditions?: true;
-  /** Absent: tokens take turns, by the rules of BPMN. */
+  /** If this is absent, tokens take turns by the rules of BPMN. */
   readonly depthFirst?: DepthFirstModel;
 }
 
@@ -107,7 +106,7 @@ export interface VariableDeclaration {
   /** The author wrote `sensitive: false`, so it is shown even if it is computed from a sensitive value. */
   readonly isOpen?: true;
   readonly isTransient: boolean;
-  /** Its value names a person, whose instances can be erased by it. */
+  /** The variable's value names a person, whose instances can be erased by it. */
   readonly isSubjectKey?: true;
 }
 
@@ -131,7 +130,6 @@ interface ActivityBase extends NodeBase {
   readonly defaultFlowId: string | null;
   /** Runs only to undo another activity; no sequence flow leads to it or from it. BPMN 2.0.2 §10.7. */
   readonly isForCompensation: boolean;
-  /** Null: it runs once. */
   readonly loop: LoopDefinition | null;
   readonly data: ActivityData;
 }
@@ -140,7 +138,7 @@ export type { LoopDefinition, MultiInstanceLoop, StandardLoop } from './loop-def
 
 // --- data --------------------------------------------------------------------------------------
 
-/** What an activity reads when it begins and writes when it is done. BPMN 2.0.2 §10.4.2. */
+/** An activity reads this data when it begins, and writes it when it is done. BPMN 2.0.2 §10.4.2. */
 export interface ActivityData {
   /** Data inputs and outputs by name: variables local to the activity. */
   readonly locals: readonly string[];
@@ -218,7 +216,7 @@ export type CatchDefinition =
 /** One event definition of an event that throws. */
 export type ThrowDefinition =
   | { readonly kind: 'message'; readonly send: SendDefinition }
-  /** Null body: no payload. */
+  /** A signal without a body has no payload. */
   | (SignalThrowOptions & {
       readonly kind: 'signal';
       readonly name: string;
@@ -233,7 +231,7 @@ export type ThrowDefinition =
   | { readonly kind: 'link'; readonly targetId: string };
 
 interface CatchEventBase extends NodeBase {
-  /** Empty only on a none start event. Several: a multiple event, the first one that occurs counts. */
+  /** Only a none start event has no trigger. If there are several, the first one that occurs counts. */
   readonly triggers: readonly CatchDefinition[];
   /** All triggers must occur. BPMN 2.0.2 §10.5.5, parallel multiple. */
   readonly isParallelMultiple: boolean;
@@ -243,9 +241,9 @@ interface CatchEventBase extends NodeBase {
 
 export interface StartEvent extends CatchEventBase {
   readonly kind: 'startEvent';
-  /** Of the start event of an event sub-process; true elsewhere. */
+  /** Only the start event of an event sub-process can have false here. */
   readonly isInterrupting: boolean;
-  /** Of a none start event of a process: registered from the variables of whoever starts it by its id. */
+  /** The none start event of a process registers these from the variables of a start by id. */
   readonly aliases: readonly AliasDefinition[];
 }
 
@@ -277,7 +275,7 @@ export interface BoundaryEvent extends CatchEventBase {
 
 // --- activities --------------------------------------------------------------------------------
 
-/** What a service task does. `registered` is a function of the embedding program; `decision` is of business rule tasks. */
+/** `registered` names a function of the embedding program. Only business rule tasks have `decision`. */
 export type Implementation =
   | { readonly kind: 'channel'; readonly channel: string }
   | { readonly kind: 'registered'; readonly name: string }
@@ -306,7 +304,7 @@ export interface ErrorCondition {
 export interface ServiceTask extends ActivityBase {
   readonly kind: 'serviceTask' | 'businessRuleTask';
   readonly implementation: Implementation;
-  /** Of a decision: inputs by their names; those that are not there are variables. */
+  /** For a decision these are its inputs. An input without a parameter is read from the variable of its name. */
   readonly params: readonly ParamDefinition[];
   /** `q:output`: the variable that receives the answer. Null: an object answer merges into the scope. */
   readonly outputVariable: string | null;
@@ -347,11 +345,11 @@ export interface ReceiveTask extends ActivityBase {
 
 export interface UserTask extends ActivityBase {
   readonly kind: 'userTask';
-  /** Absent: the model says nothing but the task's name. */
+  /** This is absent if the model gives only the task's name. */
   readonly details?: UserTaskDetails;
   /** Camunda 8's task listeners, in the order of the file. Each job is a call that has the id of the user task. */
   readonly listeners?: readonly { readonly event: TaskListenerEvent; readonly job: ServiceTask }[];
-  /** Null: no message completes it. */
+  /** This is null if no message completes the task. */
   readonly source: SourceDefinition | null;
   readonly aliases: readonly AliasDefinition[];
   readonly reply: ReplyDefinition | null;
@@ -360,7 +358,7 @@ export interface UserTask extends ActivityBase {
 export interface ScriptTask extends ActivityBase {
   readonly kind: 'scriptTask';
   readonly script: CompiledExpression;
-  /** Null: a context result merges into the scope. */
+  /** With null, a result that is a context is merged into the scope. */
   readonly outputVariable: string | null;
   readonly reply: ReplyDefinition | null;
 }
@@ -382,7 +380,7 @@ export interface SubProcess extends ActivityBase {
     /** `triggeredByEvent`: no flow leads here; its start event says when it runs. */
     | { readonly kind: 'event'; readonly startEventId: string }
     | AdHocVariant;
-  /** Empty for the variants `event` and `adHoc`. */
+  /** This is empty for the variants `event` and `adHoc`. */
   readonly start: ScopeStart;
   readonly eventSubProcessIds: readonly string[];
   /** Data objects and properties of the sub-process: variables local to it, null at the beginning. */
@@ -413,7 +411,7 @@ export interface CallActivity extends ActivityBase {
     | { readonly kind: 'expression'; readonly expression: CompiledExpression }
     | DispatchDefinition;
   readonly binding: CallBinding;
-  /** What the called process begins with; null: all visible variables. */
+  /** The called process begins with these variables. With null, it gets all visible ones. */
   readonly params: readonly ParamDefinition[] | null;
   /** Evaluated over the variables of the called process; null: all of them become variables here. */
   readonly results: readonly CallResultDefinition[] | null;
@@ -427,7 +425,7 @@ export interface CallActivity extends ActivityBase {
 
 export interface CallResultDefinition {
   readonly variable: string;
-  /** Null: all variables of the called process, as one context. */
+  /** With null, the result is all variables of the called process, as one context. */
   readonly expression: CompiledExpression | null;
 }
 
@@ -454,7 +452,7 @@ export interface ParallelGateway extends NodeBase {
 
 export interface EventBasedGateway extends NodeBase {
   readonly kind: 'eventBasedGateway';
-  /** It has no incoming flow: the first of its messages starts an instance of the process. */
+  /** The gateway has no incoming flow, and the first of its messages starts an instance. */
   readonly instantiates: boolean;
   /** Only with `instantiates`: the instance then waits for all the other events too. BPMN 2.0.2 §10.6.6. */
   readonly isParallel: boolean;
@@ -498,11 +496,11 @@ export function isActivity(node: FlowNode): node is Activity {
 export interface MessageTrigger {
   readonly source: SourceDefinition;
   readonly aliases: readonly AliasDefinition[];
-  /** Its index among the triggers of an event; 0 at a task. */
+  /** This is the index among the triggers of an event, or 0 at a task. */
   readonly trigger: number;
 }
 
-/** Where messages come to a node: its message triggers, or its `q:source`. */
+/** Returns the message triggers of an event, or the `q:source` of a task. */
 export function messageTriggersOf(node: FlowNode): readonly MessageTrigger[] {
   switch (node.kind) {
     case 'startEvent':
@@ -562,7 +560,7 @@ function startPointsAt(node: StartEvent | IntermediateCatchEvent | ReceiveTask):
   return [{ nodeId, trigger: 0, event: { kind: 'message', source, aliases }, place }];
 }
 
-/** Where tokens begin when the process is started by its id or called. Empty: it cannot be. */
+/** Returns the nodes at which a start by id or a call begins. There are none if the process cannot be started so. */
 export function firstNodesOf({ start, fallbackStartId }: ProcessDefinition): ScopeStart {
   return fallbackStartId === undefined ? start : [fallbackStartId];
 }

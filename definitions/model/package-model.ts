@@ -36,10 +36,10 @@ export interface TaskPolicy {
   readonly lockDurationMs: number | null;
   readonly retries: number | null;
   readonly retryTimeoutMs: number | null;
-  /** As it was written, so that the service can give the rest. Its attempts are in `retries` too. */
+  /** This has only the written values, so that the service can give the rest. Its attempts are in `retries` too. */
   readonly retry?: RetrySettings;
   readonly priority: CompiledExpression | null;
-  /** Absent: the channel's name says its service. */
+  /** If this is absent, the service follows from the channel's name. */
   readonly service?: string;
   /** `fairness-key`, or with `keyLimit` the `concurrency-key`. */
   readonly fairnessKey?: CompiledExpression;
@@ -50,7 +50,7 @@ export interface TaskPolicy {
   readonly release?: string;
   /** The operator's handle for each slot whose secret a worker may lease. */
   readonly credentials?: ReadonlyMap<string, string>;
-  /** Absent: the channel uses none of a contract's keys. */
+  /** This is absent if the channel uses none of a contract's keys. */
   readonly contract?: TaskContract;
 }
 
@@ -61,14 +61,14 @@ export interface CloudEventDefinition {
 
 export interface CodecFolder {
   readonly formats: readonly ('xml' | 'json' | 'yaml')[];
-  /** Null: its schemas are JSON Schemas. */
+  /** This is null if the folder has JSON Schemas. */
   readonly xsd: XsdCodec | null;
 }
 
 /** A routing key, subject or topic that is computed for each message. */
 export interface ComputedTarget {
   readonly expression: CompiledExpression;
-  /** What is wrong with a value, without quoting it. Null: nothing. */
+  /** Says why a value cannot be used, without quoting it. Returns null if it can. */
   readonly faultOf: (text: string) => string | null;
 }
 
@@ -76,26 +76,26 @@ export interface ChannelDefinition {
   readonly name: string;
   readonly transport: string;
   readonly direction: ChannelDirection;
-  /** As written or as derived: `POST /channels/x`, an `http(s)` URL, `pull://tenant/module/version/name`, … */
+  /** The address is written or derived, such as `POST /channels/x`, a URL, or `pull://tenant/module/version/name`. */
   readonly bind: string;
-  /** Null: by the message's content type. */
+  /** With null, the message's content type chooses the codec. */
   readonly codec: Codec | null;
   /** Name of the folder under `schemas/` that validates its messages, or null. */
   readonly schemaName: string | null;
-  /** That folder's schemas, if the codec needs them to tell types. */
+  /** The schemas of `schemaName` are here if the codec needs them to tell types. */
   readonly schemas?: ReadonlyMap<string, unknown> | undefined;
-  /** That folder, if it has XSD files or lists its formats. */
+  /** The folder of `schemaName` is here if it has XSD files or lists its formats. */
   readonly folder?: CodecFolder;
   /** An element that receives from it has `q:onValidation`, so an invalid message is not refused at once. */
   readonly routesIssues?: true;
   /** A process that receives from it reads `sourceXml`. */
   readonly keepsText?: true;
   readonly csv?: CsvOptions;
-  /** Of text whose content type names none, in both directions. Absent: UTF-8. */
+  /** This applies in both directions to text whose content type names no charset. The default is UTF-8. */
   readonly charset?: string;
   /** Which of the messages that arrive are CloudEvents. Absent: those that look like one. */
   readonly eventMode?: 'binary' | 'structured' | 'wrap' | 'none';
-  /** Its messages leave as CloudEvents. */
+  /** The channel's messages leave as CloudEvents. */
   readonly cloudEvent?: CloudEventDefinition;
   readonly ackMode: 'on-persist' | 'on-complete';
   /** With `on-complete`, an HTTP request is answered when its instance first waits, as the original format says. */
@@ -114,13 +114,13 @@ export interface ChannelDefinition {
   /** A Camunda 8 model catches the message of this name, so Camunda 8's rules apply to its publications. */
   readonly takesPublications?: true;
   readonly task: TaskPolicy | null;
-  /** Absent: an outbound HTTP channel posts each message to its bind. */
+  /** Without a connector, an outbound HTTP channel posts each message to its bind. */
   readonly connector?: Connector;
-  /** Of an outbound HTTP channel: how long one request may take. */
+  /** One request of an outbound HTTP channel may take this long. */
   readonly timeoutMs?: number;
-  /** Of an outbound HTTP channel. */
+  /** Only an outbound HTTP channel has this. */
   readonly tls?: BrokerAddress['tls'];
-  /** Of a channel on a broker or a folder. */
+  /** Only a channel on a broker or a folder has this. */
   readonly broker?: BrokerAddress;
   /** The environment variables in its addresses and names. Absent: none. */
   readonly variables?: readonly string[];
@@ -145,7 +145,6 @@ export interface PackageModel {
   /** `package.yaml` has `engine: {minContract: 1}`. */
   readonly isOriginalFormat?: boolean;
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
-  /** Absent: none. */
   readonly services?: readonly ServiceSeed[];
   /** The paths into variables whose values are indexed. Absent: none. */
   readonly searchable?: readonly string[];
@@ -153,7 +152,7 @@ export interface PackageModel {
   readonly subjectKeys?: readonly string[];
   /** How long ended instances are kept, in milliseconds by process id. Absent: as the operator's settings say. */
   readonly retention?: ReadonlyMap<string, number>;
-  /** Those of `datastores.yaml`. Absent: none. */
+  /** These are the stores that `datastores.yaml` declares. */
   readonly stores?: readonly DeclaredStore[];
   readonly processes: ReadonlyMap<string, ProcessDefinition>;
   readonly decisions: DecisionDirectory;

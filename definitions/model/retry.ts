@@ -19,7 +19,7 @@ export type RetrySettings = Partial<Backoff>;
 /** Reports a wrong value. `fault` is the rest of a sentence that begins with the key. */
 type Refuse = (key: RetryKey, fault: string) => void;
 
-/** Null: a value was refused. @param textOf null for a key that is left out */
+/** Returns null if a value was refused. @param textOf returns null for a key that is left out */
 export function parseRetry(textOf: (key: RetryKey) => string | null, refuse: Refuse): RetrySettings | null {
   const refused: RetryKey[] = [];
   const read = <Value>(key: RetryKey, must: string, parse: (text: string) => Value | undefined) => {

@@ -22,7 +22,7 @@ export interface Circuit {
   readonly openMs: number;
 }
 
-/** Null in a field: the service has no such rule. */
+/** A field is null if the service has no such rule. */
 export interface ServicePolicy {
   /** The name of `backoff`. */
   readonly preset: (typeof POLICY_PRESETS)[number] | null;
@@ -33,7 +33,7 @@ export interface ServicePolicy {
   readonly circuit: Circuit | null;
 }
 
-/** What each concurrency key of a channel may use. At most one of the two is null. */
+/** These limits apply to each concurrency key of a channel. At most one of the two is null. */
 export interface KeyLimit {
   readonly maxConcurrent: number | null;
   readonly perMinute: number | null;

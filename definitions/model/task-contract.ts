@@ -1,4 +1,4 @@
-/** What a pull channel promises about its tasks. See docs/reference/contracts.md. */
+/** A contract holds the promises of a pull channel about its tasks. See docs/reference/contracts.md. */
 
 export const TASK_EFFECTS = ['unknown', 'idempotent', 'once'] as const;
 export type TaskEffect = (typeof TASK_EFFECTS)[number];
@@ -16,7 +16,7 @@ export interface Backoff {
 
 /** The part of a contract that a task is parked with. Later deployments do not change it. */
 export interface TaskTerms {
-  /** Null: not declared. The task is repeated as for `unknown`, and its workers need not send the lock token. */
+  /** If no effect is declared, the task is repeated as for `unknown`, and its workers need not send the lock token. */
   readonly effect: TaskEffect | null;
   /** The longest that one attempt may take, from the hand-out. */
   readonly timeoutMs: number | null;
@@ -26,9 +26,9 @@ export interface TaskTerms {
   readonly backoff: Backoff | null;
   /** Once it is terminal, nobody can open it again. */
   readonly isReplayForbidden?: true;
-  /** It is the task of a step of a run, and has no instance. */
+  /** The task belongs to a step of a run, and has no instance. */
   readonly isStep?: true;
-  /** Of a step: the version of its service's policy when it was added or upgraded. 0: the service had none. */
+  /** A step keeps the version that its service's policy had when it was added or upgraded, or 0 if there was none. */
   readonly policyVersion?: number;
 }
 

@@ -1,4 +1,4 @@
-/** What the priority of a task may be: a whole number of 32 bits, as the column that holds it. */
+/** The priority of a task is a whole number of 32 bits, like the column that holds it. */
 import { isFeelNumber } from '../data/values/number.ts';
 import type { Value } from '../data/values/value.ts';
 import { kindOf } from '../feel/value-kind.ts';
@@ -9,7 +9,7 @@ export const MAX_TASK_PRIORITY = 2_147_483_647;
 /** The priority of tasks whose elements say it in a file of another engine, by the header that it becomes; FEEL. */
 export const PRIORITY_OF_HEADER = 'if header.priority = null then 0 else number(header.priority, null, null)';
 
-/** What is wrong with the value, to stand behind what it is the value of; null: nothing. Never shows the value. */
+/** Says why the value is no priority, as the rest of a sentence that never shows it. Returns null if it is one. */
 export function priorityFault(value: Value): string | null {
   if (!isFeelNumber(value)) return `is ${value === null ? 'null' : `a ${kindOf(value)}`}`;
   if (typeof value !== 'number') return 'is a number that is not whole, or out of range';

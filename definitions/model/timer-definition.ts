@@ -14,7 +14,7 @@ export type TimerDefinition = {
   readonly dialect?: TimerDialect;
 } & Timed<null>;
 
-/** What a timer's text says, or its expression gives. */
+/** This is the time that a timer's text or expression gives. */
 export type TimerTime = Timed<never>;
 
 type Timed<Unknown> =

@@ -1,4 +1,4 @@
-/** What a model says about a user task, and the values that each setting takes. */
+/** This file defines the settings of a user task, and the values that each one takes. */
 import { toText } from '../data/values/number-text.ts';
 import { isFeelNumber } from '../data/values/number.ts';
 import { Temporal, type Context, type Value } from '../data/values/value.ts';
@@ -39,7 +39,7 @@ export interface UserTaskDetails {
 export const TASK_LISTENER_EVENTS = ['creating', 'assigning', 'updating', 'completing', 'canceling'] as const;
 export type TaskListenerEvent = (typeof TASK_LISTENER_EVENTS)[number];
 
-/** What a listener may correct, by Camunda's name for it. */
+/** A listener may correct these settings. The keys are Camunda's names for them. */
 export const CORRECTED_SETTINGS = {
   assignee: 'assignee',
   candidateUsers: 'candidateUsers',
@@ -56,15 +56,15 @@ export const LISTENER_RESULT = '@result';
 
 export interface Form {
   readonly id: string;
-  /** Null: it is written in a model. */
+  /** This is null if the form is written in a model. */
   readonly path: string | null;
-  /** What form-js renders. */
+  /** The library form-js renders this schema. */
   readonly schema: Context;
   /** If the form was made from one, completions are checked against this instead of `schema`. */
   readonly jsonSchema: Context | null;
 }
 
-/** By id. */
+/** The key is the form's id. */
 export type Forms = ReadonlyMap<string, Form>;
 
 export const DEFAULT_PRIORITY = 50;
@@ -77,9 +77,9 @@ export const MAX_DESCRIPTION_LENGTH = 10_000;
 const [FIRST_MS, LAST_MS] = [-62_135_596_800_000, 253_402_300_799_999];
 
 interface Rule<Fact> {
-  /** As in "must be …". */
+  /** This completes the sentence "must be …". */
   readonly wanted: string;
-  /** Undefined: the value is of no use. `nowMs` is a function because reading a turn's time has a cost. */
+  /** Returns undefined for an unusable value. `nowMs` is a function because reading a turn's time has a cost. */
   readonly read: (value: Value, nowMs: () => number) => Fact | undefined;
 }
 
@@ -166,7 +166,7 @@ export function isSettingExpression(written: string): boolean {
   return /^\s*=/.test(written);
 }
 
-/** What is wrong with a setting that is no expression, as the rest of a sentence. Null: nothing. */
+/** Says why a literal setting cannot be used, as the rest of a sentence. Returns null if it can. */
 export function settingFault(setting: UserTaskSetting, written: string): string | null {
   const { read, wanted } = USER_TASK_SETTINGS[setting];
   return read(written, () => 0) === undefined ? `must be ${wanted}` : null;

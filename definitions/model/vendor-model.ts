@@ -19,7 +19,7 @@ export function channelOfMessage(name: string): string {
   return name.trim().replace(/\s+/g, '-');
 }
 
-/** What a task says about the job that it creates. */
+/** A task creates its job with these settings. */
 export interface JobDefinition {
   /** Gives the channel when the task begins. Null: the channel is that of the implementation. */
   readonly type: CompiledExpression | null;
@@ -53,10 +53,10 @@ export interface CodeFacts {
   readonly connector?: string;
   readonly outputs?: Readonly<Record<string, string>>;
   readonly resultVariable?: string;
-  /** Of a listener: its event as the model names it, and the id of its element. */
+  /** A listener has its event, as the model names it, and the id of its element. */
   readonly event?: string;
   readonly element?: string;
-  /** Of a task listener: an id that tells it from the others of its user task, and that task as it will be. */
+  /** A task listener has an id that is unique within its user task, and that task as it will be. */
   readonly listener?: string;
   readonly task?: Readonly<Record<string, unknown>>;
 }
@@ -65,15 +65,14 @@ export interface CodeFacts {
 export interface CodeOperand {
   readonly group: 'arguments' | 'fields' | 'inputs';
   readonly name: string;
-  /** As the author wrote it. */
+  /** This is the text that the author wrote. */
   readonly text: string;
   /** The variable, if it is nothing else. */
   readonly variable: string | null;
-  /** Null: it has no translation. */
+  /** This is null if the text has no translation. */
   readonly expression: CompiledExpression | null;
 }
 
-/** Of a signal event. */
 export interface SignalOptions {
   /** Gives the name when the event is reached; `name` is then the text that the author wrote. */
   readonly computedName?: CompiledExpression;
@@ -86,7 +85,7 @@ export interface SignalThrowOptions extends SignalOptions {
   readonly hasAllVariables?: true;
 }
 
-/** Of an event that throws an error or an escalation. */
+/** These options belong to an event that throws an error or an escalation. */
 export interface CodeOptions {
   /** Gives the code when the event is reached; the model's code is then the text that the author wrote. */
   readonly computedCode?: CompiledExpression;

@@ -8,7 +8,7 @@ export type CalledKind = 'process' | 'decision';
 
 export interface Call {
   readonly kind: CalledKind;
-  /** Null: an expression gives it. */
+  /** This is null if an expression gives the id. */
   readonly id: string | null;
   readonly binding: CallBinding;
 }

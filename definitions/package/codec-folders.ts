@@ -13,7 +13,7 @@ const FORMATS = ['xml', 'json', 'yaml'] as const;
 const INVALID = 'SUTRA.CONFIG.SCHEMA.INVALID';
 
 export interface CodecFolders extends SchemasReading {
-  /** By the name that channels use. */
+  /** The key is the name that channels use. */
   readonly folders: ReadonlyMap<string, CodecFolder>;
 }
 

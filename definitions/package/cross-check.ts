@@ -1,5 +1,5 @@
 /**
- * What only the whole package can show: models and channels that do not fit together.
+ * These checks need the whole package: they find models and channels that do not fit together.
  *
  * X1 Every channel that a model names exists, and its direction allows what the model does with it. Signals
  *    need none.
@@ -33,7 +33,7 @@ import type { ChannelDefinition, PackageModel } from '../model/package-model.ts'
 import { isQualifiedType } from '../model/qualified-type.ts';
 import { transportKindOf } from '../notations/channels/transports.ts';
 
-/** What a call throws whose answer does not come in time. */
+/** A call throws this error if its answer does not come in time. */
 const TIMEOUT = 'SUTRA.CALL.TIMEOUT';
 
 type Channels = PackageModel['channels'];

@@ -97,7 +97,7 @@ function readsOf(origin: Origin, node: FlowNode): readonly string[] {
     case 'store':
       return storeNames(origin.store);
     case 'template':
-      // What a redactor hides has no name of its own, so any text may hold it.
+      // A value that a redactor hides has no name of its own, so any text may hold it.
       return [...(origin.gives === 'text' ? [REDACTED_VALUES] : []), ...mentioned(origin.template)];
     case 'decision': {
       const given = ('implementation' in node ? node.params : []).flatMap(({ expression }) =>
@@ -207,7 +207,7 @@ export function mentionsOf(expression: CompiledExpression): ReadonlySet<string> 
 
 /** Functions in whose result what was inside a context has no names any more. */
 const DISSOLVING: ReadonlySet<string> = new Set(['string', 'get entries', 'get value', 'to json']);
-/** Of these `string` makes a text that holds nothing else. */
+/** These expressions give a single value, so their text can hold no hidden property. */
 const SCALARS: ReadonlySet<Expression['kind']> = new Set([
   'number',
   'string',

@@ -1,5 +1,5 @@
 /**
- * Who a package is: its labels, from `package.yaml` or from the folder's name, and its deployment id.
+ * A package is identified by its labels, from `package.yaml` or the folder's name, and by its deployment id.
  *
  * I1 The files of a model always hold its labels: for a package without `package.yaml` one is made from
  *    the folder's name. So the id covers the labels, and stored files compile without the folder's name.
@@ -189,7 +189,7 @@ function readFormat(root: YamlEntry | null): boolean {
   return engine?.integer('minContract', 1, 1) === 1;
 }
 
-/** What of `files` is deployed, with a `package.yaml` that says `identity` (I1), sorted by path. */
+/** Returns the files that are deployed, sorted by path, with a `package.yaml` that holds the labels (I1). */
 export function withLabels(files: readonly PackageFile[], identity: PackageIdentity): readonly PackageFile[] {
   const all = files.filter(({ path }) => !path.startsWith(`${SCENARIOS_FOLDER}/`));
   if (!all.some(({ path }) => path === PACKAGE_FILE)) {

@@ -18,7 +18,7 @@ export const packageLimits = {
 
 export interface PackageLayout {
   readonly channels: PackageFile | null;
-  /** Of both notations: `.bpmn` files and flows. */
+  /** These are the `.bpmn` files and the flows. */
   readonly models: readonly PackageFile[];
   readonly decisions: readonly PackageFile[];
   readonly forms: readonly PackageFile[];
@@ -31,7 +31,7 @@ export interface PackageLayout {
   readonly findings: readonly Finding[];
 }
 
-/** What is wrong with a file's path inside a package, or null. The path itself may be shown. */
+/** Says why a path cannot be in a package, or returns null if it can. The path itself may be shown. */
 export function pathFault(path: string): string | null {
   if (path === '') return 'is empty';
   if (path.length > packageLimits.maxPathLength)
@@ -94,7 +94,7 @@ const folders: Readonly<Record<string, Reader>> = {
       layout.otherSchemaFiles.push(file);
     }
   },
-  /** Not deployed: `sutra simulate` reads them. */
+  /** Scenarios are not deployed; `sutra simulate` reads them. */
   [SCENARIOS_FOLDER]: (file, _segments, layout) => {
     if (!/\.ya?ml$/.test(file.path))
       note(layout, 'warning', 'SUTRA.PACKAGE.FILE_UNUSED', file, 'is not read: scenarios end in .yaml');

@@ -51,14 +51,14 @@ export interface CompileOptions {
   readonly ceilings?: TaskCeilings;
   /** The edition of a stored deployment, unless its package names one. Default: the current one. */
   readonly edition?: Edition;
-  /** Of all expressions of one BPMN or DMN file together. Default: no limit, as a stored package must always open. */
+  /** This bounds all expressions of one BPMN or DMN file. It has no default, because a stored package must always open. */
   readonly maxExpressionLength?: number;
   /** The engine made it for one channel, so it needs no model. */
   readonly isGenerated?: boolean;
 }
 
 export interface CompiledPackage {
-  /** Null when there is at least one error among the findings. */
+  /** This is null if any finding is an error. */
   readonly model: PackageModel | null;
   readonly findings: readonly Finding[];
 }
@@ -174,7 +174,7 @@ function channelsOf(
   return labels.identity === null ? { ...reading, findings: reading.findings.filter(isNotOfBind) } : reading;
 }
 
-/** What the model keeps of `package.yaml` besides the labels, and of the processes' declarations. */
+/** Returns the parts of the model that come from `package.yaml`, apart from the labels, and from declared variables. */
 function declarationsOf(
   { searchable = new Map(), retention: written = new Map(), allowed, isOriginalFormat }: IdentityReading,
   processes: PackageModel['processes'],
@@ -214,7 +214,7 @@ function isError({ severity }: Finding): boolean {
   return severity === 'error';
 }
 
-/** What models bring besides processes; added to. */
+/** Compiling a model adds to these lists. */
 interface FoundInModels {
   readonly findings: Finding[];
   readonly channelRequests: ChannelRequest[];

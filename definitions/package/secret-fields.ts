@@ -42,7 +42,7 @@ export interface SecretSearch {
   readonly isClean: ValidateFunction;
 }
 
-/** Null: the schema marks no field. */
+/** Returns null if the schema marks no field as secret. */
 export function compileSecretSearch(original: unknown): SecretSearch | null {
   if (!/"(?:x-secret|writeOnly)":true/.test(JSON.stringify(original))) return null;
   const schema = reduced(original);

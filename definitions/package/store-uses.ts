@@ -14,7 +14,7 @@ interface Use {
   readonly isLocking: boolean;
 }
 
-/** What the model keeps of the stores. @param findings added to */
+/** Links the processes with the declared stores, and adds any mistakes to `findings`. */
 export function withStores(
   processes: Processes,
   entries: readonly StoreEntry[],

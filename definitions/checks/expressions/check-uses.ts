@@ -34,7 +34,7 @@ export interface CheckedParts {
   readonly modelExpressions: readonly ModelExpression[];
 }
 
-/** In no order. */
+/** The findings are not sorted. */
 export function* checkUses(parts: CheckedParts): Steps<readonly Finding[]> {
   const payloads = new PayloadTypes(parts.channels, parts.schemas);
   const all = [...parts.processes];

@@ -127,7 +127,7 @@ export class CheckedProcess {
     );
   }
 
-  /** What a message alone is looked at with: a dedup key, and what is registered of the message that starts it. */
+  /** Returns the scope of an expression that sees only a message: a dedup key, or an alias of a start event. */
   #messageScope(
     role: ExpressionRole,
     node: FlowNode,
@@ -166,7 +166,7 @@ export class CheckedProcess {
   }
 
   #processScope(role: ExpressionRole): CheckScope {
-    // Of a called process all variables are there, whatever they are.
+    // The result of a call reads the called process's variables, which this scope does not know.
     if (!this.#variables.isComplete || role === 'calledResult') return openScope;
     const known = this.#scopes.get(role) ?? this.#newScope(role);
     this.#scopes.set(role, known);
@@ -178,7 +178,7 @@ export class CheckedProcess {
     return { names, unknownNames: 'warning' };
   }
 
-  /** What only expressions of one kind see. */
+  /** Returns the names that only expressions of this role can read. */
   #namesFor(role: ExpressionRole): readonly (readonly [string, StaticType])[] {
     switch (role) {
       case 'completionCondition':

@@ -1,4 +1,4 @@
-/** What is known of messages: the types of their payloads, by the schemas of their channels, and the names that they have. */
+/** The types of payloads follow from the schemas of their channels. */
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';
 import type { SourceDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
@@ -21,7 +21,6 @@ export class PayloadTypes {
     this.#schemas = schemas;
   }
 
-  /** Of messages that the source takes. */
   ofSource({ channel, messageType }: SourceDefinition): StaticType {
     return this.of(channel, messageType.kind === 'exact' ? messageType.value : null);
   }

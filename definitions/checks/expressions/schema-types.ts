@@ -1,5 +1,5 @@
 /**
- * What a JSON Schema says of the values that satisfy it, as types of FEEL.
+ * This file reads a JSON Schema as the FEEL type of the values that satisfy it.
  *
  * S1 A type never says more than the schema: what is not read (`anyOf`, `if`, references to elsewhere) may be anything.
  * S2 Formats change nothing: a date in JSON is a string.
@@ -115,7 +115,7 @@ class SchemaReader {
     return this.#combinedCount > MAX_COMBINED ? anyType : parts.reduce(intersectionOf);
   }
 
-  /** What `type`, `enum`, `const`, `properties` and `items` say. */
+  /** Reads the keywords `type`, `enum`, `const`, `properties` and `items`. */
   #own(schema: SchemaObject, depth: number): StaticType {
     const names = typeNamesOf(schema) ?? (this.#isFull && isObject(schema['properties']) ? ['object'] : null);
     if (names === null) return anyType;
@@ -161,7 +161,7 @@ class SchemaReader {
     return this.#isFull && values.length > 0 ? { kind, values } : simple(kind);
   }
 
-  /** What a reference within the schema refers to. Undefined: it is none, or is not there. */
+  /** Follows a reference within the schema. Returns undefined for any other reference, or if its target is missing. */
   #referred(reference: unknown): unknown {
     if (reference === '#') return this.#root;
     if (typeof reference !== 'string' || !reference.startsWith('#/')) return undefined;
@@ -213,7 +213,7 @@ function typeNamesOf(schema: SchemaObject): readonly string[] | null {
   return Array.isArray(values) ? [...new Set(values.map(typeNameOf))] : null;
 }
 
-/** Of numbers that no double holds there are objects, with a prototype of their own. */
+/** A number that no double holds is an object with its own prototype. */
 function typeNameOf(value: unknown): string {
   if (value === null) return 'null';
   if (Array.isArray(value)) return 'array';
@@ -234,7 +234,7 @@ function opened(type: ContextType): ContextType {
   return { ...type, others: type.others === 'impossible' ? 'impossible' : 'possible' };
 }
 
-/** What is of both types. What cannot be is `any`: no value will come. */
+/** If no value can have both types the result is `any`, because no value will come. */
 function intersectionOf(one: StaticType, other: StaticType): StaticType {
   if (one.kind === 'any' || one === other) return other;
   if (other.kind === 'any') return one;
@@ -264,7 +264,7 @@ function bothContexts(one: ContextType, other: ContextType): ContextType {
   return { kind: 'context', entries, others: others ?? openContext.others, required };
 }
 
-/** Of a property that two schemas declare differently nothing is known. */
+/** A property that two schemas declare differently has no known type. */
 function sameOrAny(type: StaticType, twin: StaticType): StaticType {
   return type.kind === 'any' ? twin : type.kind === twin.kind && twin.kind !== 'union' ? type : anyType;
 }

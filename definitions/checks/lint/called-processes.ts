@@ -24,7 +24,7 @@ export function familyOf(
   return [...family];
 }
 
-/** Null: only the data tell, or the active version of whatever package. */
+/** Returns null if a called process depends on the data, or on which version of some package is active. */
 function calledBy({ nodes }: ProcessDefinition): readonly string[] | null {
   const ids: string[] = [];
   for (const node of nodes.values()) {

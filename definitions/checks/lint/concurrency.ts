@@ -30,7 +30,7 @@ export class Concurrency {
   readonly #numbers = new Map<string, number>();
   readonly #size: number;
   readonly #hasToken: Uint8Array;
-  /** Of pairs, both ways; a pair of one place: two tokens there. */
+  /** Each pair is marked in both orders. A place that is paired with itself can hold two tokens. */
   readonly #pairs: Uint8Array;
   readonly #movesByInput: Move[][];
   /** Places that have got a token, and pairs, whose consequences are not drawn yet. */

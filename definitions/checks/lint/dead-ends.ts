@@ -24,7 +24,7 @@ export const checkDeadEnds: ProcessCheck = (process) =>
 function stopsIn(scope: ScopeGraph): readonly Finding[] {
   const nodes = [...scope.nodes.values()];
   const hasEnds = nodes.some(({ kind }) => kind === 'endEvent');
-  // What is never reached is reported for that.
+  // A node that is never reached already has a finding of its own.
   const reached = reachedIn(scope);
   return nodes
     .filter((node) => reached.has(node.id) && isStop(node, hasEnds))

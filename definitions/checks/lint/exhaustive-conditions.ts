@@ -76,7 +76,7 @@ function oppositesOf(condition: Expression): readonly string[] {
   return right.value ? [opposite, other] : [opposite, other, textOf(left)];
 }
 
-/** What `not(…)` denies. */
+/** Returns the argument of `not(…)`, or null for any other expression. */
 function deniedBy(expression: Expression): Expression | null {
   if (expression.kind !== 'invocation' || expression.callee.kind !== 'name') return null;
   const { callee, arguments: given } = expression;
@@ -88,7 +88,7 @@ function comparisonText(operator: ComparisonOperator, left: string, right: strin
   return `comparison ${operator}(${left},${right})`;
 }
 
-/** The same for trees that mean the same thing, whatever their places in the text. */
+/** Trees that mean the same get the same text, wherever they stand in their expressions. */
 function textOf(expression: Expression): string {
   switch (expression.kind) {
     case 'comparison':
@@ -114,7 +114,7 @@ function textOf(expression: Expression): string {
 
 // --- numbers -----------------------------------------------------------------------------------
 
-/** Of numbers; an end that is infinite is open. */
+/** An infinite end is always open. */
 interface Interval {
   readonly low: number;
   readonly isLowIn: boolean;
@@ -154,7 +154,7 @@ function hasNoGap(intervals: readonly Interval[]): boolean {
   return end.high === Infinity;
 }
 
-/** Null: the condition is no statement about one operand and numbers. */
+/** Returns null unless the condition compares one operand with numbers. */
 function regionOf(condition: Expression): Region | null {
   switch (condition.kind) {
     case 'comparison':

@@ -101,7 +101,7 @@ function idleAtSources(
   ]);
 }
 
-/** What only the channels and the processes together show. */
+/** Finds settings without effect that show only when channels and processes are read together. */
 export const checkIdleKeys: LintCheck = (model) => {
   const processes = [...model.processes.values()];
   const starting = new Set(

@@ -105,7 +105,7 @@ class Reach {
     );
   }
 
-  /** The same for a sub-process that still runs or was interrupted. */
+  /** Answers as `#leavesRecord` does, for a sub-process that still runs or was interrupted. */
   #leavesRecordEarly(node: FlowNode, activityId: string | null): boolean {
     const wantedId = activityId === node.id ? null : activityId;
     const children = this.#childrenOf(node);

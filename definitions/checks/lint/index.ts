@@ -49,7 +49,7 @@ const packageChecks: readonly LintCheck[] = [
   checkBudgets,
 ];
 
-/** What a process shows by itself, whatever else is in its package. In no order. */
+/** Runs the checks that need nothing else of the package. The findings are not sorted. */
 export function lintProcess(process: ProcessDefinition): readonly Finding[] {
   return processChecks.flatMap((check) => check(process)).map(inFlowWords);
 }

@@ -105,7 +105,7 @@ function mayHaveValue(
   if (valueOfNothing(expression) !== null) return true;
   if (!variablesOf(process, new PayloadTypes(channels, schemas)).isComplete) return true;
   return [...process.nodes.values()].some((other) => {
-    // What the wait itself writes is there only after it.
+    // The variables that the wait itself writes exist only after it.
     if (other === node) return false;
     const { before, after, isOpen } = namesWrittenBy(other);
     return isOpen || expression.names.some((name) => before.includes(name) || after.includes(name));

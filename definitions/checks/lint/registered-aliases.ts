@@ -1,4 +1,4 @@
-/** Where processes register aliases. */
+/** This file finds the places at which processes register aliases. */
 import {
   messageTriggersOf,
   startPointsOf,

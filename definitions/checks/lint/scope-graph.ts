@@ -14,7 +14,7 @@ export interface ScopeGraph {
   readonly nodes: ReadonlyMap<string, FlowNode>;
   /** Each is a way to begin: the nodes that then get a token, all at once. */
   readonly begins: readonly (readonly string[])[];
-  /** What begins does so as often as somebody likes, at the same time as others. */
+  /** The scope's activities can begin any number of times, and beside each other. */
   readonly isAdHoc: boolean;
 }
 
@@ -59,7 +59,7 @@ function isAside(node: FlowNode): boolean {
   );
 }
 
-/** By the start events that something triggers, and by what instantiates. BPMN 2.0.2 §13.2, §10.6.6. */
+/** Finds the starts by events with a trigger, and by nodes that instantiate. BPMN 2.0.2 §13.2, §10.6.6. */
 function triggeredStartsOf(process: ProcessDefinition): readonly (readonly string[])[] {
   return process.children.flatMap((id) => {
     const node = process.nodes.get(id);
@@ -75,7 +75,6 @@ export function flowsOf({ flows }: ProcessDefinition, ids: readonly string[]): r
   return ids.flatMap((id) => flows.get(id) ?? []);
 }
 
-/** Where links that the node throws lead to. */
 export function linkTargetsOf(node: FlowNode): readonly string[] {
   if (node.kind !== 'intermediateThrowEvent') return [];
   return node.results.flatMap((result) => (result.kind === 'link' ? [result.targetId] : []));

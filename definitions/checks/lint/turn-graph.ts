@@ -1,5 +1,5 @@
 /**
- * What of a process can happen within one turn: from one wait to the next.
+ * This graph tells which parts of a process can run within one turn, from one wait to the next.
  *
  * T1 A node has two moments: when it is entered, and when it is done. Between those of a node that waits lies a turn's end.
  * T2 What can follow within a turn is never missed. What only may follow is said to: whether activities are passed at
@@ -27,10 +27,9 @@ export function done(nodeId: string): Moment {
   return `done ${nodeId}`;
 }
 
-/** Where a turn begins. */
 export interface TurnStart {
   readonly moments: readonly Moment[];
-  /** Whoever starts the instance gives variables as they like. */
+  /** A caller outside may give any variables at this start. */
   readonly isGiven: boolean;
 }
 
@@ -77,7 +76,7 @@ export class TurnGraph {
   #resumptionsOf(node: FlowNode): readonly TurnStart[] {
     const begin = (moment: Moment): TurnStart => ({ moments: [moment], isGiven: false });
     if (node.kind === 'subProcess' && node.variant.kind === 'adHoc') {
-      // Who launches an activity gives variables along.
+      // The caller who launches an activity may give variables with it.
       return node.variant.launchableIds.map((id) => ({ moments: [entering(id)], isGiven: true }));
     }
     if (node.kind === 'boundaryEvent' || node.kind === 'startEvent') {

@@ -68,7 +68,7 @@ function findingsIn(scope: ScopeGraph): readonly Finding[] {
   });
 }
 
-/** Where the node surely puts a token each time. BPMN 2.0.2 §13.3.1, §13.4.1. */
+/** Returns the nodes that get a token each time this one completes. BPMN 2.0.2 §13.3.1, §13.4.1. */
 function branchesOf({ process }: ScopeGraph, node: FlowNode): readonly string[] {
   if (node.kind.endsWith('Gateway') && node.kind !== 'parallelGateway') return [];
   const defaultFlowId = 'defaultFlowId' in node ? node.defaultFlowId : null;

@@ -23,7 +23,7 @@ export const checkUnusedVariables: ProcessCheck = (process) => {
   ];
 };
 
-/** What somebody outside may give is there for them. */
+/** A declaration counts as used if a caller outside may set the variable. */
 function unusedDeclaration(
   process: ProcessDefinition,
   { name }: VariableDeclaration,

@@ -1,4 +1,4 @@
-/** Where a token can come to rest, so that the turn ends. */
+/** This file tells at which nodes a token can wait, so that the turn ends. */
 import type { FlowNode } from '../../model/model.ts';
 
 /** Whether a token may wait at the node: for somebody, for a time, for other tokens or for what is inside. */

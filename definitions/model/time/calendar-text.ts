@@ -32,7 +32,7 @@ export function parsePeriod(text: string): Period | string {
   };
 }
 
-/** As `parsePeriod`, for the result of an expression: a division can give any fraction, which is rounded to milliseconds. */
+/** Parses a period that an expression gave. A division can give any fraction, which is rounded to milliseconds. */
 export function parseComputedPeriod(text: string): Period | string {
   const [, whole, fraction, unit = ''] = /^(P[^.]*\d)(\.\d+)([WDHMS])$/.exec(text) ?? [];
   if (whole === undefined || (unit === 'M' && !whole.includes('T'))) return parsePeriod(text);

@@ -19,10 +19,10 @@ export interface Cron {
   readonly minutes: readonly number[];
   readonly hours: readonly number[];
   readonly months: readonly number[];
-  /** Null: every year. */
+  /** Null stands for every year. */
   readonly years: readonly number[] | null;
   readonly isOn: DayTest;
-  /** Null: the expression names none. */
+  /** This is null if the expression names no zone. */
   readonly zone: Zone | null;
 }
 
@@ -33,7 +33,7 @@ interface Field {
   readonly name: string;
   readonly first: number;
   readonly last: number;
-  /** Of the values from `first` on. */
+  /** These name the values from `first` on. */
   readonly names?: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** What the text of a timer, or the value of its expression, says. Every notation and every kind of timer event reads times here. */
+/** Every notation and every kind of timer event reads its time here, from text or from the value of an expression. */
 import { quoteText } from '../../../base/quote-text.ts';
 import { Temporal, type Value } from '../../data/values/value.ts';
 import type { Period, TimerDialect, TimerKind, TimerTime, ZonedTime } from '../timer-definition.ts';

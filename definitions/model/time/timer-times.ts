@@ -29,7 +29,7 @@ export type Schedule =
       readonly start: ZonedTime;
       /** The start is time 0. Null: without end. */
       readonly lastIndex: number | null;
-      /** Of a cycle that is counted back from time 0. Null: without beginning. Default: 0. */
+      /** A cycle that is counted back from time 0 begins at this index, or with null has no beginning. The default is 0. */
       readonly firstIndex?: number | null;
     };
 
@@ -48,12 +48,12 @@ export interface TimerTimes {
  */
 export type FirstTime = 'later' | 'from-now' | 'catch-up';
 
-/** What the model writes down; null when the timer has an expression. */
+/** Returns the time that the model spells out, or null if the timer has an expression. */
 export function writtenTimeOf(timer: TimerDefinition): TimerTime | null {
   return timer.expression === null ? (timer as TimerTime) : null;
 }
 
-/** Null: all times of the cycle have passed. The due time may be after `LAST_DUE_AT_MS`. */
+/** Returns null if all times of the cycle have passed. The due time may be after `LAST_DUE_AT_MS`. */
 export function firstTimesOf(time: TimerTime, nowMs: number, first: FirstTime): TimerTimes | null {
   if (time.kind === 'date') return { dueAtMs: time.dueAtMs, cycle: null };
   if (time.kind === 'duration')

@@ -8,7 +8,7 @@ import { ALL_VARIABLES } from './template-names.ts';
 export function expressionsIn(part: unknown): readonly CompiledExpression[] {
   if (typeof part !== 'object' || part === null) return [];
   if (isExpression(part)) return [part];
-  // Of a decision only its inputs are asked for (`decisionInputsOf`).
+  // A decision reads variables only through its inputs, which `decisionInputsOf` lists.
   if ('evaluate' in part) return [];
   const inner: unknown[] = part instanceof Map ? [...part.values()] : Object.values(part);
   return inner.flatMap(expressionsIn);

@@ -3,7 +3,7 @@ import type { Written } from '../../data/xml/source-text.ts';
 import type { Step, Steps } from './flow.ts';
 
 export interface FlowPart {
-  /** Of an alternative or a handler; null: the part has none. */
+  /** Only an alternative or a handler has an id. */
   readonly id: Written | null;
   readonly steps: Steps;
 }

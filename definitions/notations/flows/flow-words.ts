@@ -50,7 +50,7 @@ const CAMEL_KEYS =
 /** An author's text in quotes, as `quoteText` writes it; not the value of an XML attribute that a message proposes. */
 const QUOTED = /(?<!\w=)"(?:[^"\\]|\\.)*"|(\w="(?:true|false)")/g;
 
-/** What is left of BPMN in a text that has been reworded. */
+/** This finds terms of BPMN that remain in a message after it has been reworded. */
 const BPMN_WORDS =
   /\bq:\w|\b(?:sequence flow|gateway|boundary event|end event|start event|throw event|attributes?|elements?|activity|association|BPMN file|XML)\b|\b[a-z]+(?:Ref|Event|Task|Gateway|Definition|Element|Process)\b/;
 
@@ -62,7 +62,7 @@ export function isAboutFlowModel({ code, place }: Pick<Finding, 'code' | 'place'
   );
 }
 
-/** The same finding, reworded if it is about a flow. */
+/** Rewords a finding about a flow, and returns any other unchanged. */
 export function inFlowWords(finding: Finding): Finding {
   return isAboutFlowModel(finding) ? { ...finding, message: reworded(finding.message) } : finding;
 }

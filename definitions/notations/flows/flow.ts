@@ -77,7 +77,6 @@ export interface FlowTimer {
 /** The keys of a flow for the kinds of timers. */
 export const TIMER_KEYS = { duration: 'after', date: 'at', cycle: 'every' } as const;
 
-/** What is waited for. */
 export type Trigger =
   | { readonly kind: 'message'; readonly source: FlowSource; readonly aliases: readonly FlowAlias[] }
   | { readonly kind: 'timer'; readonly timer: FlowTimer }
@@ -91,7 +90,7 @@ export interface Start {
   readonly place: PlaceSource;
   readonly audit?: Audit;
   readonly trigger: Trigger | null;
-  /** Of a start without a trigger; those of messages are in the trigger. */
+  /** These belong to a start without a trigger. The aliases of a message are in its trigger. */
   readonly aliases: readonly FlowAlias[];
 }
 
@@ -107,7 +106,7 @@ interface StepBase {
 /** BPMN: service task on a channel, or on a function of the embedding program. */
 export interface CallStep extends StepBase {
   readonly verb: 'call';
-  /** Of a channel its name; of a function `registered:<name>`. */
+  /** This is the name of a channel, or `registered:<name>` for a function. */
   readonly target: Written;
   readonly input: readonly Pair[];
   readonly output: Written | null;
@@ -115,7 +114,7 @@ export interface CallStep extends StepBase {
   readonly timeout: Written | null;
   readonly retry: FlowRetry | FlowTaskRetry | null;
   readonly aliases: readonly FlowAlias[];
-  /** Where the answer comes, when it is another channel. */
+  /** The answer comes from this source, if it comes on another channel. */
   readonly response: FlowSource | null;
   readonly throws: readonly { readonly code: Written; readonly when: Written }[];
 }
@@ -157,7 +156,7 @@ export interface FlowReply {
   readonly contentType: Written | null;
   readonly body: Written | null;
   readonly headers: readonly Pair[];
-  /** Null: not written. It has no effect. */
+  /** This has no effect, and is null if it is not written. */
   readonly isContinued: boolean | null;
 }
 
@@ -210,7 +209,7 @@ export interface ChooseStep extends StepBase {
     readonly steps: Steps;
     readonly place: PlaceSource;
   }[];
-  /** Null: without a case that holds the flow goes on behind the step. */
+  /** With null, the flow continues after the step if no case holds. */
   readonly otherwise: Steps | null;
 }
 
@@ -285,7 +284,7 @@ export const USER_TASK_KEYS = {
 /** BPMN: user task with `q:userTask`. */
 export interface UserTaskStep extends StepBase {
   readonly verb: 'user-task';
-  /** By the attributes of `q:userTask`. */
+  /** The keys are the attributes of `q:userTask`. */
   readonly settings: Readonly<Record<string, Written | null>>;
 }
 
@@ -306,7 +305,7 @@ export type Handler = {
 } & (
   | {
       readonly kind: 'error';
-      /** Null: any. */
+      /** With null, the handler catches any code. */
       readonly code: Written | null;
       readonly codeVariable: Written | null;
       readonly messageVariable: Written | null;

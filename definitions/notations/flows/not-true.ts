@@ -2,7 +2,7 @@
 import { joined, part, trimmed, type Written } from '../../data/xml/source-text.ts';
 import { compileExpression, FeelSyntaxError } from '../../feel.ts';
 
-/** What is true unless `expression` is: what is not known to be true goes on. */
+/** Returns an expression that is true unless `expression` is, so that a loop also continues on null. */
 export function notTrue(expression: Written): Written {
   const start = /^\s*=?/.exec(expression.text)?.[0].length ?? 0;
   const condition = trimmed(part(expression, start));

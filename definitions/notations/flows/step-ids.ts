@@ -34,14 +34,14 @@ export function slug(text: string): string {
   return Array.from(whole).slice(0, MAX_SLUG_LENGTH).join('').replace(/-$/, '');
 }
 
-/** What the id of a step is when none is given; a bare `end` may get a number besides. */
+/** Returns the id of a step that was given none. A bare `end` may get a number as well. */
 export function derivedId(step: Step): string {
   const own = ownParts(step);
   // The name of an end is what it is.
   return step.verb === 'end' ? joinedId(own) : namedOr(step.name, own);
 }
 
-/** What a bare `end` is called that is counted. */
+/** This matches the ids that bare `end` steps are given. */
 export const BARE_END = /^end(?:-\d+)?$/;
 
 /** The ids of bare ends, one after the other: the counted ones that are not `taken`. */
@@ -52,17 +52,15 @@ export function* bareEndIds(taken: { has(id: string): boolean }): Generator<stri
   }
 }
 
-/** Of one of several things that are waited for. */
 export function derivedAlternativeId({ name, trigger }: WaitFirstStep['alternatives'][number]): string {
   return namedOr(name, ['wait', ...triggerParts(trigger)]);
 }
 
-/** Of a start; `isOnly`: the flow has no other. */
+/** @param isOnly the flow has no other start */
 export function derivedStartId({ name, trigger }: Start, isOnly: boolean): string {
   return namedOr(name, ['start', ...(isOnly || trigger === null ? [] : triggerParts(trigger))]);
 }
 
-/** Of a handler of the `try` that has this id. */
 export function derivedHandlerId(tryId: string, handler: Handler): string {
   const text = handler.kind === 'timeout' ? '' : slug(handler.code?.text ?? '');
   const own = [tryId, `on-${handler.kind}`, ...(text === '' ? [] : [text])].join('-');

@@ -50,7 +50,7 @@ export class YamlFile {
     return root === null ? null : new YamlEntry(this, root, what);
   }
 
-  /** The same, for readers of whole trees. */
+  /** Returns the top mapping as the library's node, for readers of whole trees. */
   rootNode(what: string): YAMLMap.Parsed | null {
     if (this.#text === null || this.findings.length > 0) return null;
     const { root } = this.#text;
@@ -109,7 +109,6 @@ export class YamlFile {
 export class YamlEntry {
   readonly file: YamlFile;
   readonly what: string;
-  /** Where the mapping begins. */
   readonly offset: number;
   readonly #values = new Map<string, { readonly key: number; readonly value: ParsedNode | null }>();
   readonly #outerPlaces: readonly KeyPlace[];
@@ -142,17 +141,17 @@ export class YamlEntry {
     return [...this.#values.keys()];
   }
 
-  /** Where `key` itself begins, else the mapping. */
+  /** Returns the offset of `key` itself, or of the mapping if it has no such key. */
   keyAt(key: string): number {
     return this.#values.get(key)?.key ?? this.offset;
   }
 
-  /** What stands under `key`, as the library has it. Null: nothing does; undefined: there is no such key. */
+  /** Returns the library's node under `key`: null for an empty value, and undefined if there is no such key. */
   node(key: string): ParsedNode | null | undefined {
     return this.#values.get(key)?.value;
   }
 
-  /** Where the value of `key` begins, else the key, else the mapping. */
+  /** Returns the offset of the value of `key`. It falls back on the key, and then on the mapping. */
   at(key: string): number {
     const found = this.#values.get(key);
     return found === undefined ? this.offset : (found.value?.range[0] ?? found.key);
@@ -309,7 +308,7 @@ export class YamlEntry {
   placeInExpression(key: string, { text }: CompiledExpression, offset: number): Place {
     const value = this.#values.get(key)?.value;
     const written = isScalar(value) ? String(value.value).trimEnd() : '';
-    // What stands before the expression is white space and a sign.
+    // Only white space and an equals sign can precede the expression.
     return this.#placeInside(key, written.length - text.length + offset);
   }
 

@@ -53,23 +53,22 @@ import { timerDialectOf } from '../../vendors/made-for.ts';
 import { translateDialects, type TranslateOptions } from '../../vendors/translate.ts';
 
 export interface BpmnResult {
-  /** Empty when any finding is an error. */
+  /** This is empty if any finding is an error. */
   readonly processes: readonly ProcessDefinition[];
   /** In the order of the file. */
   readonly findings: readonly Finding[];
-  /** Of the processes, with their places. */
   readonly expressions: readonly ModelExpression[];
   /** Channels that the file uses by the names of messages, topics and job types, without declaring them. */
   readonly channelRequests: readonly ChannelRequest[];
 }
 
 export interface BpmnOptions extends TranslateOptions {
-  /** Those of the package. Default: it has none. */
+  /** These are the package's decisions. By default it has none. */
   readonly decisions?: DecisionDirectory;
   /** Default: it may have any. */
   readonly templates?: TemplateDirectory;
   readonly isOriginalFormat?: boolean;
-  /** Of all expressions of the file together. Default: no limit. */
+  /** This bounds all expressions of the file together. By default there is no limit. */
   readonly maxExpressionLength?: number;
 }
 
@@ -184,7 +183,7 @@ function* documentSteps(
     : { processes: compiled, findings, expressions: expressions.placed, channelRequests: [] };
 }
 
-/** Of both lists, in the order of the file; what is not listed comes last. */
+/** Merges both lists in the order of the file. A note that further findings were left out comes last. */
 function inOrder(found: readonly Finding[], reading: readonly Finding[]): readonly Finding[] {
   if (found.length === 0) return reading;
   const all = [...found, ...reading];

@@ -13,7 +13,7 @@ import type { Flow } from '../../notations/flows/flow.ts';
 import { readFlow } from '../../notations/flows/read/read-flow.ts';
 import { type BpmnOptions, type BpmnResult, compileDocument } from './compile-bpmn.ts';
 
-/** What vendors' settings are allowed says nothing here: flows have none. */
+/** Flows have no settings of other engines, so they need no options for those. */
 export type FlowOptions = Pick<BpmnOptions, 'decisions' | 'edition' | 'templates'>;
 
 /** Compiles one file of `flows/`. */

@@ -24,11 +24,11 @@ import { compileDocument } from './compile-bpmn.ts';
 import { compileFlowTree } from './compile-flow.ts';
 
 const ANY_DECISIONS = new DecisionDirectory([], false);
-/** What XML 1.0 has no way to write, not even as a reference. */
+/** XML 1.0 cannot write these characters, not even as references. */
 const NOT_XML = /[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/u;
 
 export interface BpmnConversion {
-  /** Null exactly when a finding is an error. */
+  /** This is null exactly when a finding is an error. */
   readonly text: string | null;
   readonly findings: readonly Finding[];
 }
@@ -47,7 +47,7 @@ export function flowToBpmn(file: PackageFile): BpmnConversion {
 }
 
 export interface FlowText {
-  /** Of the process. */
+  /** This is the id of the process. */
   readonly id: string;
   readonly text: string;
 }
@@ -120,7 +120,7 @@ function lostSemantics(document: XmlDocument, element: XmlElement): readonly Fin
   }
 }
 
-/** What a flow must not have although a process may, as an id that another step brings along. */
+/** Finds errors that only the flow has, such as an id that another step generates too. */
 function faultsOf(flow: Flow, text: string): readonly Finding[] {
   const { flow: read, findings } = readFlow({
     path: `${flow.id.text}.yaml`,

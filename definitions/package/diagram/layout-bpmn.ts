@@ -32,13 +32,13 @@ export async function layoutBpmn(text: string): Promise<string | null> {
     : withDiagram(declared, withGatewayLabels(withAssociations(diagram, elements), elements));
 }
 
-/** Of the first sketch that the library can draw. */
+/** Returns the diagram of the first sketch that the library can draw. */
 async function diagramOf([sketch, ...others]: readonly string[]): Promise<string | null> {
   if (sketch === undefined) return null;
   try {
     return DIAGRAM.exec(await layoutProcess(sketch))?.[0] ?? null;
   } catch (error) {
-    // It throws nothing else, and says nothing of use, when it comes to a node that it has not placed yet.
+    // The library throws a TypeError without a useful message when it meets a node that it has not placed yet.
     if (!(error instanceof TypeError)) throw error;
     return diagramOf(others);
   }
@@ -90,7 +90,7 @@ function listingOrders(elements: readonly XmlElement[]): readonly ListingOrder[]
   return [joinsLast, (ids) => joinsLast(ids).toReversed(), (ids) => ids, (ids) => ids.toReversed()];
 }
 
-/** As `writeBpmn` lists them: each in a line of its own. */
+/** Reorders the outgoing flows. It relies on `writeBpmn`, which puts each on its own line. */
 function inOrder(text: string, order: ListingOrder): string {
   return text.replace(/(?: *<bpmn:outgoing>.*<\/bpmn:outgoing>\n)+/g, (listing) => {
     const ids = listing

@@ -53,7 +53,7 @@ const SAID_ALREADY = [
   /^Correct the \w+ at the (?:named|reported) line and column\b.*$/,
 ] as const;
 
-/** What to do about a finding beyond what it says itself, or null. */
+/** Returns the advice that the finding's own message does not give, or null. */
 export function remedyOf(code: string, codes: CodeTable, place: Finding['place'] = {}): string | null {
   const row = Object.hasOwn(codes, code) ? codes[code] : undefined;
   const remedy = SAID_ALREADY.reduce((text, part) => text.replace(part, ''), row?.remedy ?? '');

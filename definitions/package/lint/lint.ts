@@ -12,7 +12,7 @@ import { checkShownValues } from '../sensitive-names.ts';
 import { compileSavedPackage } from '../standard-names.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
-  /** Of the engine that the package is meant for. Without it nothing is held against its settings. */
+  /** These are the limits of the engine that the package is meant for. Without them, no limit is checked. */
   readonly operator?: OperatorLimits;
 }
 
@@ -26,7 +26,7 @@ export async function lintPackage(dir: string, options: LintOptions = {}): Promi
   }
 }
 
-/** As `lintPackage`, of the files of a package. Its own checks need a package without errors. */
+/** Lints a package that is already in memory. Lint's own checks run only if it has no errors. */
 export function lintFiles(
   files: readonly PackageFile[],
   { operator, ...options }: LintOptions & CompileOptions = {},
@@ -46,7 +46,7 @@ export function lintFiles(
   return sortFindings(markNewCodes(model, all));
 }
 
-/** By file, line, column and code; what has no file comes first. */
+/** Sorts by file, line, column and code. Findings without a file come first. */
 export function sortFindings(findings: readonly Finding[]): readonly Finding[] {
   return [...findings].sort(
     (one, other) =>

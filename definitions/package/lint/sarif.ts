@@ -13,7 +13,7 @@ import { remedyOf } from './format.ts';
 
 export interface SarifOptions {
   readonly codes: CodeTable;
-  /** Of the program that found them. */
+  /** This is the version of the program that reports the findings. */
   readonly version: string;
 }
 
@@ -34,7 +34,7 @@ export function formatFindingsSarif(findings: readonly Finding[], options: Sarif
   };
   const run = {
     tool: { driver },
-    // As in all places of ours.
+    // All our places count columns in code points.
     columnKind: 'unicodeCodePoints',
     results: findings.map((finding) => resultOf(finding, codes.indexOf(finding.code))),
   };

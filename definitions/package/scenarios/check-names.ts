@@ -11,7 +11,7 @@ import type { Answer, Expected, InstanceExpectations, Scenario, ScenarioStep } f
 
 type Refuse = (code: ScenarioCode, message: string, place: Place) => void;
 
-/** Of tasks that a function of the embedding program does. */
+/** This prefix marks the tasks that a function of the embedding program performs. */
 export const REGISTERED = 'registered:';
 
 /** The failure of an instance in which nothing catches a BPMN error. */
@@ -38,7 +38,6 @@ export function checkNames(scenario: Scenario, model: PackageModel, refuse: Refu
   for (const { value, place } of expect.notSent) names.sentOn(value, place);
 }
 
-/** Who answers on a channel. */
 type Answerer = 'an HTTP peer' | 'a worker' | 'a function';
 
 function kindOf(channel: string, model: PackageModel): Answerer {
@@ -145,7 +144,7 @@ class Names {
     this.#known('process', id, [...this.#model.processes.keys()], place);
   }
 
-  /** What an instance passes may be in a process that its own calls. */
+  /** The element may be in any process, because the instance may call others. */
   element(id: string, place: Place): void {
     const ids = [...this.#model.processes.values()].flatMap(({ nodes }) => [...nodes.keys()]);
     this.#known('element', id, ids, place);

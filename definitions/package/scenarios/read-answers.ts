@@ -15,7 +15,7 @@ import type {
 } from './scenario.ts';
 import { contextOf, entriesOf, textsOf, valueOf, refuseTogether } from './yaml-values.ts';
 
-/** What an answer's expressions can see. */
+/** The expressions of an answer can read these names. */
 export const answerNames = ['body', 'headers', 'attempt', 'element', 'method', 'url'] as const;
 
 const outcomeKeys = [
@@ -41,7 +41,7 @@ const answerKeys = [
 const stepKeys = ['channel', ...answerKeys.filter((key) => key !== 'times' && key !== 'left-open')];
 const MAX_TIMES = 10_000;
 const MAX_RETRIES = 1_000;
-/** As the pull surface takes them, in characters. */
+/** The workers' API has the same limits, in characters. */
 const MAX_CODE_LENGTH = 255;
 const MAX_MESSAGE_LENGTH = 4_000;
 

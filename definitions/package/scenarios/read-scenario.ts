@@ -39,7 +39,7 @@ export function isScenarioFile({ path }: PackageFile): boolean {
   return path.toLowerCase().startsWith(`${SCENARIOS_FOLDER}/`) && /\.ya?ml$/i.test(path);
 }
 
-/** Those of a package that compiles to `model`, by path. */
+/** Reads the scenarios among the files of the package that compiled to `model`. */
 export function readScenarios(files: readonly PackageFile[], model: PackageModel): ScenariosReading {
   const scenarios: Scenario[] = [];
   const findings: Finding[] = [];

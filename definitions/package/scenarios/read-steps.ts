@@ -1,4 +1,4 @@
-/** What comes in, and how time passes: `start`, `signal` and `send` at the top, then `later` in order. */
+/** This file reads a scenario's inputs and the passing of time: `start`, `signal` and `send` at the top, then `later` in order. */
 import { isBase64 } from '../../../base/base64.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { parseTimerText } from '../../model/time/timer-text.ts';
@@ -131,7 +131,7 @@ function readStart(entry: YamlEntry): StartStep {
   return {
     kind: 'start',
     process: requireText(entry, 'process'),
-    // As POST /sutra/processes/{id}/start does with its businessKey.
+    // The business key becomes a variable, as in POST /sutra/processes/{id}/start.
     variables: {
       ...contextOf(entry, 'variables'),
       ...(businessKey === undefined ? {} : { businessKey }),

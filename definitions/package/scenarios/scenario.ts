@@ -8,10 +8,9 @@ export interface Scenario {
   readonly file: string;
   readonly name: string;
   readonly place: Place;
-  /** What the clock shows when it begins. */
   readonly startsAtMs: number;
   readonly steps: readonly ScenarioStep[];
-  /** By channel, in the order in which they are tried. */
+  /** The key is a channel. Its answers are tried in their order. */
   readonly answers: ReadonlyMap<string, ChannelAnswers>;
   readonly expect: Expectations;
 }
@@ -27,7 +26,7 @@ export interface SendStep {
   readonly body: Uint8Array;
   /** Names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
-  /** What becomes of it: a code means that it is refused with it. */
+  /** This is the expected outcome of the message. A refusal names its code. */
   readonly becomes: 'accepted' | 'buffered' | 'duplicate' | { readonly refused: string };
   readonly place: Place;
 }
@@ -96,11 +95,11 @@ export type AnswerOutcome =
       readonly message: string;
       /** The budget that is left; null: one less. */
       readonly retries: number | null;
-      /** Null: as the channel says. */
+      /** With null, the channel's delay applies. */
       readonly retryAfterMs: number | null;
-      /** Of what a registered function throws; null: as one without a code. */
+      /** A registered function throws an error with this code, or with null an error without one. */
       readonly code: string | null;
-      /** What the attempt did at its target. Absent: the worker does not say. */
+      /** The worker reports this effect of the attempt at its target. It may report none. */
       readonly outcome?: 'not_started' | 'failed' | 'unknown';
     }
   | BpmnErrorOutcome
@@ -114,9 +113,7 @@ export interface BpmnErrorOutcome {
   /** 1 to 255 characters. */
   readonly code: string;
   readonly codePlace: Place;
-  /** Null: nothing is said but the code. */
   readonly message: string | null;
-  /** Null: none are written. */
   readonly variables: Context | null;
 }
 
@@ -132,13 +129,13 @@ export type AnswerResult =
 export const instanceStatuses = ['running', 'completed', 'terminated', 'failed'] as const;
 export type ExpectedStatus = (typeof instanceStatuses)[number];
 
-/** What was written under a key, and where. */
+/** An expected value keeps its place, so that a failure can point at it. */
 export interface Expected<Value> {
   readonly value: Value;
   readonly place: Place;
 }
 
-/** What must be true of one instance; what is null is not looked at. */
+/** These must hold for one instance. An expectation that is null is not checked. */
 export interface InstanceExpectations {
   readonly status: Expected<ExpectedStatus> | null;
   readonly failure: Expected<string> | null;
@@ -150,7 +147,7 @@ export interface InstanceExpectations {
 }
 
 export interface Expectations extends InstanceExpectations {
-  /** Of which process the instance is. Null: the first that was started. */
+  /** The instance belongs to this process. With null, it is the first one that was started. */
   readonly process: Expected<string> | null;
   /** How many instances were started in all. */
   readonly instances: Expected<number> | null;
@@ -160,7 +157,7 @@ export interface Expectations extends InstanceExpectations {
   readonly others: readonly OtherInstance[];
 }
 
-/** Of another instance: the first of that process that no entry before it was about. */
+/** These expectations apply to the first instance of the process that no earlier entry has taken. */
 export interface OtherInstance extends InstanceExpectations {
   readonly process: Expected<string>;
 }
@@ -173,7 +170,7 @@ export interface ExpectedDelivery {
   readonly place: Place;
 }
 
-/** What the sender of the first message on an HTTP channel got. */
+/** The sender of the first message on an HTTP channel must get this response. */
 export interface ExpectedReply {
   readonly status: Expected<number> | null;
   readonly body: Expected<Value> | null;

@@ -16,7 +16,6 @@ const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
 export interface YamlValue {
   readonly value: Value;
-  /** The same as JSON text. */
   readonly json: string;
 }
 
@@ -28,13 +27,13 @@ export function valueOf(entry: YamlEntry, key: string): YamlValue | undefined {
   const json = jsonOf(entry.file, node, `${key} of ${entry.what}`);
   if (entry.file.findings.length > findingCount) return undefined;
   const read = parseExactJsonText(json);
-  // What the exact reader accepts is a value.
+  // The exact reader returns only valid values, so the cast is safe.
   if (read.ok) return { value: read.value as Value, json };
   entry.error(entry.file.codes.valueInvalid, `${key} of ${entry.what} cannot be kept: ${read.message}`, key);
   return undefined;
 }
 
-/** As `valueOf`, for a mapping of names to values. */
+/** Reads a value that must be a mapping of names to values. */
 export function contextOf(entry: YamlEntry, key: string): Context | undefined {
   const read = valueOf(entry, key);
   if (read === undefined || isContext(read.value)) return read?.value as Context | undefined;

@@ -1,4 +1,4 @@
-/** What the builders of one document share. */
+/** The builders of one document share this context. */
 import type { Finding } from '../../../../base/engine-error.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
@@ -12,7 +12,7 @@ import type { BuiltRoots } from './roots.ts';
 export interface BuildContext {
   readonly make: ElementMaker;
   readonly ids: BuiltIds;
-  /** What stands beside the process. */
+  /** These elements stand beside the process in the document. */
   readonly roots: BuiltRoots;
   readonly compensation: FlowCompensation;
   readonly edition: Edition;

@@ -61,7 +61,7 @@ export const buildCompensate: StepBuilder<'compensate'> = (site, step, from) => 
 export const buildWait: StepBuilder<'wait'> = (site, step, from) =>
   through(site, nodeOf(step, 'intermediateCatchEvent', catching(site, step.trigger)), from);
 
-/** What an event needs to wait for the trigger. */
+/** Returns the elements with which an event waits for the trigger. */
 export function catching(site: Site, trigger: Trigger): NodeExtras {
   const { extensions, definition } = triggerOf(site.context, trigger);
   return { extensions, children: [definition] };

@@ -89,7 +89,7 @@ function standardLoop({ context: { make } }: Site, { condition, atMost, place }:
   const attributes = { testBefore: flag(condition?.kind === 'while', at.place), loopMaximum: atMost };
   if (condition === null) return make.bpmn('standardLoopCharacteristics', at, attributes);
   const { kind, expression } = condition;
-  // What is no expression goes on as it is, so that its fault is found where it stands.
+  // Invalid FEEL is passed on unchanged, so that its error is reported at the right place.
   const text = kind === 'while' || !isFeel(expression.text) ? expression : notTrue(expression);
   return make.bpmn('standardLoopCharacteristics', at, attributes, [make.bpmnText('loopCondition', text)]);
 }

@@ -15,7 +15,7 @@ import { auditOf } from './vocabulary.ts';
 
 /** A way out of a flow node that leads to whatever comes next. */
 export interface Path {
-  /** Its place among the sequence flows. */
+  /** This is the path's position among the sequence flows. */
   readonly slot: number;
   readonly sourceId: string;
   readonly name: Written | null;
@@ -25,18 +25,18 @@ export interface Path {
   readonly place: PlaceSource;
 }
 
-/** What one of several ways out of a node has of its own. */
+/** Each of several paths out of a node can have its own values for these. */
 export type Way = Partial<Pick<Path, 'name' | 'condition' | 'isDefault' | 'place'>>;
 
 /** A flow node before its sequence flows are known. */
 export interface NodeParts {
-  /** Of BPMN: `serviceTask`. */
+  /** This is the name of a BPMN element, such as `serviceTask`. */
   readonly kind: string;
   readonly id: Written;
   readonly name: Written | null;
   readonly place: PlaceSource;
   readonly attributes?: Readonly<Record<string, Written | null>>;
-  /** Of the q: vocabulary. */
+  /** These are elements of the q: vocabulary. */
   readonly extensions?: readonly XmlElement[];
   readonly children?: readonly XmlElement[];
   readonly audit?: Audit;
@@ -45,10 +45,10 @@ export interface NodeParts {
 export class ScopeDraft {
   readonly #context: BuildContext;
   readonly #nodes: NodeParts[] = [];
-  /** By slot; null: the path was not led on. */
+  /** The index is a path's slot. An entry is null while its path has no target. */
   readonly #flows: (XmlElement | null)[] = [];
   readonly #artifacts: XmlElement[] = [];
-  /** By the id of the node that has it. */
+  /** The key is the id of the node that has the default flow. */
   readonly #defaults = new Map<string, Written>();
 
   constructor(context: BuildContext) {

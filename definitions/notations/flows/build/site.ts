@@ -1,4 +1,4 @@
-/** Where steps are built, what building one gives, and how paths come together. */
+/** This file defines the site at which steps are built, the outcome of building one, and the joining of paths. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
@@ -7,7 +7,7 @@ import { made, type BuildContext } from './context.ts';
 import type { NodeParts, Path, ScopeDraft } from './scope.ts';
 
 export interface Outcome {
-  /** What leads to the next step; null: every path has ended. */
+  /** This path leads to the next step. It is null if every path has ended. */
   readonly open: Path | null;
   /** Whether a token can end on its way to `open`, so that a join must not count on it. */
   readonly mayEnd: boolean;
@@ -25,7 +25,7 @@ export interface Site {
 export type StepOf<V extends Verb> = Extract<Step, { readonly verb: V }>;
 export type StepBuilder<V extends Verb> = (site: Site, step: StepOf<V>, from: Path) => Outcome;
 
-/** What the author can find: a step, or a part of one that has an id. */
+/** An owner is something that the author can find in the file: a step, or a part of one that has an id. */
 export interface Owner {
   readonly id: Written;
   readonly name: Written | null;

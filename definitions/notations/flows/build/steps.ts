@@ -75,7 +75,7 @@ function buildStep<V extends Verb>(site: Site, verb: V, step: StepOf<V>, from: P
   return builders[verb](site, step, from);
 }
 
-/** Those behind it cannot be reached either, and nobody needs to be told. */
+/** Only the first unreachable step is reported, because the later ones have the same cause. */
 function reportUnreachable({ context }: Site, { id, place }: Step, last: Step | null): void {
   const ended = last === null ? 'the flow' : `every way through ${shown(last.id.text)}`;
   context.findings.push({

@@ -1,11 +1,11 @@
-/** What events wait for, as event definitions and what belongs to them. */
+/** This file turns triggers into BPMN's event definitions and their extensions. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { FlowTimer, Trigger } from '../flow.ts';
 import { made, type BuildContext } from './context.ts';
 import { aliasesOf, outputOf, sourceOf } from './vocabulary.ts';
 
 export interface TriggerParts {
-  /** Of the event. */
+  /** These belong to the event, not to its definition. */
   readonly extensions: readonly XmlElement[];
   readonly definition: XmlElement;
 }

@@ -21,7 +21,7 @@ export const buildTry: StepBuilder<'try'> = (site, step, from) => {
   return { open, mayEnd: handled.some(({ mayEnd }) => mayEnd) };
 };
 
-/** Null: it is beside the step. */
+/** Returns null for a handler that runs beside the step, because its path does not join the flow. */
 function buildHandler(site: Site, step: TryStep, handler: Handler): Outcome | null {
   const isInterrupting = interrupts(handler);
   const attributes = {

@@ -119,7 +119,7 @@ export function retryOf(make: ElementMaker, retry: FlowRetry | FlowTaskRetry | n
   return [make.q('retry', made(place), own)];
 }
 
-/** What a handler takes from what it caught. */
+/** Names the variables in which a handler gets the code and the message that it caught. */
 export function caughtOf(
   make: ElementMaker,
   code: Written | null,

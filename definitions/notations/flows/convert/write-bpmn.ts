@@ -41,7 +41,7 @@ const RANKS: readonly ((localName: string) => boolean)[] = [
   (name) => name !== 'association',
 ];
 
-/** Of a file that takes part in no other: it only must be there. */
+/** BPMN requires a target namespace, although no other file refers to this one. */
 const TARGET_NAMESPACE = 'urn:sutra:flows';
 
 /** The sequence flows of a file, by the node at one of their ends. */

@@ -21,7 +21,7 @@ export class WrittenIds {
     this.#areEndsCounted = areEndsCounted(flow);
   }
 
-  /** Null: the step has it by itself. */
+  /** Returns null if the step gets this id without writing it. */
   ofStep(step: Step): string | null {
     const { text } = step.id;
     if (step.verb === 'end' && step.name === null) {

@@ -34,7 +34,7 @@ import { variableFlags } from '../variable-flags.ts';
 import { WrittenIds } from './write-ids.ts';
 
 type Yaml = string | number | boolean | null | readonly Yaml[] | ReadonlyMap<string, Yaml>;
-/** Undefined: the key is left out. */
+/** An entry whose value is undefined is left out. */
 type Entry = readonly [string, Yaml | undefined];
 
 type StepOf<V extends Verb> = Extract<Step, { readonly verb: V }>;
@@ -64,7 +64,7 @@ class FlowWriter {
     );
   }
 
-  /** Null: it is started by its id, which needs no word. */
+  /** Returns null for a flow that is started by its id, which needs no `start`. */
   #starts(starts: readonly Start[]): Yaml | null {
     const [first, second] = starts;
     if (first === undefined) return null;
@@ -290,7 +290,6 @@ function waited([first, ...others]: readonly Entry[]): {
       : { main: mapping(first, ...others), options: [] };
 }
 
-/** What it is first, then its id and name. */
 function audit(written: Audit | undefined): boolean | undefined {
   return written === undefined ? undefined : written.text === 'true';
 }
@@ -319,7 +318,7 @@ function triggerEntries(trigger: Trigger): readonly Entry[] {
   }
 }
 
-/** What is no FEEL shows by its form what it is. */
+/** A literal time shows its kind by its form, so it needs no key. */
 function timer({ kind, value }: FlowTimer): Yaml {
   const written = value.text.trim();
   const shown = TIMER_KEYS[timerKindOf(written)];

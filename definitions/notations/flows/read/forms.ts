@@ -19,7 +19,7 @@ export interface Field<Value, IsRequired extends boolean = boolean> {
 
 export type Fields = Readonly<Record<string, Field<unknown>>>;
 
-/** What the fields of a form are read as; an optional one that is absent is null. */
+/** These are the values of a form's fields. An optional field that is absent is null. */
 export type FieldValues<Of extends Fields> = {
   readonly [Key in keyof Of]: Of[Key] extends Field<infer Value, infer IsRequired>
     ? IsRequired extends true
@@ -37,13 +37,13 @@ export function optional<Value>(kind: Kind<Value>, about: string): Field<Value, 
 }
 
 export interface FormRules {
-  /** Of these exactly one is there. */
+  /** Exactly one of these keys must be there. */
   readonly oneOf?: readonly string[];
-  /** Of these at least one is there. */
+  /** At least one of these keys must be there. */
   readonly anyOf?: readonly string[];
   /** Pairs that exclude each other. */
   readonly exclusive?: readonly (readonly [string, string])[];
-  /** What is said of keys that are easily taken for others. */
+  /** This has advice for keys that authors easily confuse with others. */
   readonly hints?: Readonly<Record<string, string>>;
 }
 
@@ -146,7 +146,7 @@ export function form<const Of extends Fields>(
   };
 }
 
-/** The same without a field that stands elsewhere. */
+/** Returns the JSON Schema of a form, for editors. */
 export function formSchema({ fields, rules }: Form<Fields>): Schema {
   const { oneOf = [], anyOf = [], exclusive = [] } = rules;
   const requiredKeys = Object.entries(fields).flatMap(([key, { isRequired }]) => (isRequired ? [key] : []));
@@ -172,7 +172,7 @@ export function described(schema: Schema | NamedSchema, about: string): Schema {
   return isReference ? { description: about, allOf: [schema] } : { description: about, ...schema };
 }
 
-/** What was read, as something else; null when `change` noted a fault. */
+/** Converts the value that a kind reads. `change` returns null after it has reported an error. */
 export function mapped<From, To>(
   kind: Kind<From>,
   change: (from: From, value: FlowValue) => To | null,

@@ -29,19 +29,19 @@ export class NamedSchema {
   }
 }
 
-/** The same kind; its schema is written once. */
+/** Gives the kind's schema a name, so that it is written only once. */
 export function named<Value>(schemaName: string, kind: Kind<Value>): Kind<Value> {
   return { ...kind, schema: new NamedSchema(schemaName, kind.schema) };
 }
 
 /** The steps of a file. */
 export interface TopSteps {
-  /** Empty: the flow is started by its id. */
+  /** This is empty if the flow is started by its id. */
   readonly starts: readonly Start[];
   readonly steps: Steps;
 }
 
-/** What kinds need of the reader of steps. */
+/** Kinds reach the reader of steps through this interface. */
 export interface StepsReader {
   /** The list at the top, which may begin with `start`. */
   readonly topSteps: (value: FlowValue) => TopSteps | null;
@@ -57,7 +57,7 @@ export interface Kind<Value> {
   /** For messages: `a FEEL expression`. */
   readonly what: string;
   readonly schema: Schema | NamedSchema;
-  /** Null: it is not of the kind, which was noted. */
+  /** Returns null after reporting that the value is not of this kind. */
   readonly read: (value: FlowValue, reader: StepsReader) => Value | null;
 }
 

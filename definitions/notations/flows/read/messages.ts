@@ -80,7 +80,7 @@ const onValidation: Kind<OnValidation> = shortOr<OnValidation>(
   })),
 );
 
-/** Where a message goes to and which ones are meant. */
+/** These fields choose the messages, and the variables that take them. */
 export const sourceFields = {
   variable: optional(variable, 'The variable that takes the payload. Default: payload.'),
   merge: optional(flag, 'Whether the properties of the payload become variables instead.'),
@@ -140,7 +140,6 @@ export const source: Kind<FlowSource> = named(
   ),
 );
 
-/** What is sent and where. */
 export const messageFields = {
   channel: optional(channel, 'The channel.'),
   destination: optional(expression, "FEEL that gives a channel's name."),
@@ -171,7 +170,6 @@ export const message: Kind<FlowMessage> = named(
   ),
 );
 
-/** What is answered. */
 export const replyFields = {
   body: optional(expression, 'The payload. Default: null.'),
   headers: optional(headers, 'Headers of the answer.'),
@@ -197,7 +195,7 @@ export const reply: Kind<FlowReply> = named(
   ),
 );
 
-/** Of a rendered text: `true`, or a mapping of what is answered. */
+/** The reply of a `render` step is a flag, or a mapping of a reply's fields. */
 export const renderedReply: Kind<FlowReply | false> = shortOr<FlowReply | false>(
   mapped(flag, (isWanted) => isWanted && { contentType: null, body: null, headers: [], isContinued: null }),
   mapped(form(replyFields), replyOf),

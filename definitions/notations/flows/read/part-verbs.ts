@@ -169,7 +169,7 @@ export const repeat = verb({
     const kind = values.while === null ? 'until' : 'while';
     const asked = values.while ?? values.until;
     const atMost = values['at-most'];
-    // Of the two that can be there one was wrong.
+    // The condition or the maximum was written, and has been reported as wrong.
     if (asked === null && atMost === null) return null;
     const condition = asked === null ? null : ({ kind, expression: asked } as const);
     return { ...base, verb: 'repeat', condition, atMost, steps: options.steps };

@@ -9,7 +9,7 @@ export function isOpen(steps: Steps): boolean {
   return steps.every(goesOn);
 }
 
-/** What becomes a sub-process goes on: what ends in it ends its part alone. */
+/** A step that becomes a sub-process always continues, because an end inside it ends only that block. */
 function goesOn(step: Step): boolean {
   switch (step.verb) {
     case 'end':

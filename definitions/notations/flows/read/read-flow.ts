@@ -21,7 +21,7 @@ import { FlowMapping } from './value.ts';
 import { flowForm } from './vocabulary.ts';
 
 export interface FlowReading {
-  /** Null exactly when a finding is an error. */
+  /** This is null exactly when a finding is an error. */
   readonly flow: Flow | null;
   readonly findings: readonly Finding[];
 }
@@ -58,7 +58,7 @@ function readRoot(file: YamlFile, root: FlowMapping): Flow | null {
     steps,
   };
   assignIds(flow, file);
-  // What has a fault is not in the tree, and would be missed.
+  // A step with an error is not in the tree, so a reference to it would seem unknown.
   if (file.findings.length === 0) refuseUnknownTargets(flow, file);
   return flow;
 }

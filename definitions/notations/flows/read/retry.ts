@@ -104,7 +104,7 @@ export const retry: Kind<FlowRetry | FlowTaskRetry> = named<FlowRetry | FlowTask
   },
 });
 
-/** As `q:retry` has them. */
+/** Joins the texts with spaces, which is how `q:retry` lists them. */
 function spaced(texts: readonly Written[]): Written | null {
   const [first] = texts;
   return first === undefined

@@ -61,7 +61,7 @@ function itemsOf(value: FlowValue): readonly FlowValue[] | null {
   return items ?? value.mustBe('a list of steps: begin each with "- "');
 }
 
-/** What has a fault is left out: the flow is refused then. */
+/** A step with an error is left out, because the flow is refused anyway. */
 function readItems(items: readonly FlowValue[]): Steps {
   return items.flatMap((item) => readStep(item) ?? []);
 }

@@ -1,4 +1,4 @@
-/** What a flow waits for, and what starts it: a message, a time, a signal, a condition. */
+/** This file reads the triggers of starts and waits: a message, a time, a signal or a condition. */
 import { parseDuration } from '../../../../base/iso8601.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';

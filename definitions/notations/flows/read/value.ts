@@ -1,5 +1,5 @@
 /**
- * What stands in the file of a flow, value by value, for the readers of kinds and forms.
+ * These classes give the readers of kinds and forms the values of a flow's file, each with its place.
  *
  * V1 A fault is noted where it is and reads as null. A file with an error yields no flow, so nothing has to stand in
  *    for what is wrong.
@@ -23,7 +23,7 @@ export class FlowValue {
   readonly file: YamlFile;
   readonly node: ParsedNode | null;
   readonly what: string;
-  /** Where it begins; where the key does, when there is nothing. */
+  /** The value begins here. An empty value has the offset of its key. */
   readonly offset: number;
 
   constructor(file: YamlFile, node: ParsedNode | null, what: string, offset = node?.range[0] ?? 0) {
@@ -33,7 +33,6 @@ export class FlowValue {
     this.offset = offset;
   }
 
-  /** The same under another name. */
   renamed(what: string): FlowValue {
     return new FlowValue(this.file, this.node, what, this.offset);
   }
@@ -47,7 +46,7 @@ export class FlowValue {
     return this.node === null || (isScalar(this.node) && this.node.value === null);
   }
 
-  /** What kind of scalar it is; null for a list, a mapping or nothing. */
+  /** This is null for a list, a mapping or an empty value. */
   get scalarKind(): 'text' | 'number' | 'boolean' | null {
     if (!isScalar(this.node)) return null;
     const { value } = this.node;
@@ -167,7 +166,6 @@ export class FlowMapping {
     return this.get(key) !== null;
   }
 
-  /** The same under another name. */
   renamed(what: string): FlowMapping {
     const entries = this.entries.map((entry) => ({
       ...entry,

@@ -24,7 +24,6 @@ import {
 } from './kinds.ts';
 import type { FlowMapping, FlowValue } from './value.ts';
 
-/** What every step has. */
 export type StepBase = Pick<Step, 'id' | 'isIdGiven' | 'name' | 'place' | 'audit'>;
 
 export interface VerbRow {
@@ -32,13 +31,13 @@ export interface VerbRow {
   readonly about: string;
   /** Keys that may stand beside the verb, without `id` and `name`. */
   readonly optionKeys: readonly string[];
-  /** Of the whole step. */
+  /** This describes the whole step. */
   readonly schema: Schema;
-  /** Null: a fault was noted. */
+  /** Returns null after reporting an error. */
   readonly read: (step: FlowMapping, value: FlowValue, reader: StepsReader) => Step | null;
 }
 
-/** Of every step, and of what is waited for and handled. */
+/** Every step has these fields, and so do the alternatives of a wait and the handlers. */
 export const baseFields = {
   id: optional(
     id,
@@ -135,7 +134,7 @@ function besideFields({ fields, rules }: Form<Fields>, main: string): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([key]) => !underOnly.includes(key)));
 }
 
-/** Of a step whose fields may stand under the verb and beside it. */
+/** Returns the schema of a step whose fields may stand under the verb or beside it. */
 export function formVerbSchema(
   verbKey: string,
   about: string,
@@ -150,7 +149,7 @@ export function formVerbSchema(
   return stepSchema(verbKey, about, value, besideFields(form, main), {});
 }
 
-/** What stands under the verb and beside it, as one mapping; null when a fault was noted. */
+/** Joins the keys under the verb and beside it into one mapping. Returns null after reporting an error. */
 export function joinedForm(
   beside: FlowMapping,
   value: FlowValue,
@@ -171,7 +170,7 @@ export function joinedForm(
   return beside.and([{ key, keyValue: value, value: value.renamed(`${main} of ${beside.what}`) }]);
 }
 
-/** Of a mapping with these fields, an id and a name. */
+/** Returns the schema of a mapping that has these fields and the base fields. */
 export function withBase({ fields, rules }: Form<Fields>): Schema {
   return formSchema({ fields: { ...baseFields, ...fields }, rules });
 }

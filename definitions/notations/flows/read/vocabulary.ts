@@ -27,7 +27,7 @@ import {
   signal,
 } from './work-verbs.ts';
 
-/** As authors write them; `wait` for several things is one of its own in the tree. */
+/** These are the verbs that authors write. Only the tree has a separate verb for a wait with alternatives. */
 export type FlowVerb = Exclude<Verb, 'wait-first'>;
 
 const rows: Readonly<Record<FlowVerb, VerbRow>> = {

@@ -72,7 +72,7 @@ export const wait: VerbRow = {
   },
 };
 
-/** Of a start: the fields of a trigger, and how its messages are told apart. */
+/** A start has the fields of a trigger, and a key by which repeated messages are recognised. */
 const startForm = {
   fields: {
     ...triggerFields,
@@ -81,7 +81,7 @@ const startForm = {
   rules: triggerRules,
 } as const;
 
-/** Of a start by the process's id. */
+/** This is the form of a start by the process's id. */
 const bareStartForm = { fields: { alias: triggerFields.alias }, rules: {} } as const;
 
 function readStart(mapping: FlowMapping, reader: StepsReader): Start | null {

@@ -37,7 +37,7 @@ export function refuseCycles(source: BpmnSource, children: readonly string[]): b
   return isFound;
 }
 
-/** What follows an activity follows its boundary events too. */
+/** The boundary events of an activity count among its successors. */
 function waysFrom({ graph }: BpmnSource, id: string): readonly string[] {
   const node = graph.nodes.get(id);
   if (node === undefined) return [];

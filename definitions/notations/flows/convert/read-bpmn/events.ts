@@ -19,10 +19,10 @@ import {
   sharedQ,
 } from './source.ts';
 
-/** What an event is about: of the kind `none` nothing. */
+/** An event without a trigger or a result has the kind `none`. */
 interface EventKind {
   readonly kind: string;
-  /** Null: of a none event, or of a message event that only q: makes one. */
+  /** This is null for a none event, and for a message event that has only q: elements. */
   readonly definition: XmlElement | null;
 }
 
@@ -222,7 +222,7 @@ export function readHandler(source: BpmnSource, draft: NodeDraft): HandlerHead |
   }
 }
 
-/** What an event waits for; null when flows have no word for it, which was reported. */
+/** Reads an event's trigger. If flows cannot express it, this reports it and returns null. */
 function readTrigger(source: BpmnSource, draft: NodeDraft, kind: EventKind): Trigger | null {
   const { element } = draft;
   const { definition } = kind;
@@ -297,7 +297,7 @@ const TIMES = [
   ['timeCycle', 'cycle'],
 ] as const;
 
-/** What is not written as a time is FEEL, and says so in a flow. */
+/** Text that is not a literal time is FEEL, which a flow marks with `=`. */
 function readFlowTimer(source: BpmnSource, definition: XmlElement | null): FlowTimer | null {
   if (definition === null) return null;
   for (const [localName, kind] of TIMES) {

@@ -37,7 +37,7 @@ export function readSubProcess(paths: PathWalk, node: NodeDraft): Taken {
   };
 }
 
-/** Where a sub-process with handlers goes on: there, its handlers come back. */
+/** Finds where a sub-process with handlers continues. Its handlers must come back at the same place. */
 function behind(paths: PathWalk, node: NodeDraft, after: Next, handlers: readonly Walked[]): Next {
   const [first] = handlers.flatMap(({ open }) => open ?? []);
   if (first === undefined) return after;

@@ -1,5 +1,5 @@
 /**
- * Where the paths of a split come together.
+ * This file finds where the paths of a split come together.
  *
  * J1 A step that splits ends where all of its paths that go on come together. What comes together elsewhere, or with
  *    paths of other steps, cannot be said, and is refused at the split.

@@ -1,5 +1,5 @@
 /**
- * What is different in the flow that a process was read into, found by building the flow and comparing.
+ * This file finds how a converted flow differs from its process, by building the flow and comparing the two.
  *
  * N1 A flow node whose id is lost is named. Of sequence flows only the number is: each has another id.
  */
@@ -107,7 +107,7 @@ function noteFlows(
     );
 }
 
-/** What documents or draws has no place in a flow, which has comments. */
+/** Notes the elements that only document or draw, because a flow has no place for them. */
 function noteDescriptions(process: XmlElement, note: (element: XmlElement, message: string) => void): void {
   const counts = new Map<string, number>();
   const visit = (element: XmlElement): void => {

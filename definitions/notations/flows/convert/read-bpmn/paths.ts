@@ -132,7 +132,7 @@ export class PathReader implements PathWalk {
       : { kind: 'node', node: target };
   }
 
-  /** It stands behind the last step, wherever in the drawing a path comes to it. */
+  /** The plain last end follows the last step, wherever a path reaches it in the diagram. */
   #isLastEnd({ id, incoming }: NodeDraft): boolean {
     const step = this.nodes.leaves.get(id) ?? null;
     return id === this.#lastEndId && incoming.length === 1 && step !== null && isPlainEnd(step);

@@ -18,7 +18,7 @@ import { attribute, type BpmnSource, required } from './source.ts';
 /** The attributes that options exist for, by element: what `checkSayable` takes. */
 export const SAID = {
   source: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern', 'dedupKey'],
-  /** Of what is waited for: a key against copies is of starts alone. */
+  /** A wait has these attributes. Only a start can have a dedup key. */
   answer: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern'],
   alias: ['name', 'expression', 'message', 'unique', 'onConflict', 'multi'],
   send: ['channel', 'destination', 'contentType', 'body'],
@@ -60,7 +60,7 @@ export function readFlowSource(source: BpmnSource, element: XmlElement): FlowSou
   };
 }
 
-/** Those of the element that stand in its own `extensionElements`. */
+/** Reads the aliases in the element's own `extensionElements`. */
 export function readFlowAliases(source: BpmnSource, element: XmlElement): readonly FlowAlias[] {
   return qChildren(element, 'alias').map((alias) => ({
     name: required(source, alias, 'name'),

@@ -37,7 +37,7 @@ const LEAVES: Readonly<Record<string, (source: BpmnSource, draft: NodeDraft) => 
   endEvent: readEnd,
 };
 
-/** What a scope may hold: flow nodes, which say themselves what they cannot be, and what only draws. */
+/** A scope may hold flow nodes, which are checked one by one, and elements that are only drawn. */
 const SCOPE_CHILDREN = [
   ...FLOW_NODES,
   ...['laneSet', 'sequenceFlow', 'association', 'group', 'textAnnotation'],
@@ -109,7 +109,7 @@ function readSteps(
   return isWhole ? steps : null;
 }
 
-/** What has no step of its own. */
+/** Tells whether the node has no step of its own. */
 function isSilent({ kind, outgoing }: NodeDraft): boolean {
   if (kind === 'inclusiveGateway') return outgoing.length < 2;
   return ['startEvent', 'exclusiveGateway', 'parallelGateway', 'eventBasedGateway'].includes(kind);

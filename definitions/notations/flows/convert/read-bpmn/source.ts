@@ -1,4 +1,4 @@
-/** What the readers of a BPMN process share, and the small things they ask of elements. */
+/** The readers of a BPMN process share this source, and these accessors for its elements. */
 import type { Place } from '../../../../../base/engine-error.ts';
 import { findAttribute, type XmlElement } from '../../../../data/xml/document.ts';
 import {
@@ -19,11 +19,10 @@ import type { FlowCode } from '../../read/value.ts';
 export interface BpmnSource {
   readonly context: ReadContext;
   readonly graph: GraphDraft;
-  /** Of the conversion; the file's own faults were reported before it. */
+  /** These findings concern the conversion. The file's own errors were reported before it. */
   readonly findings: Report<FlowCode>;
 }
 
-/** What every step has. */
 export interface StepHead {
   readonly id: Written;
   readonly isIdGiven: boolean;
@@ -87,7 +86,7 @@ const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   ...['categoryValueRef', 'resourceRole', 'performer', 'humanPerformer', 'potentialOwner'],
 ]);
 
-/** What a step has words for; everything else that the element holds is refused. */
+/** A step can express these parts of an element. Any other part is refused. */
 export interface Sayable {
   /** Children of BPMN, by local name. */
   readonly children?: readonly string[];

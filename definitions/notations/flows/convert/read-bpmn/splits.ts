@@ -7,45 +7,45 @@ import type { HandlerHead } from './events.ts';
 import { attribute, type BpmnSource, childText, headOf } from './source.ts';
 import { along, isOpen, mainOf, type Next, type Open, type Walked, type Way } from './ways.ts';
 
-/** What the nodes of a scope say by themselves, before their order is known; null: it was refused. */
+/** These nodes of a scope are read before their order is known. An entry is null if its node was refused. */
 export interface ReadNodes {
   readonly leaves: ReadonlyMap<string, Step | null>;
   readonly handlers: ReadonlyMap<string, HandlerHead | null>;
-  /** Of compensation boundary events: the steps of the sub-process that undoes. */
+  /** For each compensation boundary event, this has the steps of the sub-process that undoes its activity. */
   readonly compensations: ReadonlyMap<string, NonNullable<TryStep['compensation']> | null>;
   /** Sub-processes that sequence flows lead to, as steps without handlers. */
   readonly parts: ReadonlyMap<string, Step | null>;
 }
 
-/** What a node on a path is. */
+/** This is the result of reading one node of a path. */
 export interface Taken {
   readonly step: Step | null;
-  /** What stands behind it already. */
+  /** These steps follow the node, and have been read already. */
   readonly rest?: Steps;
   readonly next: Next;
   readonly mayEnd: boolean;
 }
 
-/** What a node asks of the walk that has come to it. */
+/** The reader of a node uses these operations of the walk that has reached it. */
 export interface PathWalk {
   readonly source: BpmnSource;
   readonly nodes: ReadNodes;
   flowsOf(node: NodeDraft): readonly FlowDraft[];
   targetOf(flow: FlowDraft): NodeDraft | null;
-  /** What follows a node that has at most one way on. */
+  /** Returns the successor of a node that has at most one outgoing flow. */
   after(node: NodeDraft): Next;
   walk(from: Next): Walked;
-  /** Where a path is that has not run any step yet; null: nowhere. */
+  /** Returns the open end of a path that has not run any step yet, or null if it has none. */
   openOf(next: Next): Open | null;
   /** The way, ended if it has come to the last end. */
   ended<Each extends Walked>(way: Each): Each;
   /** One way comes to the last end and others go on elsewhere: then it is no last end, but one as any other. */
   settled<Each extends Walked>(ways: readonly Each[]): readonly Each[];
-  /** Where the paths of a split come together. */
+  /** Finds where the paths of a split come together. */
   together(split: NodeDraft, ways: readonly Way[], by: 'choice' | 'fork'): Next;
   /** The node is in a step. */
   take(id: string): void;
-  /** What was reported already makes the steps incomplete. */
+  /** Marks the steps as incomplete, for a cause that has been reported already. */
   fail(): void;
   refuse(node: NodeDraft, reason: string): void;
   /** Refuses, and goes on nowhere. */

@@ -148,7 +148,7 @@ function checkTargets(source: BpmnSource, element: XmlElement, assignments: read
   return true;
 }
 
-/** By the root of a file, which is searched once. */
+/** The key is the root of a file, so that each file is searched once. */
 const knownDataIds = new WeakMap<XmlElement, ReadonlySet<string>>();
 
 function dataIdsIn(root: XmlElement): ReadonlySet<string> {

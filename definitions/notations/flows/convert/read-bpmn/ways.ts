@@ -12,7 +12,7 @@ export interface Open {
   readonly by: 'one' | 'choice' | 'fork';
 }
 
-/** Where a path goes on. */
+/** A path continues at one of these. */
 export type Next =
   | { readonly kind: 'flow'; readonly flow: FlowDraft }
   | { readonly kind: 'node'; readonly node: NodeDraft }
@@ -29,7 +29,7 @@ export function along(flow: FlowDraft): Next {
 
 export interface Walked {
   readonly steps: Steps;
-  /** Null: it has ended. */
+  /** This is null if the path has ended. */
   readonly open: Open | null;
   /** Whether a token can end on the way: a join must not count on it. */
   readonly mayEnd: boolean;
@@ -50,8 +50,8 @@ export function isOpen({ open }: Way): boolean {
 }
 
 /**
- * What the flow goes on with when the other ways are exceptions: the only way that goes on; or, when all end, one that
- * is longer than the others together. Null: none is.
+ * Picks the main path when the others are exceptions. That is the only one that continues or, if all end, one that is longer
+ * than the others together. Returns null if there is none.
  */
 export function mainOf<Each extends Walked>(ways: readonly Each[]): Each | null {
   const [open, second] = ways.filter(isOpen);
