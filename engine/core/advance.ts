@@ -63,7 +63,7 @@ export function advance(
     if (error instanceof NeedsParts) return { kind: 'incomplete', needsParts: true, records: [] };
     if (error instanceof NeedsRequests)
       return { kind: 'incomplete', needsParts: false, needsRequests: true, records: [] };
-    // What a stimulus brings cannot be taken in, before any token has begun to run.
+    // No token has run yet, so data that cannot be taken in refuses the stimulus and fails nothing.
     if (error instanceof ElementFailure) return refusal(error.code, error.message, true);
     if (error instanceof NeedsRecord) return { kind: 'incomplete', needsParts: false, records: [error.key] };
     throw error;

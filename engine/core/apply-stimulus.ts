@@ -120,7 +120,7 @@ function notWaitingRefusal({ instanceId }: Snapshot, channel: string): AdvanceRe
   return refusal('SUTRA.INBOUND.NOT_CORRELATED', text);
 }
 
-/** Null: the wait takes the message, and the variables that describe it are set. */
+/** Validates the message and sets the variables that describe it. Returns the refusal, or null if the wait takes it. */
 function admit(
   step: Step,
   wait: MessageWait,
@@ -189,7 +189,7 @@ export function fireTimerEarly(step: Step, { waitId }: StimulusOf<'fireTimer'>):
   return { ...result, effects: [{ kind: 'timerCleared', waitId }, ...result.effects] };
 }
 
-/** What became terminal is known by the timer that was set for the call's own wait (store/tasks/end-attempts.ts). */
+/** A task that turns terminal sets a timer under the id of its call's wait (store/tasks/end-attempts.ts). */
 function endTerminalCall(step: Step, wait: Wait): AdvanceResult {
   const { before } = step;
   if (before.status === 'failed') return failedRefusal(before);
@@ -278,7 +278,7 @@ export function signalInstance(step: Step, { name, payload }: StimulusOf<'signal
   return run(step);
 }
 
-/** What came along with something that has an entry of its own: said only where payloads are. */
+/** Records the variables that came with another event. That event has its own entry, so only audited elements get this one. */
 export function historyOfVariables(step: Step, scope: LiveScope, node: FlowNode, variables: Context): void {
   const payload = auditVariables(step, scope, node, variables);
   if (payload !== undefined)

@@ -23,7 +23,7 @@ export const BLOCKED = 'SUTRA.CORE.BLOCKED' satisfies CoreCode;
 /** These are refused as by any failed instance, so that a timer, signal or buffered message is held and not dropped. */
 const HELD_KINDS: ReadonlySet<Stimulus['kind']> = new Set(['message', 'timer', 'signal', 'callFailed']);
 
-/** What a failed instance does with the stimulus. Null: the stimulus takes its usual way. */
+/** Refuses or keeps a stimulus for a failed instance. Returns null if the stimulus is to be applied as usual. */
 export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | null {
   const { instanceId, failure } = step.before;
   if (failure?.code === BLOCKED) {

@@ -133,7 +133,7 @@ function hasMovedOn({ state }: LiveToken): boolean {
   return state !== 'running';
 }
 
-/** What it waited for may have come already, or may have ended it. */
+/** The token may no longer be running, because its event may have come already or may have removed it. */
 function rest(token: LiveToken, state: 'waiting' | 'joining'): void {
   if (token.state === 'running') token.state = state;
 }

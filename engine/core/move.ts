@@ -56,7 +56,7 @@ export function moveTokens(
   }
   for (const plan of planned) moveOne(step, plan);
   const isRepaired = before.status === 'failed' && !keepOtherFailures(step);
-  // As after a retry: what conditions say was not asked while the instance was failed.
+  // Conditions were not evaluated while the instance was failed, so a repair evaluates them all, as a retry does.
   return run(step, isRepaired);
 }
 

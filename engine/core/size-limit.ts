@@ -10,7 +10,7 @@ import type { AdvanceResult } from './state/effect.ts';
 import type { Snapshot } from './state/snapshot.ts';
 import type { Stimulus } from './state/stimulus.ts';
 
-/** What one turn may add under Z3. */
+/** One turn may add this much to an instance that is over the limit already (Z3). */
 export const GROWTH_OVER_LIMIT_BYTES = 65_536;
 
 /** Says why the turn's result is too large. Null: it is not. */

@@ -1,4 +1,4 @@
-/** What people do to user tasks. The instance's row lock orders the commands, so of two claims one wins. */
+/** Applies people's commands to user tasks. The instance's row lock orders them, so only one of two claims wins. */
 import { MAX_CANDIDATES, type UserTaskFacts } from '../../definitions/model/user-task.ts';
 import {
   failedRefusal,

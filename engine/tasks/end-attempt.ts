@@ -71,7 +71,7 @@ export interface EndRules {
   readonly models: ReadonlyMap<string, PackageModel>;
 }
 
-/** What one commit is to write. */
+/** Describes everything that one commit must write to end an attempt. */
 export interface AttemptEnd {
   readonly kind: 'end';
   readonly call: TaskCall;
@@ -79,10 +79,10 @@ export interface AttemptEnd {
   readonly task: TaskRecord | undefined;
   /** The task's next state. `done`: its outcome is delivered, and it goes. Null: it had gone. */
   readonly next: TaskChange | 'done' | null;
-  /** Null: none is kept. */
+  /** This is null if the attempt gets no row of its own. */
   readonly attempt: Attempt | null;
   readonly plan: CompletionPlan;
-  /** What the caller is told. */
+  /** The caller gets these facts in its response. */
   readonly facts: TaskFacts;
 }
 
@@ -281,7 +281,7 @@ function toCall(task: TaskRecord, kind: 'callSuspended' | 'callResumed', channel
   return { targets, isBroadcast: false, settlesOnly: false };
 }
 
-/** What an attempt's row says beyond whose it was. */
+/** These fields of an attempt's row say how it ended. */
 type Noted = Pick<Attempt, 'status'> & Partial<Attempt>;
 
 const LOST: Noted = { status: 'lost' };

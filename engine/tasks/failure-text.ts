@@ -4,7 +4,7 @@
  */
 import { redactSecrets } from '../../base/redact-secrets.ts';
 
-/** Of a failure's message, which is cut there, and of a BPMN error's, which is process data and so refused. */
+/** A failure's message is cut at this length. A longer message of a BPMN error is refused, because it is process data. */
 export const MAX_MESSAGE_LENGTH = 4_000;
 export const MAX_DETAILS_LENGTH = 100_000;
 

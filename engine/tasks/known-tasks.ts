@@ -55,7 +55,7 @@ export function mayRepeat(task: TaskRecord, call: TaskCall): boolean {
 
 export interface Explanation extends KnownTask {
   readonly verdict: TaskVerdict;
-  /** Null: the claimant holds the lock. */
+  /** This is null if the claimant holds the lock. */
   readonly refusal: EngineError | null;
 }
 

@@ -22,7 +22,7 @@ export function keepsAttempt({ terms }: TaskRecord, { action, completionId, isSt
   );
 }
 
-/** What the worker is told of its attempt. */
+/** Builds the facts and the receipt that a worker gets for its attempt. */
 export function factsOf(attempt: Attempt | FoundReceipt): TaskFacts {
   const { taskId, channel, instanceId, generation, completionId, status, bodyHash, reasonCode, retries } =
     attempt;
@@ -41,7 +41,7 @@ export function factsOf(attempt: Attempt | FoundReceipt): TaskFacts {
   return { taskId, channel, instanceId, receipt, standing };
 }
 
-/** Null: the report repeats none. @param holdsLock the worker holds the task's current lock */
+/** Returns null if the report repeats no earlier one. @param holdsLock the worker holds the task's current lock */
 export function repetitionOf(
   known: KnownTask,
   call: TaskCall,

@@ -13,7 +13,6 @@ import type { TaskClaimant } from '../store/tasks/lock.ts';
 import type { FoundReceipt } from '../store/tasks/receipts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 
-/** What is stored of a task. */
 export interface KnownTask {
   /** Undefined: it has gone, or never was. */
   readonly task: TaskRecord | undefined;

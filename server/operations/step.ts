@@ -45,7 +45,7 @@ const STEP_COMMITS = 7;
 /** How often a step asks the filter again about an instance that keeps changing. */
 const MAX_ROUNDS = 5;
 
-/** What an instance is matched by for life. S2 is then not needed, and would starve a busy instance. */
+/** An instance matches these filters for its whole life. S2 is then not needed, and would starve a busy instance. */
 const FIXED_FILTERS = new Set(['processId', 'tenant', 'module', 'createdAfter', 'createdBefore']);
 
 export async function takeStep(services: Services, operation: OperationRow): Promise<StepEnd> {
@@ -74,7 +74,7 @@ export async function takeStep(services: Services, operation: OperationRow): Pro
   return { recentCount: 0, recentFailed: 0, stopCode: isFailing ? 'SUTRA.OPERATION.MOSTLY_FAILING' : null };
 }
 
-/** Null: authentication is off. */
+/** Returns null if authentication is off. */
 async function ownerOf(
   { identity: { authenticator } }: Services,
   { authority, action, scope }: OperationRow,
@@ -87,7 +87,7 @@ async function ownerOf(
 }
 
 class Step {
-  /** Of the instances that the action applied to. The others say nothing about whether it works. */
+  /** This counts only the instances that the action applied to. The others say nothing about whether it works. */
   triedCount = 0;
   failedCount = 0;
   readonly #services: Services;
@@ -149,7 +149,7 @@ class Step {
     return found;
   }
 
-  /** False: the instance has changed or is locked, and must be looked at again. */
+  /** Returns false if the instance has changed or is locked, and must be read again. */
   async #act(id: string, instance: InstanceSummary | undefined): Promise<boolean> {
     if (instance === undefined) {
       this.#refuse(

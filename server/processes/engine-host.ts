@@ -1,7 +1,7 @@
 import type { LiveSettings } from '../../config/ceilings.ts';
 import type { Siblings } from '../../engine/ports/siblings.ts';
 
-/** What `sutra serve` gives to its engine, beside the options of any program. */
+/** `sutra serve` gives this to its engine, beside the options that any program can give. */
 export interface EngineHost {
   /** It holds the engine's settings. */
   readonly live: LiveSettings;

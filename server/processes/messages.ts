@@ -1,4 +1,4 @@
-/** What the supervisor and its processes say to each other, over the channel of `node:cluster`. */
+/** The supervisor and its processes exchange these messages over the channel of `node:cluster`. */
 import type { Reload, SettingsState } from '../../config/ceilings.ts';
 import type { Question } from '../../engine/ports/siblings.ts';
 

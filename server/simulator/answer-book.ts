@@ -53,7 +53,7 @@ export class AnswerBook {
     return this.#answers.get(channel)?.place ?? {};
   }
 
-  /** Null: nobody answers this one. @throws FeelEvaluationError, TurnBudgetError of a `when`. */
+  /** Returns null if no answer fits the request. @throws FeelEvaluationError, TurnBudgetError of a `when`. */
   take(asked: AskedFor): Answer | null {
     const fitting = this.#entries.get(asked.channel)?.find(({ answer, left }) => {
       return left > 0 && (answer.when === null || this.evaluate(answer.when, asked) === true);
@@ -85,7 +85,7 @@ export class AnswerBook {
 export function contentOf(contentType: string, body: Uint8Array): Value {
   if (/[/+]json\b/i.test(contentType)) {
     const read = parseExactJson(body);
-    // What the exact reader accepts is a value.
+    // The exact reader yields only values, so the cast is safe.
     if (read.ok) return read.value as Value;
   }
   return new TextDecoder().decode(body);

@@ -1,4 +1,4 @@
-/** What the engine knows of the instances that a scenario has started, read as an operator reads it. */
+/** Reads the instances that a scenario has started, in the way that an operator would. */
 import type { Context } from '../../definitions/data/values/value.ts';
 import type { ExpectedStatus } from '../../definitions/package/scenarios/scenario.ts';
 import { decodePart } from '../../engine/core/state/snapshot-codec.ts';
@@ -24,7 +24,7 @@ export interface FoundInstance {
     readonly message: string;
     readonly elementId: string | null;
   } | null;
-  /** Of the process itself, or as they were when it ended. */
+  /** These are the variables of the process itself. An instance that has ended keeps its last ones. */
   readonly variables: Context;
   /** Elements that hold a token, each once. */
   readonly waitingAt: readonly string[];
@@ -32,7 +32,7 @@ export interface FoundInstance {
   readonly path: readonly string[];
 }
 
-/** As many as a scenario looks at. */
+/** A scenario looks at no more instances than this. */
 export const MAX_INSTANCES = 200;
 const MAX_TURNS = 100_000;
 const MAX_PARTS = 10_000;

@@ -53,7 +53,7 @@ export class HttpSender {
     };
   }
 
-  /** Null: the channel is bound to no path. @throws EngineError when the message is refused. */
+  /** Returns null if the channel is bound to no path. @throws EngineError when the message is refused. */
   async send({ bind }: ChannelDefinition, step: SendStep, nowMs: number): Promise<SentRequest | null> {
     const path = inboundPathOf(bind);
     const match = path === null ? null : this.#options.intake().match(path);
@@ -110,7 +110,7 @@ function replyOf(answer: HttpIntakeAnswer): FoundReply {
   }
 }
 
-/** What the sender of a message that is refused with `error` gets. */
+/** Builds the response that the sender of a refused message gets. */
 export function refusalReply(error: unknown): FoundReply {
   return problemReply(problemOf(error, silentLog));
 }

@@ -20,7 +20,7 @@ export interface Found {
   readonly instances: readonly FoundInstance[];
   /** In the order of sending. */
   readonly sent: readonly Delivery[];
-  /** Null: the first message was on no HTTP channel, or there was none. */
+  /** This is null unless the first message was sent on an HTTP channel. */
   readonly reply: FoundReply | null;
 }
 

@@ -5,7 +5,7 @@
 import { equals, isFeelNumber } from '../../definitions/data/values/number.ts';
 import { isContext, ownProperty, Temporal, type Value } from '../../definitions/data/values/value.ts';
 
-/** Null: it is. Else the path of the first difference inside: `.customer.id`, or the empty text for the whole. */
+/** Returns the path of the first difference, such as `.customer.id`, an empty string for the whole value, or null for a match. */
 export function differenceIn(expected: Value, found: Value | undefined): string | null {
   if (found === undefined) return '';
   if (found instanceof Temporal) return expected === found.text ? null : '';

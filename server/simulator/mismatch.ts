@@ -22,7 +22,7 @@ export function mismatch(
   return { code, severity: 'error', message: `${message.replace(/\.$/, '')}.`, place, expected, found };
 }
 
-/** Null: `error` is no refusal of an answer but a fault of ours. */
+/** Returns null if `error` is a bug of the engine and not the refusal of an answer. */
 export function answerRefused(error: unknown, asked: AskedFor, place: Place): Mismatch | null {
   const isExpression = error instanceof FeelEvaluationError || error instanceof TurnBudgetError;
   if (!isExpression && !(error instanceof EngineError)) return null;

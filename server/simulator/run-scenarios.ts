@@ -21,12 +21,12 @@ export type { Mismatch } from './mismatch.ts';
 export interface RunScenariosOptions {
   readonly scenarios: readonly Scenario[];
   readonly files: readonly PackageFile[];
-  /** As a deployment takes it. */
+  /** The package is deployed as if it came from a folder of this name. */
   readonly folderName: string;
   readonly model: PackageModel;
   /** Default: every setting has its default. */
   readonly settings?: Settings;
-  /** As `ScenarioRunOptions`. */
+  /** The engine must come to rest within this many rounds. */
   readonly maxRounds?: number;
   /** Migrated, and of no other use: it is emptied and its clock moved. Default: one in memory, for this run. */
   readonly database?: EmbeddedDatabase;
@@ -37,7 +37,7 @@ export interface ScenarioResult {
   readonly name: string;
   readonly isPassed: boolean;
   readonly mismatches: readonly Mismatch[];
-  /** Of the instance that the scenario is about; null: there is none. */
+  /** This is the instance that the scenario is about, or null if none was started. */
   readonly instance: {
     readonly processId: string;
     readonly status: string;

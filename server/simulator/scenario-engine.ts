@@ -33,7 +33,7 @@ export interface ScenarioEngineOptions extends Pick<
   readonly inbound: (engine: InboundPort) => InboundPort;
 }
 
-/** What a channel's secret is in a scenario: any reference has one, so that auth is passed and no secret is needed. */
+/** Every reference to a secret resolves to this in a scenario, so authentication passes without real secrets. */
 export const SCENARIO_SECRET = 'scenario';
 
 /** Nothing leaves a scenario, so every secret and destination is allowed. */

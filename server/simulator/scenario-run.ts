@@ -36,13 +36,13 @@ export interface ScenarioRunOptions {
   readonly settings: Settings;
   /** Empty and migrated. */
   readonly database: EmbeddedDatabase;
-  /** As `VirtualClockOptions`. */
+  /** The engine must come to rest within this many rounds. */
   readonly maxRounds?: number | undefined;
 }
 
 export interface ScenarioOutcome {
   readonly found: Found;
-  /** What went wrong on the way. */
+  /** These problems came up during the steps, before any expectation was checked. */
   readonly troubles: readonly Mismatch[];
 }
 
@@ -53,7 +53,7 @@ export class ScenarioRun {
   readonly #sender: HttpSender;
   readonly #workers: ScriptedWorkers;
   readonly #engine: ScenarioEngine;
-  /** Of the first message; null: none has been sent, or it was on no HTTP channel. */
+  /** This is the reply to the first message. It is null unless that was sent on an HTTP channel. */
   #firstReply: Promise<FoundReply> | null = null;
   #hasSent = false;
 
@@ -119,7 +119,7 @@ export class ScenarioRun {
     }
   }
 
-  /** What is refused unexpectedly, or does not come to rest, ends the scenario: the rest would only be confusing. */
+  /** An unexpected refusal, or an engine that never rests, ends the scenario. Later steps would only add confusing errors. */
   async #steps(): Promise<void> {
     const { steps } = this.#options.scenario;
     // A start timer may be due at once, and then fires before time passes.

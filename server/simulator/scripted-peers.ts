@@ -44,7 +44,7 @@ export function scriptedPeers({ book, deliveryOf, report, broke }: ScriptedPeers
   };
 }
 
-/** What `fetch` rejects with when nobody is there. */
+/** `fetch` rejects with this error when the service cannot be reached. */
 class PeerAway extends TypeError {
   readonly code = 'ECONNREFUSED';
 }

@@ -1,4 +1,3 @@
-import { EngineError } from '../../base/engine-error.ts';
 /**
  * The workers of a scenario: they answer tasks from the book.
  *
@@ -8,6 +7,7 @@ import { EngineError } from '../../base/engine-error.ts';
  * W3 The tasks of a channel that `answer` steps name are fetched in any case, and are held for those steps.
  * W4 On other channels, an open task stands for work that nobody has begun, so compensation does not wait for it.
  */
+import { EngineError } from '../../base/engine-error.ts';
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
 import { checkField, countViolation, durationViolation } from '../../channels/pull/task-limits.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';

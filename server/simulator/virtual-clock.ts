@@ -19,11 +19,11 @@ import { Deliveries } from './deliveries.ts';
 import { DueWork } from './due-work.ts';
 import { mismatch, type Mismatch } from './mismatch.ts';
 
-/** Whoever does the tasks. They are locked for `WORKER_ID`. */
+/** These workers do the tasks of a simulation, which are locked for `WORKER_ID`. */
 export interface SimulatedWorkers {
   /** Tasks of other channels stay open. */
   channels(): readonly string[];
-  /** False: the task may come back at once and without end, so the round is over. */
+  /** Returns false to end the round, if the task might otherwise come back at once and without end. */
   work(task: LockedTask): Promise<boolean>;
   /** This is called when nothing else can happen. It may end tasks that are held, and returns whether it did. */
   whenIdle(): Promise<boolean>;
@@ -154,7 +154,7 @@ export class VirtualClock {
       (await nextLockExpiry(this.#options.database)).nextDueAtMs,
       ...waits.map((inMs) => (inMs === null ? null : nowMs + inMs)),
     ];
-    // What is due already, and at rest, is not going to move at this time.
+    // Work that is due although the engine is at rest is stuck, so only later times count.
     const ahead = times.flatMap((atMs) => (atMs !== null && Math.ceil(atMs) > nowMs ? [atMs] : []));
     return ahead.length === 0 ? null : Math.min(...ahead);
   }

@@ -38,7 +38,7 @@ import type {
 /** A handler's call to the client runs the work that it makes. This ends a job that enqueues itself without a delay. */
 const MAX_NESTED_HANDLERS = 100;
 
-/** What exists once the port is open. */
+/** These parts exist only after the port is open. */
 interface Connected {
   readonly url: string;
   readonly client: Client;

@@ -11,15 +11,15 @@ export interface TestEngineOptions<Handlers = WorkerOptions['channels']> extends
   /** The engine's `client` gets these, so that its jobs find the channels of that package. */
   readonly tenant?: string;
   readonly module?: string;
-  /** As a worker's `channels`. Tasks of other channels stay open. */
+  /** This takes the same handlers as a worker's `channels`. Tasks of other channels stay open. */
   readonly handlers?: Handlers;
-  /** As for `startEngine`. */
+  /** This takes the same functions as `startEngine`. */
   readonly registered?: Readonly<Record<string, RegisteredFunction>>;
   /** When the clock starts. Default: 2030-01-07T09:00:00Z, a Monday. */
   readonly at?: string | Date;
   /** Answers for the services that outbound channels call. Default: 202 to everything. */
   readonly fetch?: typeof fetch;
-  /** What `context.credential(slot)` gives, by slot. */
+  /** `context.credential(slot)` returns the value under that slot. */
   readonly credentials?: Readonly<Record<string, string>>;
   /** Settings, by the names of their environment variables. The process's own environment is not read. */
   readonly env?: Readonly<Record<string, string>>;
@@ -27,7 +27,7 @@ export interface TestEngineOptions<Handlers = WorkerOptions['channels']> extends
 
 export interface TaskFailure {
   readonly task: Task;
-  /** What the handler threw, or why the engine refused its result. */
+  /** This is the error that the handler threw, or the engine's refusal of its result. */
   readonly error: unknown;
   /** No attempt is left. */
   readonly isTerminal: boolean;
@@ -44,13 +44,13 @@ export interface SentMessage {
 export interface TestEngine<Client> {
   /** `waitForResult` and `waitForInstance` let virtual time pass, up to their `timeout`. */
   readonly client: Client;
-  /** Of the engine's HTTP API, on loopback. After a call of your own to it, `advance('PT0S')` does what follows. */
+  /** The engine's HTTP API listens here, on loopback. After your own call to it, `advance('PT0S')` does the work that follows. */
   readonly url: string;
   /** The virtual time. A handler's own `Date.now()` stays real. */
   readonly now: Date;
   /** Every failed attempt so far, in order. */
   readonly failures: readonly TaskFailure[];
-  /** What processes have sent on channels without workers, in order. */
+  /** This lists the messages that processes have sent on channels without workers, in order. */
   readonly sent: readonly SentMessage[];
   /** Lets an ISO-8601 duration such as `P1M` pass, and does all work that falls due, in order. */
   advance(duration: string): Promise<void>;

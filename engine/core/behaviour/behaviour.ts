@@ -1,4 +1,4 @@
-/** What one kind of flow node does with a token. */
+/** A behaviour defines how one kind of flow node handles a token. */
 import type { FlowNode } from '../../../definitions/model/model.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -17,7 +17,7 @@ export type Entered = 'done' | 'waits' | 'joins';
 export interface Behaviour<Node extends FlowNode = FlowNode> {
   /** The token has come over a sequence flow, or the node begins a scope. */
   enter(step: Step, token: LiveToken, node: Node): Entered;
-  /** What its work has given, before the outputs of the activity are mapped from it. Default: nothing. */
+  /** Takes the result of the activity's work, before its outputs are mapped. */
   collect?(step: Step, token: LiveToken, node: Node): void;
   /** The node's work is done: reply, results. Default: nothing. */
   complete?(step: Step, token: LiveToken, node: Node): void;

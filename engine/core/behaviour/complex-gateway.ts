@@ -30,7 +30,7 @@ export const complexGateway: Behaviour<ComplexGateway> = {
   },
 };
 
-/** What the activation condition sees: the tokens on all incoming flows and on each one, this one included. */
+/** Counts the tokens for the activation condition, in total and for each incoming flow. This token is included. */
 function arrivals(token: LiveToken, node: ComplexGateway): Record<string, Value> {
   const byFlow = token.scope.joining?.get(node.id);
   const counts: Record<string, Value> = {};

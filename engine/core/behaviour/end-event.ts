@@ -52,7 +52,7 @@ export const endEvent: Behaviour<EndEvent> = {
 /** The transaction has been undone: its cancel boundary event leads on. BPMN 2.0.2 §13.3.4, §10.7.2. */
 function cancelTransaction(step: Step, token: LiveToken): void {
   const inside = token.scope.owner;
-  // Of a transaction that loops, the boundary events are those of the activity as a whole.
+  // The boundary events of a looping transaction belong to the activity as a whole.
   const transaction = inside !== null && isRun(inside) ? inside.scope.owner : inside;
   const boundary = transaction?.scope.graph
     .facts(transaction.elementId)

@@ -23,7 +23,7 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export type AliasText =
   | { readonly kind: 'text'; readonly text: string }
-  /** Null: there is no key. */
+  /** The value is null, so there is no key. */
   | { readonly kind: 'none' }
   | { readonly kind: 'invalid'; readonly reason: string };
 

@@ -34,7 +34,7 @@ const MIN_SECRET_CHARACTERS = 4;
 /** Guesses, far above what is audited: beyond these it is not looked for values, and withheld. */
 const MAX_SECRETS = 100;
 const MAX_SEARCHED_SIZE = 1024 * 1024;
-/** Of what is looked through, by value-size.ts, for one unit of the turn's budget: as for what is sent. */
+/** Searching this much data (value-size.ts) costs one unit of the turn's budget, as sending it does. */
 const SIZE_PER_UNIT = 4;
 
 /** A message, or the answer of a call, that has come to the node. */
@@ -119,11 +119,11 @@ export function auditChannel(
 /** Tells what is sensitive among the values of a decision. The variables in sight are searched once, at no cost to the turn. */
 export class DecisionAudit {
   readonly names: ReadonlySet<string>;
-  /** Null: anything may be sensitive, or there is too much to look through. */
+  /** This is null if any value may be sensitive, or if there is too much data to search. */
   readonly #secrets: Secrets | null;
   readonly #params: readonly ParamDefinition[];
 
-  /** Null: nothing is sensitive there. */
+  /** Returns null if the scope has no sensitive data. */
   static at(scope: LiveScope, params: readonly ParamDefinition[]): DecisionAudit | null {
     const names = sensitiveIn(scope);
     return names.size === 0 ? null : new DecisionAudit(scope, names, params);
@@ -220,7 +220,7 @@ function receiverIn(
   return variable !== null && names.has(variable) ? variable : null;
 }
 
-/** As `takeAnswer`; null: the answer becomes variables, property by property. */
+/** Names the variable that `takeAnswer` writes. Returns null if each property of the answer becomes a variable. */
 function answerVariable({ outputVariable, responseSource }: ServiceTask, payload: Value): string | null {
   if (outputVariable !== null || isContext(payload)) return outputVariable;
   return responseSource?.variable ?? 'payload';
@@ -234,7 +234,7 @@ function mentionedIn(names: ReadonlySet<string>, expression: CompiledExpression)
   return null;
 }
 
-/** Of the process that runs in the scope and of all that led to it. */
+/** Collects the sensitive names of the scope's process and of all its callers. */
 function sensitiveIn(from: LiveScope): ReadonlySet<string> {
   let all: ReadonlySet<string> = NOTHING;
   for (let scope: LiveScope | null = from; scope !== null; scope = scope.parent) {
@@ -271,7 +271,7 @@ function shown(
   return found === null ? rest : withheld(found);
 }
 
-/** Null: there is too much to look through. The step, if there is one, pays for looking. */
+/** Returns null if there is too much data to search. A given step pays for the search from its budget. */
 function secretsIn(
   step: Step | null,
   from: LiveScope,
@@ -349,7 +349,7 @@ class Secrets {
   }
 }
 
-/** Of a leaf, whatever its case; null: it says nothing that could be told apart. */
+/** Returns a scalar's text for a comparison that ignores case, or null if the value is not distinctive. */
 function textOf(value: Value): string | null {
   if (typeof value === 'string') return value.toLowerCase();
   if (value instanceof Temporal) return value.text.toLowerCase();

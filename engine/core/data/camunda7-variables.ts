@@ -21,7 +21,7 @@ export function executionOf(instanceId: string, elementId: string): Context {
   return { id: instanceId, processInstanceId: instanceId, currentActivityId: elementId };
 }
 
-/** What comes back with `variables="all"`. There a business key is no variable, so each instance keeps its own. */
+/** Selects the variables that `variables="all"` returns. In Camunda 7 a business key is no variable, so it is not among them. */
 export function returnedVariables(caller: LiveScope, { params }: CallActivity, called: LiveScope): Context {
   const all = ownContext(called);
   if (!isCalledInstance(called) || !isCamunda7(caller)) return all;

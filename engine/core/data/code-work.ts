@@ -8,7 +8,7 @@ import type { Step } from '../state/step.ts';
 import { evaluateCopy } from './copied-values.ts';
 import { headerText } from './evaluate.ts';
 
-/** Of all values of one task together. A program may get the headers in its environment. */
+/** This limits all values of one task together, because a program may get the headers in its environment. */
 export const MAX_CODE_VALUES_LENGTH = 32_000;
 
 /** The fields that a header can carry, and the whole description for a channel that workers fetch from. */

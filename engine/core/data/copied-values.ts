@@ -61,7 +61,7 @@ interface Source {
   readonly object: CamundaObject;
   /** The variable that the expression begins with. */
   readonly name: string;
-  /** False: the expression picks a part of the object. */
+  /** This is false if the expression selects only a part of the object. */
   readonly isWhole: boolean;
 }
 
@@ -83,7 +83,7 @@ function sourceOf(site: Site, tree: Expression): Source | null {
   return { object: value, name: root.name, isWhole: steps.length === 0 };
 }
 
-/** What the expression picks a part of, and the name of that part if it is a property. */
+/** Finds the expression from which this one selects a part, and the part's name if it is a property. */
 function partOf(node: Expression): { readonly source: Expression; readonly name: string | null } | null {
   if (node.kind === 'path') return { source: node.source, name: node.property.name };
   if (node.kind === 'filter') return { source: node.source, name: null };

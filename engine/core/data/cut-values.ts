@@ -3,7 +3,7 @@
  * looks for sensitive values in it, and most of a card's number tells as much as all of it.
  */
 
-/** What stands in the place of the rest: see `quoteText` and `boundedText`. */
+/** This matches the marks that `quoteText` and `boundedText` leave where they cut a string. */
 const CUT_MARK = /…| \[\d+ more characters (?:were )?cut\]/g;
 /** Some cuts leave no mark, but none of those leaves a text that is shorter. */
 const MIN_UNMARKED_LENGTH = 200;

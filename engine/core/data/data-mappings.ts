@@ -80,7 +80,7 @@ export function giveFinalOutputs(step: Step, token: LiveToken): void {
   }
 }
 
-/** What an event that has occurred writes around it. @throws ElementFailure */
+/** Runs the output mappings of an event that has occurred. @throws ElementFailure */
 export function setOutputs(step: Step, token: LiveToken, outputs: readonly DataMapping[]): void {
   if (outputs.length === 0) return;
   runMappings(step, token, outputs, 'output', (path, value) => {

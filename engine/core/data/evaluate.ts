@@ -148,7 +148,7 @@ export function flowHolds(step: Step, token: LiveToken, flow: SequenceFlow): boo
   return flow.condition === null || decides(step, token, flow.condition, flow.id);
 }
 
-/** As `holds`, for a condition that is asked once to choose a path. In a strict process, null fails. */
+/** Evaluates a condition that chooses a path. Unlike `holds`, it fails on null in a strict process. */
 export function decides(
   step: Step,
   site: Site,
@@ -175,7 +175,7 @@ export function holds(
   return asBoolean(evaluateCondition(step, site, condition, names) ?? false, condition, ownerId);
 }
 
-/** As `holds`, for a condition that an event waits for. It is normal that its variables are not there yet. */
+/** Evaluates a condition that an event waits for. Its variables may well be missing so far. */
 export function holdsYet(step: Step, site: Site, condition: CompiledExpression, ownerId: string): boolean {
   return asBoolean(evaluate(step, site, condition) ?? false, condition, ownerId);
 }
@@ -225,7 +225,7 @@ export function headerValue(name: string, value: Value): string {
   throw new ElementFailure('SUTRA.CORE.HEADER_VALUE_INVALID', `the value of the header ${name} ${fault}`);
 }
 
-/** Null for null, a list or a context. */
+/** Returns null for a value that no header can hold: null, a list or a context. */
 export function headerText(value: Value): string | null {
   if (typeof value === 'string') return value;
   if (typeof value === 'boolean') return String(value);

@@ -4,7 +4,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { Failure } from '../state/snapshot.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 
-/** As in the views, only declared names count: those that derive from them would hide most of the message. */
+/** Only declared names count, as in the operator's views. Derived names would hide most of the message. */
 export function withoutSensitiveValues(failure: Failure, scopes: readonly LiveScope[]): Failure {
   const processes = [...new Set(scopes.map(({ graph }) => graph.process))];
   const names = new Set(

@@ -8,7 +8,7 @@ import type { ChannelDirectory } from '../state/stimulus.ts';
 import { evaluateOver } from './evaluate.ts';
 import { kindOf } from './evaluate.ts';
 
-/** Null: the value is none. */
+/** Returns null if the value cannot be a fairness key. */
 export function fairnessKeyFrom(value: Value): string | null {
   if (typeof value === 'string') return value;
   return kindOf(value) === 'number' ? toPlainJson(value) : null;

@@ -1,4 +1,4 @@
-/** What a task of another engine's file says about its job, evaluated when the task begins. */
+/** Evaluates the job settings of a task from another engine's file, when the task begins. */
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { channelNameFault } from '../../../definitions/notations/bpmn/q-values.ts';
 import { ElementFailure } from '../state/element-failure.ts';

@@ -78,7 +78,7 @@ function contentTypeOf({ codec, csv, charset = 'utf-8' }: ChannelDefinition, bod
   return codec === 'form' ? 'application/x-www-form-urlencoded' : null;
 }
 
-/** Of a body that is XML already. */
+/** Finds the charset of a body that is XML already. */
 function ownCharset(body: Value): string | null {
   return typeof body === 'string' ? (xmlEncodingOf(body)?.toLowerCase() ?? null) : null;
 }

@@ -119,7 +119,7 @@ export function assignPath(from: LiveScope, path: readonly string[], value: Valu
   if (name !== undefined) definePath(scopeFor(from, name), path, value);
 }
 
-/** As `assignPath`, for a variable of this very scope. */
+/** Works like `assignPath`, but always writes to this scope's own variable. */
 export function definePath(scope: LiveScope, path: readonly string[], value: Value): void {
   const [name, ...properties] = path;
   if (name === undefined) return;

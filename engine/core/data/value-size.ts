@@ -26,7 +26,7 @@ export function sizeOf(value: Value): number {
   return MAX_VALUE_SIZE - Math.max(0, sizeLeft(value, MAX_VALUE_SIZE));
 }
 
-/** What is left of `size` after the value; below zero: it is larger. Values nest a few hundred deep at most. */
+/** Subtracts the value's size from `size`, which may go below zero. Recursion is safe, as values nest a few hundred deep at most. */
 function sizeLeft(value: Value, size: number): number {
   const left = size - NODE_SIZE;
   if (typeof value === 'string') return left - value.length;

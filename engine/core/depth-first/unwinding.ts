@@ -24,7 +24,7 @@ export function unwind(step: Step, scope: LiveScope, tokens: Iterable<LiveToken>
   return true;
 }
 
-/** As `unwind`, for the other tokens in the scope of an event that ends them. */
+/** Applies `unwind` to the other tokens in the scope of an event that ends them. */
 export function unwindOthers(step: Step, token: LiveToken): boolean {
   const { scope } = token;
   return unwind(

@@ -28,7 +28,7 @@ interface AwaitedEvent {
 /** One trigger of an event of the new model. */
 export interface AddedTrigger {
   readonly holder: { readonly tokenId: number } | { readonly scopeId: number };
-  /** Of the old model: where the holder is. */
+  /** The holder is at this element of the old model. */
   readonly at: string;
   readonly eventId: string;
   readonly trigger: CatchDefinition;
@@ -42,7 +42,7 @@ export interface EventPlan {
   readonly added: AddedTrigger[];
 }
 
-/** To be asked when every token and every scope has its place in the new model. */
+/** Call this only when every token and every scope has its place in the new model. */
 export function planEvents(step: Step, pairs: ProcessPairs, reasons: MigrationReasons): EventPlan {
   const plan: EventPlan = { kept: new Map(), withdrawnIds: new Set(), added: [] };
   for (const token of step.tokens.values()) {
@@ -79,7 +79,7 @@ function eventsAt(graph: Graph, nodeId: string, token: LiveToken): readonly Awai
     return outgoing.flatMap(({ targetId }) => awaited(graph.node(targetId)));
   }
   if (!isActivity(node)) return [];
-  // Of an activity that runs in frames, its run is the one that a person works on.
+  // If an activity runs in frames, a person works on the token of a run.
   const isWorkedOn = token.waits.some(({ kind }) => kind === 'user-task');
   return [...(isRun(token) ? [] : boundaries), ...(isWorkedOn ? awaited(node) : [])];
 }
@@ -140,7 +140,7 @@ function interrupts(graph: Graph, startEventId: string): boolean {
 
 // --- which trigger is which --------------------------------------------------------------------------
 
-/** What is waited for, and not looked for by whoever throws. */
+/** Tells whether the trigger has a wait. The others are looked up when their event is thrown. */
 function isAwaited({ kind }: CatchDefinition): boolean {
   return kind === 'message' || kind === 'timer' || kind === 'signal' || kind === 'conditional';
 }
@@ -198,7 +198,7 @@ class Matching {
     return this.#fromIds.has(wait.elementId) && wait.kind !== 'user-task';
   }
 
-  /** Null: the new model does not have the trigger. */
+  /** Returns null if the new model does not have the trigger. */
   find({ elementId, trigger = 0 }: Wait): { readonly eventId: string; readonly index: number } | null {
     const found = this.#found.get(elementId);
     const index = found?.indexes[trigger] ?? null;

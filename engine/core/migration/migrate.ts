@@ -106,7 +106,7 @@ function contextIn(context: AdvanceContext, deploymentId: string): AdvanceContex
   };
 }
 
-/** What everyone else must know: where the tokens, the calls and the timers are now. */
+/** Emits the history and the effects that say where the tokens, calls and timers are after the migration. */
 function tell(step: Step, next: Step, pairs: ProcessPairs): void {
   next.history('migrated', null, { from: step.context.deploymentId, to: next.context.deploymentId });
   for (const scope of next.scopes.values())

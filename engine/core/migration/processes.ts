@@ -20,7 +20,7 @@ export class ProcessPair {
     this.#elements = elements;
   }
 
-  /** What a flow node, or the process itself, is called in the new model, if it is there. */
+  /** Returns the id that a flow node, or the process itself, would have in the new model. */
   nodeId(id: string): string {
     const other = this.#mapped(id);
     return other !== undefined && this.hasNodes(id, other) ? other : id;
@@ -31,7 +31,7 @@ export class ProcessPair {
     return this.to.process.nodes.get(this.nodeId(id));
   }
 
-  /** Null: the new model does not have that sequence flow. */
+  /** Returns null if the new model does not have the sequence flow. */
   flowId(id: string): string | null {
     const other = this.#mapped(id);
     const flowId = other !== undefined && this.hasFlows(id, other) ? other : id;
@@ -53,12 +53,12 @@ export class ProcessPair {
 
 /** The processes that go along, by their ids. */
 export class ProcessPairs {
-  /** Of the new model. */
+  /** This deployment has the new model. */
   readonly deploymentId: string;
   readonly #fromDeploymentId: string;
   readonly #pairs = new Map<string, ProcessPair>();
 
-  /** Those that run, and those that are named by call activities, so that `elements` can name what is in them. */
+  /** Pairs the running processes and those that call activities name, so that `elements` may map the elements of both. */
   constructor(step: Step, deploymentId: string, elements: Elements) {
     const { calls, deploymentId: fromDeploymentId } = step.context;
     this.deploymentId = deploymentId;
@@ -83,7 +83,7 @@ export class ProcessPairs {
     return deploymentId === this.#fromDeploymentId;
   }
 
-  /** Null: what runs in the scope stays as it is, or the new deployment does not have it. */
+  /** Returns null if the scope's process is not migrated, or if the new deployment does not have it. */
   of(scope: LiveScope): ProcessPair | null {
     return this.isOfOld(scope) ? (this.#pairs.get(scope.graph.process.id) ?? null) : null;
   }

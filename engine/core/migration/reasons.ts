@@ -1,4 +1,4 @@
-/** What is in the way of a migration: all of it is told at once, so that it can be mended at once. */
+/** Collects every obstacle to a migration, so that an operator can remove them all at once. */
 import type { RefusalReason } from '../state/effect.ts';
 
 /** A guess: more than anyone reads, and little to store and to send. */

@@ -106,7 +106,7 @@ function migratedFailure(step: Step, pairs: ProcessPairs, failure: Failure): Fai
   return pair === null ? failure : { ...failure, elementId: pair.nodeId(elementId) };
 }
 
-/** Of a join that is stuck or of a condition: where something of the instance stands, or waits, at the element. */
+/** A stuck join or a failed condition has no failed token, so its process is found by any token or wait at the element. */
 function pairHaving(step: Step, pairs: ProcessPairs, elementId: string): ProcessPair | null {
   const places: LiveScope[] = [];
   for (const token of step.tokens.values()) if (token.elementId === elementId) places.push(token.scope);

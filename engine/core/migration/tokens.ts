@@ -86,7 +86,7 @@ function isJoin(node: FlowNode): boolean {
   return node.kind === 'parallelGateway' || node.kind === 'inclusiveGateway';
 }
 
-/** What scopes say of nodes that no token of theirs stands at. */
+/** Checks the nodes that scopes refer to although no token is at them. */
 export function checkScopes(step: Step, pairs: ProcessPairs, reasons: MigrationReasons): void {
   for (const scope of step.scopes.values()) {
     const pair = pairs.of(scope);

@@ -1,4 +1,4 @@
-/** What of a flow node must be the same in both models for a token there to stay: each as the rest of a sentence. */
+/** A token can stay at a flow node only if these traits agree in both models. Each is worded as the end of a sentence. */
 import {
   isActivity,
   type CatchDefinition,
@@ -45,7 +45,7 @@ export function kindTrait(node: FlowNode): string {
   return `is ${kinds[node.kind]}`;
 }
 
-/** What it waits for, or what is under way there. */
+/** Describes the node's work, or the event that it waits for. */
 function workTrait(node: FlowNode): string {
   switch (node.kind) {
     case 'startEvent':
@@ -105,5 +105,5 @@ function runTrait(node: FlowNode): string {
   return `is ${order} multi-instance activity that ${loop.outputCollection === null ? 'collects nothing' : 'collects an output'}`;
 }
 
-/** Of nodes of the same kind. */
+/** These traits are compared between nodes of the same kind. */
 export const workTraits: readonly Trait[] = [workTrait, runTrait];

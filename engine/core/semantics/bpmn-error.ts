@@ -15,7 +15,7 @@ import { findCatcher, runCatcher, type Catcher, type Fit } from './catchers.ts';
 
 export interface BpmnError {
   readonly code: string;
-  /** Null: nothing was said but the code. */
+  /** This is null if the error has only a code. */
   readonly message: string | null;
   /** The instance's failure code when nobody catches it. */
   readonly uncaughtAs: CoreCode;
@@ -89,7 +89,7 @@ export function errorCatcher(thrower: LiveToken, code: string): Catcher | null {
   return findCatcher(thrower, (trigger) => (trigger.kind === 'error' ? fit(trigger.errorCode, code) : null));
 }
 
-/** What may be said of the message beside the variable that it goes to; null: nothing. */
+/** Returns the message as the history and an incident may show it, or null if it must be withheld. */
 function shownMessage(
   step: Step,
   { scope }: LiveToken,

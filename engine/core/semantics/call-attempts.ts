@@ -97,7 +97,7 @@ export function catchesExactly({ scope, elementId }: LiveToken, code: string): b
     );
 }
 
-/** Null: there is no other attempt. */
+/** Returns the delay until the next attempt in milliseconds, or null if there is none. */
 function delayAfter(
   retry: RetryDefinition | null,
   { attempt }: WaitOf<'call'>,

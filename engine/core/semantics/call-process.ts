@@ -139,7 +139,7 @@ function assignResults(
   assignAll(scope, node.results === null ? all() : withAll(values, node.resultsUnderAll, all));
 }
 
-/** Null: nothing is called. */
+/** Returns null if the activity calls no process. */
 function calledProcessId(step: Step, token: LiveToken, { id, called }: CallActivity): string | null {
   switch (called.kind) {
     case 'process':

@@ -29,7 +29,7 @@ import { errorCatcher, throwBpmnError } from './bpmn-error.ts';
 import { catchesExactly, failAttempt } from './call-attempts.ts';
 import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
 
-/** What a call throws whose task has turned terminal. */
+/** A call throws this BPMN error when its task turns terminal. */
 const TASK_TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 
 export interface CallTarget {

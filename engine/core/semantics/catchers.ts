@@ -36,7 +36,7 @@ export function runCatcher(step: Step, catcher: Catcher): LiveToken {
     : triggerEventSubProcess(step, catcher.scope, catcher.handler);
 }
 
-/** Of the activity as a whole: a run of a loop has none. */
+/** Boundary events belong to the activity as a whole, so one run of a loop has none. */
 function* boundariesAt(token: LiveToken): Iterable<Catcher> {
   if (isRun(token)) return;
   // The task of a listener stands beside its element, whose boundary events cover it.

@@ -21,7 +21,6 @@ import type { Step } from '../state/step.ts';
 
 export type CatchEvent = StartEvent | IntermediateCatchEvent | BoundaryEvent;
 
-/** What all waits begin with. */
 type WaitBase = Pick<Wait, 'id' | 'tokenId' | 'scopeId' | 'elementId' | 'trigger'>;
 
 /** The common part of a new wait of the holder. */
@@ -171,7 +170,7 @@ export function armNewScope(step: Step, scope: LiveScope, firstIds: readonly str
   if (!isLeftToStart) armEventSubProcesses(step, scope);
 }
 
-/** What the model says of the scope: of its process, or of its sub-process. */
+/** Looks up the facts of the process or sub-process that runs in the scope. */
 export function scopeFactsAt({
   parent,
   kind,

@@ -1,4 +1,4 @@
-/** What happens when something that a token or a scope waits for has come. */
+/** Continues a token or a scope when the event that it waits for has occurred. */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { isContext, type Value, type Context } from '../../../definitions/data/values/value.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
@@ -152,7 +152,7 @@ function isCatchEvent(node: FlowNode): node is CatchEvent {
   return 'triggers' in node;
 }
 
-/** What a message's payload is assigned at when no token continues yet. */
+/** A message's payload goes to this scope when no token continues yet. */
 function holderScope(holder: LiveToken | LiveScope): { readonly scope: LiveScope } {
   return 'tokens' in holder ? { scope: holder } : holder;
 }

@@ -25,7 +25,7 @@ export function fitsInParts(step: Step, { scope, elementId }: LiveToken): boolea
   );
 }
 
-/** To be called for the scope of a called process, before anything waits in it. @throws NeedsParts */
+/** Call this for the scope of a called process, before anything waits in it. @throws NeedsParts */
 export function mergeUnfitCall(step: Step, { partId, deploymentId, graph, variables }: LiveScope): void {
   const part = partId === null ? undefined : step.parts.get(partId);
   if (part === undefined) return;
@@ -33,7 +33,7 @@ export function mergeUnfitCall(step: Step, { partId, deploymentId, graph, variab
     mergeParts(step, part.owner);
 }
 
-/** To be called after a migration, before the events of the new model are armed. */
+/** Call this after a migration, before the events of the new model are armed. */
 export function mergeUnfitParts(step: Step): void {
   for (const token of step.tokens.values())
     if (token.loop?.isParted === true && !fitsInParts(step, token)) mergeParts(step, token);

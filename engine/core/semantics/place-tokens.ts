@@ -30,7 +30,7 @@ export function beginProcessAt(step: Step, scope: LiveScope, position: Position)
   beginScopeAt(step, scope, position);
 }
 
-/** As `placeTokens`, for a scope that has just been opened. @throws ElementFailure */
+/** Works like `placeTokens`, for a scope that has just been opened. @throws ElementFailure */
 export function beginScopeAt(step: Step, scope: LiveScope, position: Position): void {
   placeTokens(step, scope, position);
   armScope(step, scope);
@@ -51,7 +51,7 @@ export function placeTokens(step: Step, scope: LiveScope, { elementIds, calls }:
     if (child === target) own.push(id);
     else nested.set(child, [...(nested.get(child) ?? []), id]);
   }
-  // Those that name their flow come first, so that the others take what is left at a join.
+  // Tokens that name their flow come first, so that the others take the remaining flows of a join.
   for (const flow of own.flatMap((id) => graph.process.flows.get(id) ?? []))
     step.newToken(scope, flow.targetId, 'entering', flow.id);
   for (const node of own.flatMap((id) => graph.process.nodes.get(id) ?? [])) {

@@ -1,4 +1,4 @@
-/** What leaves an instance: messages into the outbox, replies to the request that started it. */
+/** Sends an instance's messages to the outbox, and its replies to the request that started it. */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { ReplyDefinition, SendDefinition } from '../../../definitions/model/model.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
@@ -106,7 +106,7 @@ function declaredChannel(step: Step, token: LiveToken, channel: string): string 
   );
 }
 
-/** Those of the package that the scope's process is from. */
+/** Returns the channels of the package that the scope's process comes from. */
 export function channelsAt({ context }: Step, { deploymentId }: LiveScope): ChannelDirectory | undefined {
   return deploymentId === context.deploymentId ? context.channels : context.calls?.channelsOf(deploymentId);
 }

@@ -49,7 +49,7 @@ export function receiveSignal(
     (wait): wait is WaitOf<'signal'> => wait.kind === 'signal' && wait.name === name && isReached(wait),
   );
   for (const wait of waits) {
-    // What an earlier one interrupted waits no longer.
+    // An earlier receiver of the signal may have interrupted this wait.
     if (!step.waits.has(wait.id)) continue;
     step.history('signalReceived', wait.elementId, { signal: name });
     signalOccurs(step, wait, payload);

@@ -72,7 +72,7 @@ export function recordAt(step: Step, key: RecordKey): Value {
   return record.value;
 }
 
-/** As it will be stored. Undefined: there is no such record. */
+/** Returns the record's revision as it will be stored, or undefined if there is no such record. */
 function revisionOf(step: Step, key: RecordKey): string | undefined {
   if (recordAt(step, key) === null) return undefined;
   const stored = step.context.records?.revisionOf(key);

@@ -1,4 +1,4 @@
-/** What the job of a task listener is told, and the jobs of `canceling` listeners, for which nothing waits. */
+/** Builds the input of a task listener's job, and sends the jobs of `canceling` listeners, for which nothing waits. */
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import {
   CORRECTED_SETTINGS,

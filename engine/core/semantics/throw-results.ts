@@ -1,4 +1,4 @@
-/** What throwing events do, in the three phases of their token. */
+/** Carries out the results of throw events, in the three phases of their token. */
 import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 import type { CodeOptions } from '../../../definitions/model/vendor-model.ts';
 import { throwCompensation } from '../compensation/compensation.ts';
@@ -48,7 +48,7 @@ export function throwResults(step: Step, token: LiveToken, results: readonly Thr
   }
 }
 
-/** Null: the code is a constant. @throws ElementFailure */
+/** Returns null if the code is a constant. @throws ElementFailure */
 export function computedCode(step: Step, token: LiveToken, options: CodeOptions): string | null {
   return options.computedCode === undefined ? null : evaluateName(step, token, options.computedCode, 'code');
 }

@@ -20,7 +20,7 @@ export class Agenda {
   #isPostponing = false;
   /** Whether this turn has ended inline work, and so continues the branch that held the others back. */
   #hasResumed = false;
-  /** False while G3 applies. */
+  /** This is false while G3 applies. */
   isUnderWay = false;
 
   constructor(stored: readonly AgendaItem[] = []) {

@@ -24,7 +24,7 @@ export class CompensationBook {
     else push((this.#pending ??= new Map<number, CompensationRecord[]>()), record.pendingTokenId, record);
   }
 
-  /** What can be compensated in the scope. */
+  /** Lists the records that can be compensated in the scope. */
   inScope(scopeId: number): readonly CompensationRecord[] {
     return this.#ready?.get(scopeId) ?? [];
   }

@@ -1,4 +1,4 @@
-/** What `advance` returns beside the next snapshot: everything the commit must also do. */
+/** `advance` returns effects beside the next snapshot. They are everything else that the commit must do. */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { StoreTable } from '../../../definitions/model/data-store.ts';
 import type { RetrySettings } from '../../../definitions/model/retry.ts';
@@ -42,7 +42,7 @@ export type Effect =
       readonly deploymentId: string;
       readonly processId: string;
       readonly elementId: string;
-      /** As of `SendEffect`, by the new model. */
+      /** This has the meaning that it has in `SendEffect`, and follows the new model. */
       readonly terminalWait: SendEffect['terminalWait'];
     }
   /** The instance is blocked: the entry is stored, and its tasks lose their locks. */
@@ -57,7 +57,7 @@ export type Effect =
 /** One outbox row. */
 export interface SendEffect {
   readonly kind: 'send';
-  /** Of the process that sends: a called process may be of another deployment than the instance. */
+  /** This is the deployment of the sending process. For a called process it may differ from the instance's. */
   readonly deploymentId: string;
   readonly processId: string;
   readonly elementId: string;
@@ -68,7 +68,7 @@ export interface SendEffect {
   readonly body: Value;
   /** A channel call: the instance waits for the answer under the idempotency key. */
   readonly expectsAnswer: boolean;
-  /** Of the task that it becomes, where workers take it: higher first. Else 0, which means nothing. */
+  /** Workers get tasks with a higher priority first. It is 0 for a message that becomes no task. */
   readonly priority: number;
   /** Tasks with different keys take turns. */
   readonly fairnessKey?: string;
@@ -164,7 +164,7 @@ export interface HistoryEffect {
   readonly elementId: string | null;
   /** Facts: `flowId`, `channel`, `idempotencyKey`, `code`, … */
   readonly detail: Readonly<Record<string, string | number | boolean | null>>;
-  /** Of an audited element, without what is sensitive (audit.ts). Absent: metadata only. */
+  /** Only an audited element has a payload. Sensitive values are left out of it (audit.ts). */
   readonly payload?: Value;
 }
 
@@ -187,14 +187,14 @@ export type AdvanceResult =
       readonly code: string;
       readonly message: string;
       readonly isRetryable: boolean;
-      /** Of a migration: all that is in its way. At most 100; the last one then says how many more there are. */
+      /** A refused migration lists its obstacles here. If there are over 100, the last entry counts the rest. */
       readonly reasons?: readonly RefusalReason[];
       readonly attributes?: Readonly<Record<string, string | number | null>>;
     };
 
 /** One thing that is in the way, and where. */
 export interface RefusalReason {
-  /** Of the model that the instance has now; null: no element in particular. */
+  /** The id is from the instance's present model. It is null if the obstacle concerns no single element. */
   readonly elementId: string | null;
   readonly tokenId: number | null;
   readonly message: string;
@@ -204,7 +204,7 @@ export interface RefusalReason {
 export interface RecordKey {
   readonly store: string;
   readonly key: string;
-  /** Absent: it is in the engine's own table. */
+  /** Without a table, the record is in the engine's own. */
   readonly table?: StoreTable;
   /** It must be locked until the turn's commit. */
   readonly isForUpdate: boolean;

@@ -40,7 +40,7 @@ export interface EventHandler {
   readonly start: StartEvent;
 }
 
-/** What begins and lives with a scope: of the process, or of a sub-process. */
+/** Describes how the scope of a process or sub-process begins, and which event sub-processes it has. */
 export interface ScopeFacts {
   readonly start: ScopeStart;
   readonly handlers: readonly EventHandler[];
@@ -55,14 +55,13 @@ const NO_SCOPE: ScopeFacts = { start: NONE, handlers: NONE, declared: NONE };
 
 export class Graph {
   readonly process: ProcessDefinition;
-  /** Of the process itself. */
   readonly root: ScopeFacts;
   readonly transientVariables: readonly string[];
   /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
   readonly hasNestedCompensation: boolean;
   /** This is null if the process does not undo interrupted calls. */
   readonly undoableCalls: ReadonlyMap<string, readonly Activity[]> | null;
-  /** As that of `NodeFacts`, for the process when it is called in a part. */
+  /** This has the meaning that it has in `NodeFacts`, for the process when it is called in a part. */
   readonly callsInParts: readonly CallActivity[] | null;
   readonly #facts: ReadonlyMap<string, NodeFacts>;
   readonly #scopes: ReadonlyMap<string, ScopeFacts>;
@@ -113,7 +112,7 @@ export class Graph {
     return this.facts(nodeId).node;
   }
 
-  /** Of a sub-process by its id; of anything else: nothing begins there. */
+  /** Returns the facts of a sub-process. Any other id gets those of an empty scope. */
   scopeFacts(elementId: string): ScopeFacts {
     return this.#scopes.get(elementId) ?? NO_SCOPE;
   }

@@ -17,7 +17,7 @@ export interface InboundMessage {
   readonly scoped?: ScopedResult;
   /** The payload is a worker's variables by name, and cannot be one value. */
   readonly isNamed?: true;
-  /** Absent: the codec has found nothing, and nothing reads the body's text. */
+  /** This is absent if the codec has found no issue and nothing reads the body's text. */
   readonly check?: MessageCheck;
 }
 

@@ -12,7 +12,7 @@ import type { Graph } from './graph.ts';
 import type { CompensationGroup, LoopState, Part, Scope, Snapshot, Token, Wait, Ending } from './snapshot.ts';
 import type { InboundMessage } from './stimulus.ts';
 
-/** What a token has to do next at its flow node. */
+/** A phase is the next thing that a token has to do at its flow node. */
 export type Phase = 'entering' | 'completing' | 'leaving';
 
 export interface LiveScope {
@@ -24,7 +24,7 @@ export interface LiveScope {
   readonly called: Scope['called'];
   /** The called instance that it belongs to (called-instance.ts); 0: the root. */
   readonly callId: number;
-  /** Of the process that runs here. */
+  /** This is the graph of the process that runs in the scope. */
   readonly graph: Graph;
   readonly deploymentId: string;
   /** The part that stores it, or null. */
@@ -32,18 +32,18 @@ export interface LiveScope {
   /** The token that waits for it to end; null for the root. */
   owner: LiveToken | null;
   variables: Context;
-  /** False: `variables` is shared with a snapshot or an effect and must be copied before a write. */
+  /** If this is false, `variables` is shared with a snapshot or an effect and must be copied before a write. */
   areVariablesOwned: boolean;
   /** Counts the writes of the whole step; shared by all scopes. */
   readonly writes: Writes;
   readonly tokens: Set<LiveToken>;
-  /** Those of the start events of its event sub-processes. */
+  /** These are the waits of the start events of its event sub-processes. */
   waits: Wait[];
   /** Tokens that arrived at a join, oldest first: join id, then flow id. Null until one does; without empty entries. */
   joining: Map<string, Map<string, LiveToken[]>> | null;
   /** Complex gateways that wait to be reset: the flows whose tokens they took. Null until one does. */
   complexGateways: Map<string, ReadonlySet<string>> | null;
-  /** Of a process: the flows that it has taken of each route. */
+  /** The scope of a process counts here how many flows it has taken of each route. */
   routes: Map<string, number> | null;
 }
 
@@ -53,11 +53,11 @@ export interface LiveToken {
   elementId: string;
   /** `ready`: in the queue. `running`: its node is being executed. `gone`: removed. */
   state: Token['state'] | 'ready' | 'running' | 'gone';
-  /** What to do next when `ready`; where to take up again when `failed`. */
+  /** A `ready` token does this phase next, and a `failed` one resumes with it. */
   phase: Phase;
   arrivedByFlowId: string | null;
   waits: Wait[];
-  /** Null until there is one: most tokens never have any, and wide activities have many tokens. */
+  /** The set is made on first use, because most tokens have no child scope and wide activities have many tokens. */
   childScopes: Set<LiveScope> | null;
   loop: LiveLoop | null;
   compensating: LiveCompensation | null;
@@ -91,7 +91,7 @@ export interface LiveLoop {
   items: readonly Value[] | null;
   /** Where in `items` the first is whose run has not started: a copy for each run would be as long as all of them. */
   nextItem: number;
-  /** Null: the runs put out nothing, or their parts keep it. */
+  /** This is null if the runs have no output, or if their parts keep it. */
   outputs: Map<number, Value> | null;
   readonly isParted: boolean;
 }
@@ -116,7 +116,7 @@ export interface LiveState {
   readonly parts: Map<number, LivePart>;
 }
 
-/** What runs in a scope and in all inside it. */
+/** Names the process that runs in a scope and in the scopes inside it. */
 export interface Ground {
   readonly graph: Graph;
   readonly deploymentId: string;
@@ -358,7 +358,7 @@ function liveLoop({ total, started, active, completed, items, outputs, isParted 
   };
 }
 
-/** What a wait belongs to: a token, or the scope of an event sub-process that has not begun. */
+/** A wait belongs to a token, or to a scope if it would start an event sub-process there. */
 export function holderOf(
   state: Pick<LiveState, 'tokens' | 'scopes'>,
   { id, tokenId, scopeId }: Wait,

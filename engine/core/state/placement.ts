@@ -1,4 +1,4 @@
-/** What a step still has to do to bring tokens to a position. */
+/** Tracks the work that a step has left in bringing tokens to a position. */
 import type { LiveScope, LiveToken } from './live-state.ts';
 import type { Position } from './position.ts';
 
@@ -32,7 +32,7 @@ export class Placement {
     this.#unarmed.set(process, new Set(timers.keys()));
   }
 
-  /** To be called when a timer is armed. Undefined: the model says when it is due. */
+  /** Call this when a timer is armed. It returns undefined if the model is to say when the timer is due. */
   takeDueAtMs(from: LiveScope, elementId: string): number | undefined {
     let scope = from;
     while (scope.kind !== 'called' && scope.parent !== null) scope = scope.parent;

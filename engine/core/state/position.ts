@@ -1,7 +1,7 @@
 /** Where an instance begins instead of at its start event. */
 import type { Context } from '../../../definitions/data/values/value.ts';
 
-/** Of one process. A guess, far above the parallel branches of a sensible model. */
+/** This limit is for one process. It is a guess, far above the parallel branches of a sensible model. */
 export const MAX_PLACED_ELEMENTS = 200;
 
 export interface Position {
@@ -11,6 +11,6 @@ export interface Position {
   readonly timers?: ReadonlyMap<string, number>;
   /** Where called processes begin, by the id of a call activity among `elementIds`. */
   readonly calls?: ReadonlyMap<string, Position>;
-  /** Of a called process: they are written over those that the call passes. */
+  /** In a called process, these overwrite the variables that the call passes. */
   readonly variables?: Context;
 }

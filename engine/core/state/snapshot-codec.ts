@@ -78,7 +78,7 @@ function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
   } satisfies Record<keyof StoredSnapshot, unknown>);
 }
 
-/** What is undefined is left out of the text. */
+/** Fixes the order of the properties (C2). Undefined ones are left out of the text. */
 function inOrder(scope: Scope): Scope {
   const { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways, routes } =
     scope;

@@ -36,10 +36,10 @@ export interface Snapshot {
   readonly parts?: readonly Part[];
   /** The size of the data in all parts, loaded or not (data/instance-size.ts). Absent: there are none. */
   readonly partsBytes?: number;
-  /** What has completed and can be compensated, in order of completion. */
+  /** These activities can be compensated. They are in order of completion. */
   readonly compensations?: readonly CompensationRecord[];
   readonly interruptedCalls?: readonly InterruptedCall[];
-  /** Of records, as they were last read (semantics/store-records.ts). Absent: none. */
+  /** These are the revisions of data store records as they were last read (semantics/store-records.ts). */
   readonly revisions?: Readonly<Record<string, string>>;
   /** The work of depth-first processes that is held back by inline work, the next item last (agenda.ts). */
   readonly agenda?: readonly AgendaItem[];
@@ -70,13 +70,13 @@ export interface Scope {
    * `restored`: the inside of a completed sub-process, opened again to be compensated.
    */
   readonly kind?: 'frame' | 'called' | 'handler' | 'restored';
-  /** Of a `frame` of a loop: which run it is, from 0. */
+  /** The `frame` of a loop has the number of its run, from 0. */
   readonly index?: number;
-  /** Of a `called` scope: what runs in it and in the scopes inside. For `isInstance` see called-instance.ts. */
+  /** A `called` scope names the process that runs in it. For `isInstance` see called-instance.ts. */
   readonly called?: { readonly deploymentId: string; readonly processId: string; readonly isInstance?: true };
   /** By id: complex gateways that have fired and wait to be reset, and the flows whose tokens they took. */
   readonly complexGateways?: Readonly<Record<string, readonly string[]>>;
-  /** Of a process with `q:coverage`: how many flows it has taken of each route. */
+  /** A process with `q:coverage` counts how many flows it has taken of each route. */
   readonly routes?: Readonly<Record<string, number>>;
 }
 
@@ -96,9 +96,9 @@ export interface Token {
    * `completing`: its work is done, its assignments and its reply are not; `leaving`: all but the way out.
    */
   readonly failedIn?: 'entering' | 'completing' | 'leaving';
-  /** Of a token that waits for the frames of a looping activity. */
+  /** This is set while the token waits for the frames of a looping activity. */
   readonly loop?: LoopState;
-  /** Of a token that waits for compensation handlers. */
+  /** This is set while the token waits for compensation handlers. */
   readonly compensating?: CompensationState;
   /** The flows that the element chose before its end listeners and output mappings ran (depth-first/phases.ts). */
   readonly chosenFlowIds?: readonly string[];
@@ -126,7 +126,7 @@ export interface AgendaItem {
     | 'signal';
   /** The token is at an asynchronous element, and has already let the other work go first. */
   readonly hasYielded?: true;
-  /** What a postponed result or message sets when its turn comes. */
+  /** A postponed result or message sets these variables when its turn comes. */
   readonly variables?: Context;
   readonly local?: Context;
   readonly payload?: Value;
@@ -139,9 +139,9 @@ export interface LoopState {
   readonly started: number;
   readonly active: number;
   readonly completed: number;
-  /** Of a sequential loop over a collection: the items of the runs that have not started. */
+  /** A sequential loop over a collection keeps the items of the runs that have not started. */
   readonly items?: readonly Value[];
-  /** What the runs have put out, by run, where the model collects it and the frames are not parts. */
+  /** The output of each run is kept here if the model collects it and the frames are not parts. */
   readonly outputs?: Readonly<Record<string, Value>>;
   /** The frames are parts. */
   readonly isParted?: true;
@@ -173,7 +173,7 @@ export interface CompensationRecord {
   readonly handlerId: string | null;
   /** The local variables as they were: of the frame, or of the sub-process. */
   readonly variables?: Context;
-  /** What completed inside a sub-process, or the runs of a loop, in order of completion. */
+  /** These are the activities inside a sub-process, or the runs of a loop, in order of completion. */
   readonly records?: readonly CompensationRecord[];
   /** `records` are runs of a parallel multi-instance activity: compensated at the same time. */
   readonly isParallel?: true;
@@ -201,7 +201,7 @@ export interface CompensationRun {
 
 interface WaitBase {
   readonly id: number;
-  /** Null: the start event of an event sub-process, waiting as long as the scope `scopeId` lives. */
+  /** This is null for the start event of an event sub-process, which waits as long as the scope `scopeId` lives. */
   readonly tokenId: number | null;
   readonly scopeId?: number;
   /** The node that continues when the wait is satisfied: the token's own, a boundary event, a catch event
@@ -222,11 +222,11 @@ export type Wait =
       readonly kind: 'timer';
       readonly dueAtMs: number;
       readonly purpose: 'event' | 'call-timeout' | 'call-retry';
-      /** Of a `call-retry`: which attempt is made when it is due, and its key. */
+      /** A `call-retry` timer makes this attempt when it is due. */
       readonly retry?: CallAttempt;
       /** How often it fires again after this time (null: without end), and how long after. */
       readonly cycle?: { readonly remaining: number | null; readonly intervalMs: number };
-      /** Of a cycle whose intervals differ: it gives the later times, and `intervalMs` is only the next interval. */
+      /** If a cycle's intervals differ, this gives the later times, and `intervalMs` is only the next interval. */
       readonly schedule?: Schedule;
     })
   | (WaitBase & {
@@ -253,7 +253,7 @@ export type Wait =
   | (WaitBase & {
       readonly kind: 'user-task';
       readonly task?: UserTaskFacts;
-      /** Of a task with listeners, whose jobs name it. */
+      /** A task with listeners keeps its id, because their jobs name it. */
       readonly taskId?: string;
       readonly change?: TaskChange;
     })
@@ -271,9 +271,9 @@ export interface TaskChange {
   /** The task as it will be, with the corrections so far. */
   readonly task: UserTaskFacts;
   readonly user?: string | null;
-  /** Of a completion. */
+  /** Only a completion has variables. */
   readonly variables?: Context;
-  /** Of a creation: the assignee in the model, who gets the task afterwards. */
+  /** A creation keeps the model's assignee, who gets the task after the listeners. */
   readonly assignee?: string;
 }
 
@@ -297,7 +297,7 @@ export interface AliasValue {
 
 export interface ReplyAddress {
   readonly channel: string;
-  /** Null: the message had no dedup key, so the reply is not kept for duplicates. */
+  /** This is null if the message had no dedup key. The reply is then not kept for duplicates. */
   readonly dedupKey: string | null;
 }
 

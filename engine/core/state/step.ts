@@ -56,7 +56,7 @@ const FORGOTTEN_AT = 1_000;
 
 const NO_DETAIL: HistoryEffect['detail'] = Object.freeze({});
 
-/** What is special about a new scope; without any of it, it is the inside of the owner's sub-process. */
+/** Without any of these options, a new scope is the inside of its owner's sub-process. */
 export interface ScopeOptions {
   readonly kind?: Scope['kind'];
   readonly elementId?: string;
@@ -70,7 +70,7 @@ export interface ScopeOptions {
 
 export class Step {
   readonly context: AdvanceContext;
-  /** What the step began with. */
+  /** The step began with this snapshot. */
   readonly before: Snapshot;
   /** The turn's time, and what its expressions and its tokens may still cost. */
   readonly budget: TurnBudget;
@@ -103,7 +103,7 @@ export class Step {
   covered: { readonly record: RecordKey; readonly path: string }[] | null = null;
   /** Set when tokens begin at elements that somebody has named. */
   placement: Placement | null = null;
-  /** Null until a token of a depth-first process has work to do. */
+  /** This is null until a token of a depth-first process has work to do. */
   agenda: Agenda | null = null;
   /** The token that has been taken from the agenda, and has not yet entered its node. */
   arriving: LiveToken | null = null;
@@ -112,7 +112,7 @@ export class Step {
   #queue: LiveToken[] = [];
   #queueHead = 0;
   readonly #clearedTimerIds: number[] = [];
-  /** Null, here and below, until there is one: most steps have none. */
+  /** This field and the next two are made on first use, because most steps need none of them. */
   #unsentKeys: Set<string> | null = null;
   #records: RecordBook | null = null;
   #revisions: Map<string, string> | null = null;
@@ -323,7 +323,7 @@ export class Step {
     if (inner !== undefined) return takeReady(inner);
     while (this.#queueHead < this.#queue.length) {
       const token = this.#queue[this.#queueHead++];
-      // What has run is not held any longer: a loop makes new tokens all the time.
+      // Tokens that have run are dropped from the queue, because a loop keeps adding new ones.
       if (this.#queueHead >= FORGOTTEN_AT && this.#queueHead * 2 >= this.#queue.length) {
         this.#queue = this.#queue.slice(this.#queueHead);
         this.#queueHead = 0;
@@ -424,7 +424,7 @@ export class Step {
     this.effects.push(payload === undefined ? entry : { payload, ...entry });
   }
 
-  /** As `history`. The entry names the called instance in which it happens. */
+  /** Works like `history`, and names the called instance in which the event happens. */
   historyIn(
     { callId }: LiveScope,
     ...[event, elementId, detail, payload]: Parameters<Step['history']>
@@ -434,7 +434,7 @@ export class Step {
 
   // --- records of data stores --------------------------------------------------------------------
 
-  /** Null: the step has neither written a record nor begun a transaction. */
+  /** This is null if the step has neither written a record nor begun a transaction. */
   get records(): RecordBook | null {
     return this.#records;
   }
@@ -480,7 +480,7 @@ export class Step {
     return { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) };
   }
 
-  /** What is stored in the snapshot itself, and in its parts. */
+  /** Divides the scopes, tokens and waits between the snapshot and its parts. */
   #stored(): { readonly main: Contents; readonly parts: readonly Part[] } {
     const main: Contents = { scopes: [], tokens: [], waits: [] };
     const byPart = this.parts.size === 0 ? null : new Map<number, Contents>();

@@ -1,4 +1,4 @@
-/** What `advance` takes: the one thing that happened to one instance. */
+/** A stimulus is the input of `advance`: one thing that has happened to one instance. */
 import type { TraceContext } from '../../../base/trace-context.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
@@ -33,7 +33,7 @@ export type Stimulus =
       readonly replyTo: ReplyAddress | null;
       /** A unique alias to register. While the instance runs, it keeps a second one with this key from starting. */
       readonly startKey?: AliasValue;
-      /** Of the request or signal that starts it without a message. Only the commit reads it. */
+      /** This is the trace of a request or signal that starts the instance without a message. Only the commit reads it. */
       readonly trace?: TraceContext;
       /** An alias to register, by which the live instances of a channel are counted. */
       readonly countedAs?: AliasValue;
@@ -63,7 +63,7 @@ export type Stimulus =
   | { readonly kind: 'fireTimer'; readonly waitId: number }
   /** A signal that somebody else threw. All waits for it are satisfied. Only the commit reads `trace`. */
   | { readonly kind: 'signal'; readonly name: string; readonly payload: Value; readonly trace?: TraceContext }
-  /** Whoever works on the call that waits under `key` reports a BPMN error. */
+  /** The worker of the call that waits under `key` reports a BPMN error. */
   | (CallError & { readonly kind: 'callError'; readonly key: string; readonly isKept?: true })
   /** The task of the call under `key` is terminal, and its channel has `on-terminal: suspend`. */
   | { readonly kind: 'callSuspended'; readonly key: string }
@@ -72,7 +72,7 @@ export type Stimulus =
   /** The work of the call that waits under `key` could not be done: this attempt has failed. Of calls with `q:retry`. */
   | { readonly kind: 'callFailed'; readonly key: string; readonly code: string; readonly message: string }
   | (UserTaskCommand & { readonly kind: 'completeUserTask'; readonly variables: Context })
-  /** Null: the task has no assignee afterwards. */
+  /** A null assignee leaves the task unassigned. */
   | (UserTaskCommand & { readonly kind: 'assignUserTask'; readonly assignee: string | null })
   | (UserTaskCommand & UserTaskUpdate & { readonly kind: 'updateUserTask' })
   /** Evaluates the settings of the user tasks that release 0.1.0 created. */
@@ -125,7 +125,7 @@ export type Stimulus =
   | { readonly kind: 'cancelCall'; readonly callId: number; readonly reason: string }
   | { readonly kind: 'cancel'; readonly reason: string; readonly lastWork?: LastWork };
 
-/** What the elements of a depth-first process still run when their instance is cancelled. By default they run neither. */
+/** Says which work the elements of a depth-first process still do when their instance is cancelled. By default they do none. */
 export interface LastWork {
   readonly listeners: boolean;
   readonly outputs: boolean;
@@ -136,7 +136,7 @@ export interface UserTaskCommand {
   readonly tokenId: number;
   /** The part that holds the token. Without it, all parts may have to be read. */
   readonly partId?: number | null;
-  /** Who gives the command, for the history. */
+  /** The history names this user as the author of the command. */
   readonly user?: string | null;
   /** It is refused if the task has another assignee than this one; absent: it always applies. */
   readonly unlessOtherThan?: string;
@@ -159,7 +159,7 @@ export type UserTaskStimulus = Extract<Stimulus, { readonly kind: `${string}User
 
 /** Process ids. */
 export interface ProcessChoice {
-  /** Null: any. */
+  /** Null allows every process. */
   readonly only: readonly string[] | null;
   readonly except: readonly string[];
 }
@@ -167,7 +167,7 @@ export interface ProcessChoice {
 /** One token, from the element where it is to another one in the same scope. */
 export interface Move {
   readonly from: string;
-  /** Null: there is but one at `from`. */
+  /** This may be null if only one token is at `from`. */
   readonly tokenId: number | null;
   readonly to: string;
 }
@@ -180,7 +180,7 @@ export interface Modification {
   readonly tokenId: number | null;
 }
 
-/** What `advance` may know of the world. Everything in it is a value. */
+/** The context is all that `advance` may know of the world. Everything in it is a value. */
 export interface AdvanceContext {
   readonly instanceId: string;
   readonly deploymentId: string;
@@ -189,7 +189,7 @@ export interface AdvanceContext {
    * a turn that does not read it saves the intake a question to the database.
    */
   readonly nowMs: number;
-  /** What the turn may cost; absent: what an operator has not changed. */
+  /** These limit the cost of the turn. Without them, the default limits apply. */
   readonly costLimits?: CostLimits;
   /** The operator has set `sutra.history.old-decision-values`. */
   readonly keepsOldDecisionValues?: boolean | undefined;
@@ -217,7 +217,7 @@ export interface CallDirectory {
     binding: CallBinding<string>,
     callerDeploymentId: string,
   ): { readonly deploymentId: string; readonly process: ProcessDefinition } | null;
-  /** As `resolve`, for a decision. Absent: a task finds only those of its own package. */
+  /** Works like `resolve`, for a decision. Without it, a task finds only the decisions of its own package. */
   resolveDecision?(
     decisionId: string,
     binding: CallBinding<string>,
@@ -225,7 +225,7 @@ export interface CallDirectory {
   ): { readonly deploymentId: string; readonly decision: Decision } | null;
   /** A process that was called before. Must be there for every `called` scope of the snapshot. */
   get(deploymentId: string, processId: string): ProcessDefinition | null;
-  /** As `AdvanceContext.channels`, of that deployment. */
+  /** Returns the channels that the deployment's package can send to. */
   channelsOf(deploymentId: string): ChannelDirectory | undefined;
 }
 
@@ -233,7 +233,7 @@ export interface ChannelDirectory {
   has(name: string): boolean;
   /** `task: priority` of the channel; null: it has none. Absent: no channel has. */
   taskPriorityOf?(name: string): CompiledExpression | null;
-  /** As that, of `task: fairness-key`. */
+  /** Returns `task: fairness-key` of the channel, or null if it has none. */
   fairnessKeyOf?(name: string): CompiledExpression | null;
   /** The channel, for the form that it gives its messages. Undefined for a pull channel, whose codec is that of the results. */
   outgoingOf?(name: string): ChannelDefinition | undefined;
@@ -250,6 +250,6 @@ export interface RecordReader {
   get(key: RecordKey): Value | undefined;
   /** How often it was written, and when last; `atMs` is null in this very commit. Undefined: as for `get`. */
   revisionOf(key: RecordKey): { readonly rev: number; readonly atMs: number | null } | undefined;
-  /** What is wrong with a record in a package's table, such as `cannot be read`. Null: nothing that is known. */
+  /** Describes a known problem with a record in a package's table, such as `cannot be read`, or returns null. */
   faultOf(key: RecordKey, isWrite: boolean): string | null;
 }
