@@ -24,7 +24,7 @@ import { anyItem } from '../types/item-types.ts';
 /** A conversion returns undefined for a value that it cannot convert. */
 type Convert = (value: FeelValue, run: Run) => FeelValue | undefined;
 
-/** A guess: a text is read as a number or a date. */
+/** Parsing a string costs this many units. The number is a guess. */
 const CONVERT_UNITS = 60;
 
 const converters: ReadonlyMap<string, Convert> = new Map<string, Convert>([
@@ -39,7 +39,7 @@ const converters: ReadonlyMap<string, Convert> = new Map<string, Convert>([
   ['date', toDate],
 ]);
 
-/** The value converted to the type. Null stays null, and a type that Camunda 7 does not know changes nothing. */
+/** Converts an expression's value to the type. Null stays null, and a type that Camunda 7 does not know changes nothing. */
 export function converted(
   compiled: Compiled,
   type: TypeReference | null,
@@ -68,7 +68,7 @@ export function converted(
   };
 }
 
-/** A value as Camunda 7's FEEL sees it: a `Date` is a local date and time, as those in the cells of its tables are. */
+/** Camunda 7's FEEL sees a `Date` as a local date and time, like the literals in its tables. This converts a value likewise. */
 export function seenByFeel(value: FeelValue): FeelValue {
   return value instanceof Temporal ? (inZone(value, null) ?? value) : value;
 }

@@ -1,5 +1,5 @@
 /**
- * What the names in a Camunda decision stand for. Input data is only a drawing there: a decision sees every variable of
+ * Resolves the names in a Camunda decision. Input data is only a drawing there: a decision sees every variable of
  * its caller. A name is looked for in this order:
  *
  * 1. A required knowledge model, or an import.
@@ -105,7 +105,7 @@ function outputsOfRequired(
   return outputs;
 }
 
-/** Each decision after those that it requires, and `last` at the end. Without recursion, as chains may be long. */
+/** Lists each decision after its requirements, ending with `last`. It avoids recursion, because chains may be long. */
 function inEvaluationOrder(last: DecisionNode, graph: RequirementGraph): readonly DecisionNode[] {
   const ordered: DecisionNode[] = [];
   const seen = new Set([last]);

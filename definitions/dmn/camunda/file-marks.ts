@@ -37,7 +37,7 @@ export function camundaAttribute({ attributes }: XmlElement, name: string): stri
   return filled(found?.value);
 }
 
-/** The version tag of a decision, as either engine has it. */
+/** Reads a decision's version tag, which is an attribute in Camunda 7 and an element in Camunda 8. */
 export function versionTagOf(decision: XmlElement): string | null {
   const element = decision.children
     .filter(({ localName }) => localName === 'extensionElements')

@@ -33,7 +33,7 @@ export function feelOfJuel(juel: SourceText, isInputEntry: boolean, report: Repo
   };
 }
 
-/** Before version 7.13 an expression that named no language was JUEL. What is also FEEL is read as FEEL, as since. */
+/** Before version 7.13 an expression that named no language was JUEL. One that is also valid FEEL is read as FEEL. */
 export function isOnlyJuel(source: SourceText): boolean {
   try {
     parseExpression(source.text, { dialect: 'camunda' });

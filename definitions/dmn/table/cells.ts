@@ -1,8 +1,8 @@
 /**
- * Input entries of decision tables: whether an input passes them, at little cost for what most of them are.
+ * Compiles the input entries of decision tables, with fast paths for the most common kinds.
  *
- * C1 An entry of numbers and strings, and one that compares with numbers, is told by a look at the value. It gives what
- *    its unary tests give (feel/compile/unary-tests.ts), which tell what is left.
+ * C1 A list of constants, or a range of numbers, is compared with the value directly. The result is the same as that of
+ *    the general unary tests (feel/compile/unary-tests.ts), which evaluate all other entries.
  */
 import type { Expression, RangeLiteral, UnaryTests } from '../../feel/ast.ts';
 import { constantOf } from '../../feel/compile/constants.ts';
@@ -28,7 +28,7 @@ export interface Cell {
 
 const anything: Cell = { test: null, keys: null, units: 0, height: 1 };
 
-/** @param source null: nothing is asked; @param input what is tested */
+/** @param source null for a blank cell, which matches every value; @param input the type of the tested value */
 export function compileCell(source: SourceText | null, input: ItemType, scope: BoxedScope): Cell {
   if (source === null) return anything;
   const compiled = compileTestText(source, input, scope);

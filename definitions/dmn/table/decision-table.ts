@@ -1,5 +1,5 @@
 /**
- * Decision tables.
+ * Compiles and evaluates decision tables.
  *
  * D1 Inputs are evaluated once, outputs only of rules that match. An input that is not of its type is null, and one that
  *    is not allowed leaves the table without a result; both are errors.
@@ -28,7 +28,7 @@ import { compileOutputs, type Outputs } from './outputs.ts';
 
 /** A table adds this much to the stack height of its content. */
 const OWN_HEIGHT = 6;
-/** Units for a table, besides its inputs and the rules that are looked at. */
+/** A table costs this many units, in addition to its inputs and the rules that are tested. */
 const OWN_UNITS = 10;
 
 interface Input {
@@ -116,7 +116,7 @@ function compileInput(input: TableInput, scope: BoxedScope): Input {
   };
 }
 
-/** Null is no value, and always allowed. */
+/** Checks a value against the column's allowed values. Null is always allowed. */
 function passes(
   { test, units }: CompiledTests,
   value: FeelValue,

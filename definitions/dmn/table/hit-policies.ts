@@ -1,13 +1,13 @@
 /**
- * Hit policies: what a decision table gives, when several of its rules match.
+ * Hit policies decide the result of a decision table when several of its rules match.
  *
- * H1 A policy that is violated gives null, and says so.
- * H2 Priorities are those of the output values: what is listed first comes first, and the first output counts most.
- *    Rules of the same priority stay in order. What is not listed comes last.
+ * H1 A violated policy gives null and reports an error.
+ * H2 The output values are listed in order of falling priority, and the first output counts most.
+ *    Rules of the same priority stay in order. An unlisted value comes last.
  * H3 A table that gives a list gives an empty one when no rule matches; the count of nothing is 0, and there is no sum, least
  *    or greatest of nothing.
  *
- * Source: DMN 1.5, 8.2.10; for H3, where the standard is silent of lists, what other engines do.
+ * Source: DMN 1.5, 8.2.10; for H3, which the standard leaves open for lists, the behaviour of other engines.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import { builtins } from '../../feel/builtins/index.ts';
@@ -17,12 +17,12 @@ import type { FeelValue } from '../../feel/runtime.ts';
 import { fail } from '../decision-run.ts';
 import type { Aggregation, HitPolicy } from '../model.ts';
 
-/** Units for putting a hit into its place among others: a thousand take ten comparisons each. */
+/** Sorting costs this many units per hit, because a thousand hits take ten comparisons each. */
 const COMPARISONS_UNITS = 10;
 
 /** A rule that matches. */
 export interface Hit {
-  /** From 1. */
+  /** Rules are numbered from 1 here. */
   readonly ruleNumber: number;
   readonly value: FeelValue;
   /** Each output has a priority here, and 0 is the highest. */
@@ -30,15 +30,15 @@ export interface Hit {
 }
 
 export interface Policy {
-  /** Matching rules beyond so many make no difference. */
+  /** Matching stops after this many hits, because more would not change the result. */
   readonly limit: number;
-  /** The value is a list of what rules give. */
+  /** The result is a list of the rules' outputs. */
   readonly givesList: boolean;
   /** The value is made of all hits: a list, or an aggregate. */
   readonly collects: boolean;
-  /** The priorities of hits are asked for. */
+  /** The policy sorts the hits by priority. */
   readonly usesPriorities: boolean;
-  /** @param place of the table */
+  /** @param place the table's position, for errors */
   readonly choose: (hits: readonly Hit[], place: Place, frame: Frame) => FeelValue;
 }
 

@@ -1,22 +1,22 @@
 /**
- * Which rules of a decision table match.
+ * Finds the matching rules of a decision table.
  *
- * M1 Rules are looked at in order, and of each its entries from the left, up to the first that is not passed.
- * M2 What is looked at is paid for.
+ * M1 Rules are tested in order. A rule's entries are tested from the left, until one fails.
+ * M2 Each tested rule and entry is charged to the evaluation's budget.
  * M3 In a large table whose entries of one input are all strings and numbers (or `-`), only the rules that have the
- *    input's value are looked at.
+ *    input's value or `-` are tested.
  */
 import type { Frame } from '../../feel/compile/evaluation.ts';
 import type { FeelValue } from '../../feel/runtime.ts';
 import type { Cell, Key } from './cells.ts';
 
-/** Numbers of the rules that match, in order. @param limit no more than these are looked for */
+/** Returns the indexes of the matching rules, in order. @param limit the search stops after this many */
 export type Matcher = (inputs: readonly FeelValue[], frame: Frame, limit: number) => readonly number[];
 
-/** Below that, looking at all rules costs less than two look-ups: a guess. */
+/** In a smaller table, testing every rule costs less than using an index. The number is a guess. */
 const INDEXED_FROM_RULES = 16;
 
-/** @param rules the entries of each */
+/** @param rules the input entries of each rule */
 export function createMatcher(rules: readonly (readonly Cell[])[]): Matcher {
   const all = rules.map((_, number) => number);
   const index = rules.length < INDEXED_FROM_RULES ? null : indexOf(rules);
@@ -70,7 +70,7 @@ function indexBy(column: number, cells: readonly (Cell | undefined)[]): Index {
   return (inputs) => merged(byKey.get(inputs[column] ?? null) ?? [], always);
 }
 
-/** Two rising rows as one. */
+/** Merges two ascending lists. */
 function merged(one: readonly number[], other: readonly number[]): readonly number[] {
   if (one.length === 0) return other;
   if (other.length === 0) return one;

@@ -1,5 +1,5 @@
 /**
- * Outputs of decision tables: what a rule gives, and what the table gives when none matches.
+ * Compiles the output entries of a decision table's rules, and its default outputs.
  *
  * O1 An output that is not of its type, or none of the values listed for it, is null, and that is an error.
  */
@@ -105,7 +105,7 @@ function compileOutput(
   return allowed === null ? compiled : checked(compiled, allowed, subject, place);
 }
 
-/** Null is no value, and always allowed. */
+/** Checks a value against the column's allowed values. Null is always allowed. */
 function checked(compiled: Compiled, allowed: CompiledTests, subject: string, place: Place): Compiled {
   const { code, type } = compiled;
   const { test, units } = allowed;

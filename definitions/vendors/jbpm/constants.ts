@@ -1,5 +1,5 @@
 /**
- * jBPM: what an input is set to is a text, whatever the language of the file, and `#{…}` in it an expression.
+ * Reads jBPM's input assignments. A value is a string in any expression language, and only `#{…}` in it is evaluated.
  *
  * Source: jBPM's TaskHandler, readDataInputAssociation: without a sourceRef the text of `from` is the parameter.
  */
@@ -13,7 +13,7 @@ import { isJuelExpression } from '../translate-expression.ts';
 
 export const JBPM_NAMESPACE = 'http://www.jboss.org/drools';
 
-/** The assignments of a `dataInputAssociation` that has no source. */
+/** Translates the assignments of a `dataInputAssociation` without a source into FEEL. */
 export function readConstants(context: DialectContext, draft: ElementDraft): void {
   if (!context.isJbpm || draft.bpmn('sourceRef').length > 0) return;
   const assignments = draft.bpmn('assignment');

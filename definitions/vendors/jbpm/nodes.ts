@@ -1,4 +1,4 @@
-/** jBPM: work items, and the order in which a gateway tries its flows. */
+/** Binds jBPM's work items, and checks the priorities of its sequence flows. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, type Written, writtenAttribute } from '../../data/xml/source-text.ts';
@@ -19,7 +19,7 @@ export function bindWorkItem(context: DialectContext, draft: ElementDraft): void
   });
 }
 
-/** An exclusive gateway tries its flows by their priorities there, and in the order of the file here. */
+/** Refuses priorities that contradict the file's order. jBPM tries flows by priority, and this engine in the file's order. */
 export function checkFlowPriorities(context: DialectContext, { base }: ElementDraft): void {
   if (!context.isJbpm) return;
   const highest = new Map(

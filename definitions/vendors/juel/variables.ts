@@ -1,11 +1,11 @@
 /**
- * The names that a JUEL text of a Camunda 7 file reads.
+ * Records the variables that a JUEL expression of a Camunda 7 file reads, and warns of differences.
  *
  * V1 A variable that does not exist is an error. In the condition of a conditional event it makes the condition false.
  *    Source: UelExpressionCondition, evaluate and tryEvaluate.
- * V2 What that engine provides and this one does not is null, with a warning.
- * V3 Where a result may differ and no value at run time can tell, the text gets a warning.
- * V4 A name is that of a variable, whatever FEEL has of the same name.
+ * V2 A built-in name that only Camunda 7 provides is null, with a warning.
+ * V3 An expression gets a warning if its result may differ in a way that cannot be detected at run time.
+ * V4 A name means a variable, even if FEEL has a built-in of that name.
  */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import type { Written } from '../../data/xml/source-text.ts';
@@ -34,7 +34,7 @@ const OF_EXECUTION = [
   'hasvariable',
 ];
 
-/** Whether code, without its texts in quotes, reads something of Camunda 7 that is null here. */
+/** Whether code reads a built-in of Camunda 7 that is null here. The caller has removed its string literals. */
 export function readsUnprovided(code: string): boolean {
   return [...code.matchAll(/(?<![\w.])(\w+)(?:\.(\w+))?/g)].some(([, name = '', member]) =>
     name === 'execution' ? member !== undefined && !isOfExecution(member) : NOT_PROVIDED.includes(name),
@@ -45,7 +45,7 @@ function isOfExecution(member: string): boolean {
   return OF_EXECUTION.includes(member.replace(/^get/, '').toLowerCase());
 }
 
-/** @param juel a text that has a translation */
+/** @param juel an expression that has a translation */
 export function noteVariables(context: DialectContext, juel: Written, whenMissing: WhenMissing): void {
   if (!hasBehaviour(context, 'exact-juel') || !context.isCamunda7) return;
   const told = new Set<string>();
@@ -95,7 +95,7 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
 /** These names have a meaning of their own in the engine's expressions, and could hide a variable. */
 const SHADOWING = /^(?:header|event|payload|numberOf\w*Instances)$/;
 
-/** V1, V4. @param node a name, or a method of `execution` that takes one in quotes */
+/** Records that a variable is read (V1, V4). @param node a name, or a method of `execution` that takes one in quotes */
 export function noteRead(
   context: DialectContext,
   text: Written,
@@ -112,7 +112,7 @@ export function noteRead(
   context.required.add(text.inside(argument.offset), how);
 }
 
-/** V3. */
+/** Returns the warning for a node whose result may differ from Camunda 7's (V3). */
 function differenceOf(node: JuelNode): string | null {
   if (
     node.kind === 'method' &&

@@ -1,4 +1,4 @@
-/** Expressions in JUEL, as texts with places. */
+/** Translates the JUEL of a model into FEEL, and keeps its source positions for error messages. */
 import { shown } from '../../data/xml/shown.ts';
 import { rewritten, stringLiteral, type Written } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
@@ -45,7 +45,7 @@ function optionsOf(context: DialectContext): JuelOptions {
   return { replacements: replacementsOf(context), edition: context.edition, isExact: context.isExactJuel };
 }
 
-/** `${…}` as FEEL; null when it has no translation, which was reported, or sets an output by itself. */
+/** Translates `${…}` into FEEL. It returns null after reporting an error, or if a worker sets the output instead. */
 export function feelOfJuel(
   context: DialectContext,
   juel: Written,
@@ -88,7 +88,7 @@ export function tryJuel(
   return rewritten(juel, text, offsets);
 }
 
-/** A value that may be JUEL and else is a text. */
+/** Translates a value that contains JUEL. Any other value becomes a string literal. */
 export function feelOfValue(context: DialectContext, written: Written): Written | null {
   return isJuel(written.text) ? feelOfJuel(context, written) : stringLiteral(written);
 }
