@@ -71,7 +71,7 @@ export interface EngineDeps {
   readonly simulation?: Simulation;
 }
 
-/** What the simulator puts in the place of the clock and of everything outside. */
+/** The simulator replaces the clock and everything outside the engine with these parts. */
 export interface Simulation {
   readonly nowMs: () => number;
   readonly access: PackageAccess;

@@ -2,7 +2,7 @@
 import type { PackageModel } from '../definitions/model/package-model.ts';
 import type { ServerCode } from './api/errors/codes.ts';
 
-/** Of an error that has no code of its own. */
+/** A function's error gets this code if it has none of its own. */
 export const FUNCTION_FAILED: ServerCode = 'SUTRA.REGISTERED.FAILED';
 
 export function hasRetry(

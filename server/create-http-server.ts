@@ -7,7 +7,7 @@ import { TlsFiles } from './api/http/tls-files.ts';
 import { routeTable } from './api/route-table.ts';
 import type { Services } from './api/services.ts';
 
-/** Not started yet. `timeouts` shortens what a test would otherwise wait for. */
+/** Builds the server without starting it. Tests pass `timeouts` to shorten their waits. */
 export function createHttpServer(services: Services, timeouts: Partial<HttpTimeouts> = {}): HttpServer {
   const { settings, identity, log, metrics } = services;
   // A replica that stops answers all at once.

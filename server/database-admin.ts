@@ -1,4 +1,4 @@
-/** What `sutra db` does: it opens the database of the settings without starting an engine on it. */
+/** The commands of `sutra db` open the database of the settings without starting an engine on it. */
 import { keyIdOf } from '../base/encryption-keys.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { Settings } from '../config/settings.ts';
@@ -22,7 +22,7 @@ export interface DatabaseReport {
   readonly database: string;
   readonly schema: string;
   readonly role: string;
-  /** As `15.4`. */
+  /** The version has a form such as `15.4`. */
   readonly serverVersion: string;
   readonly encoding: string;
   readonly isReadOnly: boolean;
@@ -35,7 +35,7 @@ export interface DatabaseReport {
   readonly encryptionKeys: readonly string[] | null;
   /** Replicas may still write, or may have written, payloads that are not encrypted. */
   readonly hasPlainPayloads: boolean | null;
-  /** Only replicas that know this format may write. Null: migrations are pending, and the two lists are empty. */
+  /** Only replicas that know this format may write. While migrations are pending, it is null and the two lists are empty. */
   readonly format: number | null;
   readonly replicas: readonly (Replica & { readonly description: string })[];
   readonly backfills: readonly PendingBackfill[];

@@ -38,9 +38,9 @@ export interface EngineOptions {
   readonly log?: Log;
   /** An open database, used instead of opening the one of the settings. It is closed with the engine. */
   readonly database?: Database;
-  /** False: the engine opens no port, and is reached only through its `handler`. Default: true. */
+  /** If this is false, the engine opens no port and is reached only through its `handler`. Default: true. */
   readonly listen?: boolean;
-  /** Only for `sutra serve`. */
+  /** Only `sutra serve` passes a host. */
   readonly host?: EngineHost;
 }
 

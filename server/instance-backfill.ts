@@ -42,7 +42,7 @@ export function instanceBackfill(deps: Deps): Backfill {
   };
 }
 
-/** False: the instance has changed meanwhile, and must be read again. */
+/** Returns false if the instance has changed meanwhile and must be read again. */
 async function fill(deps: Deps, id: string): Promise<boolean> {
   const { database, deployments } = deps;
   const row = await readInstance(database, id);

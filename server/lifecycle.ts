@@ -15,10 +15,10 @@ export interface ShutdownStep {
 }
 
 export interface LifecycleOptions {
-  /** In order, for example: stop accepting, answer waiting fetches, drain requests, stop the intake, close. */
+  /** The steps run in this order, for example: stop accepting, answer waiting fetches, drain requests, stop the intake, close. */
   readonly steps: readonly ShutdownStep[];
   readonly log: Log;
-  /** For all steps together. Default: 30 s; what is left then is cut off. */
+  /** The limit holds for all steps together, and unfinished ones are then abandoned. Default: 30 s. */
   readonly limitMs?: number;
 }
 
@@ -51,7 +51,7 @@ export class Lifecycle {
     const { steps, log, limitMs = DEFAULT_LIMIT_MS } = this.#options;
     log.info('lifecycle.stopping', { reason });
     const finished = new AbortController();
-    // Not unref'ed: a step that waits for something dead must still be reported.
+    // The timer keeps the process alive, so that a step that can never finish is still reported.
     const late = delay(limitMs, 'late', { signal: finished.signal }).catch(() => 'late');
     const unfinished: string[] = [];
     for (const step of steps) {
@@ -83,7 +83,7 @@ export interface SignalSource {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
-/** What a shell reports for a process ended by an interrupt: 128 and the signal's number. */
+/** A shell reports 128 plus the signal's number for a process that an interrupt has ended. */
 const EXIT_CODE_OF_SECOND_SIGNAL = 130;
 
 /**

@@ -78,7 +78,7 @@ export class RegisteredWorker implements Service {
     return Promise.resolve();
   }
 
-  /** For the test engine, which fetches by itself and does not start this worker. */
+  /** The test engine calls this, because it fetches tasks itself and does not start this worker. */
   execute(task: LockedTask): Promise<void> {
     return this.#execute(task, () => {});
   }
@@ -169,12 +169,12 @@ export class RegisteredWorker implements Service {
     const run = async (): Promise<Outcome> => {
       const registered = this.#options.functions[name];
       if (registered === undefined) throw new Error(`no function ${name} is registered`);
-      // Through JSON, as any worker sees a task: a function can change nothing that is ours.
+      // The task is copied through JSON, as any worker sees it, so that a function cannot change the engine's objects.
       const seen = {
         ...(JSON.parse(encodeTask(task)) as RegisteredTask & { body: unknown }),
         taskId: task.id,
       };
-      // Not enumerable, so that a function can still copy or serialise its task.
+      // The signal is not enumerable, so that a function can still copy or serialise its task.
       const given = Object.defineProperty(seen, 'signal', { value: work.signal });
       try {
         const result = await registered(seen.body, given);
@@ -209,7 +209,7 @@ export class RegisteredWorker implements Service {
     };
   }
 
-  /** An outcome that the engine refuses for good becomes a failure. @throws what refused that too */
+  /** An outcome that the engine refuses permanently is reported as a failure. @throws if that report is refused too. */
   async #report(task: LockedTask, lock: LockProof, outcome: Outcome, signal: AbortSignal): Promise<void> {
     const { tasks, deployments } = this.#options;
     const completion = { completionId: `${task.id}-${task.generation}`, ...lock };
@@ -242,9 +242,10 @@ export class RegisteredWorker implements Service {
   }
 
   /**
-   * The work is done: a refusal that may pass (the instance is busy, the database away) is no reason to do it again.
-   * @returns null, or what refused the report for good
-   * @throws what refused it for the moment, when the worker is stopping.
+   * Repeats the report after a temporary refusal, such as a busy instance or an outage, so that finished work is not done
+   * again.
+   * @returns null, or the error that refused the report permanently.
+   * @throws the temporary refusal, if the worker is stopping.
    */
   async #settle({ taskId }: LockProof, report: () => Promise<unknown>): Promise<unknown> {
     for (let failures = 1; ; failures += 1) {

@@ -65,14 +65,14 @@ export class SentJobs implements SentPort {
     });
   }
 
-  /** For the replay of a dead letter. @throws EngineError of the refusal */
+  /** Adds the job of a dead letter that is replayed. @throws EngineError of the refusal */
   async add(sent: SentJob): Promise<ReplayedLetter> {
     const job = await this.#check(sent);
     const run = await this.#runOf(job);
     return { instanceId: run.id, isDuplicate: await this.#addStep(run, job) };
   }
 
-  /** Before the run is made, so that a refused job leaves none behind. */
+  /** Checks a job before its run is created, so that a refused job leaves no run behind. */
   async #check({ id, tenant, module, channel, body }: SentJob): Promise<CheckedJob> {
     const { settings, runs, runChannels } = this.#services;
     const limit = settings.codec.maxPayloadBytes;

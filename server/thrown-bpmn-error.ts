@@ -10,7 +10,7 @@ import { jsonResult } from './api/json-result.ts';
  */
 export class BpmnError extends Error {
   override readonly name = 'BpmnError';
-  /** As the error events of the model name it; 1 to 255 characters. */
+  /** The model's error events match this code, which has 1 to 255 characters. */
   readonly bpmnErrorCode: string;
   /** Written from the call's scope before the error is thrown. */
   readonly variables: Readonly<Record<string, unknown>>;
@@ -27,7 +27,7 @@ export class BpmnError extends Error {
   }
 }
 
-// As `worker/share-classes.ts` does, so that this class and the SDK's are one to `instanceof`.
+// `worker/share-classes.ts` sets the same mark, so that `instanceof` treats this class and the SDK's as one.
 const MARK = Symbol.for('sutra.BpmnError');
 Object.defineProperty(BpmnError.prototype, MARK, { value: true });
 Object.defineProperty(BpmnError, Symbol.hasInstance, {

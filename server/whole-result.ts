@@ -5,7 +5,7 @@ import type { Log } from '../engine/telemetry/observe.ts';
 import { isTooLarge } from '../worker/attempt/verdict.ts';
 import { wholeJson } from '../worker/http/whole-json.ts';
 
-/** Its task is not retried: the function has done its work, and would return the same again. */
+/** A task with an unwritable result is not retried, because its function has done the work and would return the same again. */
 class UnwritableError extends Error {
   override readonly name = 'UnwritableError';
 }

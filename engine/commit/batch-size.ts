@@ -95,7 +95,7 @@ export class BatchSize {
     if (others > spareBytes && this.#firstBytes + others > instanceBytes) throw new BatchTooLarge();
   }
 
-  /** Before a long stored text is decoded, because its values might not fit even once. @throws BatchTooLarge */
+  /** Checks a long stored text before it is decoded, because its values might not fit into memory even once. @throws BatchTooLarge */
   expect(text: string, instanceId: string): void {
     if (text.length < UNMEASURED_BYTES) return;
     const bytes = jsonSize(text);
@@ -108,7 +108,7 @@ export class BatchSize {
   }
 }
 
-/** Of the message, command or result that a turn brings. A result is held twice: in its request, and decoded again. */
+/** Returns the size of a turn's message, command or result. A result counts twice: in its request, and decoded again. */
 function ownBytes(turn: TurnRequest | undefined): number {
   const outcome = turn?.settles?.kind === 'task' ? outcomeOf(turn.settles) : null;
   const result = outcome?.kind === 'completed' ? outcome.result : null;

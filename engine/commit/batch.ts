@@ -303,7 +303,7 @@ async function carry(
   await state.loadModels(tasks.map((task) => task.deploymentId));
   if (locked.receipts.size > 0) await state.loadModels(revokedDeploymentIds(locked));
   const { planCompletion, retryDefaults } = options;
-  // Only what is never remembered is sorted by the time: start timers, and results that no call waits for.
+  // Triage needs the time only for start timers and for results that no call waits for, and the row cache holds neither.
   const nowMs = state.time.readMs ?? NaN;
   const sorting = new Triage(turns, locked, { nowMs, planCompletion, retryDefaults, models: state.models });
   const ready = sorting.ready();
@@ -330,7 +330,7 @@ async function carry(
     maxDeadLetters: options.maxDeadLetters,
     buffering: bufferingOf(options.liveDeployments()),
   });
-  // Not awaited here, where all that was read and applied would stay alive.
+  // An `await` here would keep everything that was read and applied in memory until the commit ends.
   return writing.then((written) => ({ answers, written, instances, spans, warned }));
 }
 

@@ -15,7 +15,7 @@ function cutText(text: string): string {
   return text.slice(0, MAX_ERROR_CHARACTERS).toWellFormed();
 }
 
-/** Null: the history says nothing of it. */
+/** Returns null if the history does not record this end of an attempt. */
 export function taskEntry({ task, next, call }: AttemptEnd): JournalEntry | null {
   if (task === undefined) return null;
   const { action, completionId } = call;
@@ -40,7 +40,7 @@ export function taskEntry({ task, next, call }: AttemptEnd): JournalEntry | null
     lockedAt: task.lockedAt === null ? null : instantText(task.lockedAt),
   };
   if (completionId !== null) detail['completionId'] = completionId;
-  // Of the attempts before: of several failures the last one.
+  // If earlier attempts have failed, the entry keeps the last of their errors.
   if (lastError !== null) detail['lastError'] = cutText(lastError);
   if (outcome.kind !== 'completed') detail['code'] = outcome.code;
   if (action.kind !== 'resolve') return { event: EVENTS[outcome.kind], elementId, detail };

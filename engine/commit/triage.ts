@@ -46,7 +46,7 @@ export class Triage {
   readonly #turns: readonly TurnRequest[];
   readonly #locked: LockedSettlements;
   readonly #rules: EndRules;
-  /** By turn: what is written for its task if it is applied. */
+  /** This maps a turn's index to the end of its task's attempt, which is written if the turn is applied. */
   readonly #ends = new Map<number, AttemptEnd>();
   readonly #answers = new Map<number, TurnAnswer>();
   readonly #rejected: string[] = [];
@@ -54,7 +54,7 @@ export class Triage {
   readonly #takenTasks = new Set<string>();
   /** Instances that an earlier turn of this batch may migrate: a task of theirs was read as that of the old model. */
   readonly #migrated = new Set<string>();
-  /** As for tasks: a dead letter is replayed once, and a buffered message tried once. */
+  /** Earlier turns of this batch have taken these stored messages, each of which may be taken only once. */
   readonly #takenMessages = new Set<string>();
 
   constructor(turns: readonly TurnRequest[], locked: LockedSettlements, rules: EndRules) {
@@ -66,7 +66,7 @@ export class Triage {
   #dedupOf(turn: TurnRequest): ReadyTurn['dedup'] {
     if (turn.settles?.kind !== 'task') return turn.dedup;
     const task = this.#locked.tasks.get(turn.settles.taskId);
-    // What is no result is not recorded as one: a later attempt has a key of its own.
+    // Only a result is recorded in the inbox. After any other outcome, a later attempt has a key of its own.
     if (task === undefined || outcomeOf(turn.settles)?.kind !== 'completed') return null;
     // A step's result is no message, and its key is unique only within its run.
     if (task.terms?.isStep === true) return null;
@@ -278,7 +278,6 @@ function receiptOf(settles: TaskSettlement, task: TaskRecord, outcome: 'complete
   };
 }
 
-/** What the commit made of an instance. */
 export function afterTurn(work: InstanceWork): InstanceAfterTurn {
   const status = work.snapshot?.status ?? 'running';
   const failure = status === 'failed' ? (work.snapshot?.failure ?? null) : null;

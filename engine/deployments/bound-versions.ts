@@ -32,7 +32,7 @@ export class BoundVersions {
   readonly #database: Database;
   readonly #load: (deploymentId: string) => Promise<PackageModel | null>;
   readonly #calls = new WeakMap<PackageModel, readonly BoundCall[]>();
-  /** By caller: the deployments that its bound calls can reach. */
+  /** This maps each calling deployment to the deployments that its bound calls can reach. */
   #targets: ReadonlyMap<string, readonly string[]> = new Map();
 
   constructor(database: Database, load: (deploymentId: string) => Promise<PackageModel | null>) {

@@ -13,13 +13,12 @@ export interface BufferingChannel {
 }
 
 export interface TenantBuffering {
-  /** By name. */
   readonly channels: Map<string, BufferingChannel>;
-  /** By process id: those of the channels that start it. */
+  /** This maps a process id to the buffering channels that start the process. */
   readonly starts: Map<string, Set<string>>;
 }
 
-/** By tenant. Empty when nothing buffers. */
+/** The keys are tenants. The map is empty if no channel buffers. */
 export type Buffering = ReadonlyMap<string, TenantBuffering>;
 
 const known = new WeakMap<readonly LiveDeployment[], Buffering>();
@@ -34,7 +33,7 @@ export function bufferingOf(deployments: readonly LiveDeployment[]): Buffering {
   return tenants;
 }
 
-/** Of the channel of that name, and of the modules that compute the names of their messages. */
+/** Looks up the channel of that name, together with the modules that compute the names of their messages. */
 export function bufferingChannel(
   tenant: TenantBuffering | undefined,
   name: string,

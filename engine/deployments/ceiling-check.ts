@@ -15,7 +15,7 @@ import type { LiveDeployment } from './routing.ts';
 
 type Ceilings = Pick<Settings, 'externalTask' | 'codec' | 'buffer' | 'instance'>;
 
-/** What a new package is checked against. It follows a reload of the settings. */
+/** Returns the ceilings against which a new package is checked. They follow a reload of the settings. */
 export function packageCeilings({ externalTask, buffer, instance }: Ceilings): TaskCeilings {
   return {
     maxRetentionMs: instance.maxRetentionMs,
@@ -35,7 +35,7 @@ export function packageCeilings({ externalTask, buffer, instance }: Ceilings): T
 }
 
 interface Excess {
-  /** In `channels.yaml`. */
+  /** This is the key as written in `channels.yaml`. */
   readonly key: string;
   readonly value: string;
   readonly setting: string;
@@ -55,7 +55,7 @@ export class CeilingCheck {
     this.#log = log;
   }
 
-  /** After the ceilings have changed. If it fails, the next change of the deployments checks them all. */
+  /** Call this after the ceilings have changed. If the check fails, the next change of the deployments repeats it for all of them. */
   checkAgain(): void {
     this.#checkedIds = new Set();
     this.check(this.#live).catch((error: unknown) => this.#log.error('ceilings.not-lowered', { error }));

@@ -71,7 +71,7 @@ export interface Deployed {
   readonly tenant: string;
   readonly module: string;
   readonly version: string;
-  /** False: this very package was stored before. */
+  /** This is false if the identical package was stored before. */
   readonly isNew: boolean;
   readonly warnings: readonly Finding[];
 }
@@ -142,7 +142,7 @@ export class Deployer {
     }
   }
 
-  /** It starts no more instances and retires when nothing of it is left. @throws SUTRA.DEPLOYMENT.NOT_FOUND */
+  /** A draining deployment starts no more instances, and retires when its work has ended. @throws SUTRA.DEPLOYMENT.NOT_FOUND */
   async drain(deploymentId: string): Promise<void> {
     if (!(await drainDeployment(this.#options.database, deploymentId))) {
       throw new EngineError('SUTRA.DEPLOYMENT.NOT_FOUND', `There is no live deployment ${deploymentId}.`, {
@@ -188,7 +188,7 @@ export class Deployer {
     try {
       await this.#options.database.notify(DEPLOYMENTS_CHANGED, '');
     } catch (error) {
-      // Only a hint: the other replicas poll.
+      // The notification is only a hint, because the other replicas also poll.
       this.#options.log.warn('doorbell-failed', { error: asError(error).message });
     }
   }

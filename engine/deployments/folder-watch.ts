@@ -39,7 +39,7 @@ interface SeenPackage {
   signature: string;
   /** The signature that was last acted upon, deployed or reported. */
   handled: string | null;
-  /** What was last deployed from here, or was known when it was first seen. */
+  /** This deployment was last made from the package's files, or already existed when they were first seen. */
   deploymentId: string | null;
   /** Nothing has been made of its files yet: they may be those of before a restart. */
   isFirstSight: boolean;
@@ -104,7 +104,7 @@ export class FolderWatch implements Service {
     for (const name of due.sort(compareVersions)) if (!(await this.#handle(name))) return;
   }
 
-  /** False: the package is postponed (F5). */
+  /** Returns false if the package is postponed (F5). */
   async #handle(name: string): Promise<boolean> {
     const seen = this.#seen.get(name);
     if (seen === undefined) return true;
@@ -140,7 +140,7 @@ export class FolderWatch implements Service {
     const { dir, isKnown, deployer, log } = this.#options;
     const files = await readPackageFolder(join(dir, name));
     const folderName = folderNameOf(join(dir, name));
-    // It may be stored under the names as saved, or under the standard ones.
+    // The package may be stored under its file names as saved, or under the standard ones.
     for (const named of new Set([withStandardPaths(files), files])) {
       const id = packageIdOf(named, folderName);
       if (id === null || (id !== seen.deploymentId && !(seen.isFirstSight && (await isKnown(id))))) continue;
@@ -154,13 +154,13 @@ export class FolderWatch implements Service {
   }
 }
 
-/** Not a want of file descriptors, nor anything that nobody foresaw. */
+/** A lack of file descriptors is not the package's fault, and neither is an unexpected error. */
 function isFaultOfPackage(error: unknown): boolean {
   return error instanceof EngineError && !['EMFILE', 'ENFILE'].includes(reasonOf(error.cause));
 }
 
 interface Listing {
-  /** Of the packages, relative to the watched folder: `.` is the folder itself. */
+  /** The packages' names are relative to the watched folder, and `.` is the folder itself. */
   readonly names: readonly string[];
   /** Files that belong to no package. */
   readonly fileNames: readonly string[];

@@ -66,9 +66,9 @@ export interface RegistryOptions {
 const maxRetiredModels = 64;
 
 /**
- * For how long after a retirement late starts are looked for, in one statement a poll. Turns that were routed
- * before this replica heard of it commit within seconds, or within the time that a statement may take; this is
- * above both. What comes later still is found by the sweep of `engine/scheduler/retention.ts`.
+ * Each poll checks for late starts for this long after a retirement. Turns that were routed before this replica heard of it
+ * commit within seconds, or within the statement timeout, and this is above both. The sweep of
+ * `engine/scheduler/retention.ts` finds any start that is later still.
  */
 const lateStartsMs = 60_000;
 
@@ -142,8 +142,8 @@ export class DeploymentRegistry implements Service {
   }
 
   /**
-   * Null: there is no such deployment, or it cannot be read. Whoever holds a connection passes it as `runner`: to wait for a
-   * second one could be to wait for oneself.
+   * Returns null if the deployment is missing or unreadable. A caller that holds a connection passes it as `runner`, because
+   * waiting for a second one could deadlock the pool.
    * @throws EngineError when the database cannot be reached.
    */
   async model(
@@ -175,7 +175,7 @@ export class DeploymentRegistry implements Service {
     }
   }
 
-  /** As `model`, for callers that cannot do without it. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN */
+  /** Loads the model for a caller that must run it. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN */
   async modelToRun(deploymentId: string, runner?: StatementRunner): Promise<PackageModel | null> {
     const model = this.#models.get(deploymentId) ?? (await this.model(deploymentId, runner));
     const refusal = this.#newer.get(deploymentId);
@@ -255,7 +255,7 @@ export class DeploymentRegistry implements Service {
   async #syncOnce(): Promise<void> {
     const askedAt = performance.now();
     const rows = await listServedDeployments(this.#options.database);
-    // Before a new deployment is published: its tasks must not get past a gate that came with it.
+    // Services are read before a new deployment is published, so that its tasks cannot pass a gate that came with it.
     await (rows[0] === undefined ? null : this.services.polled(rows[0].servicesRevision, askedAt));
     const signature = JSON.stringify(rows.map((row) => [row.id, row.state]));
     if (signature === this.#signature) return;
@@ -320,7 +320,7 @@ export class DeploymentRegistry implements Service {
     }
   }
 
-  /** After the sync: by then this replica starts nothing more on what it found retired. */
+  /** This runs after the sync, when this replica no longer starts instances on the deployments that it found retired. */
   async #reopen(): Promise<void> {
     if (performance.now() > this.#lateStartsUntil) return;
     const reopened = await reopenDeployments(this.#options.database);

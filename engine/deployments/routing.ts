@@ -23,7 +23,7 @@ export interface LiveDeployment {
   readonly state: 'active' | 'draining';
   readonly model: PackageModel;
   readonly deployedAt: Date;
-  /** Its place among all deployments of its module, from 1. Known only while some call is bound to a version or tag. */
+  /** This counts the deployments of the module from 1. It is known only while some call is bound to a version or tag. */
   readonly versionNumber?: number | undefined;
   /** The engine made this package for a published contract, or for the channel of a step. It never retires. */
   readonly generatedFor?: 'contract' | 'step' | null;
@@ -69,7 +69,7 @@ export interface ChannelRoute {
   readonly hasCallWaits: boolean;
 }
 
-/** By tenant, module and channel: a key made of the three would be hashed anew for each message. */
+/** The maps nest by tenant, module and channel, because a key made of all three would be hashed anew for each message. */
 export type RoutingTable = ReadonlyMap<string, ReadonlyMap<string, ReadonlyMap<string, ChannelRoute>>>;
 
 function routeKey(tenant: string, module: string, channel: string): string {
@@ -172,7 +172,7 @@ function addProcess(
   }
 }
 
-/** What waits on when another event behind the same gateway has started the instance. */
+/** Returns the events that keep waiting when another event behind the same gateway has started the instance. */
 function behindParallelGateways(process: ProcessDefinition): ReadonlySet<string> {
   const ids = process.children.flatMap((id) => {
     const node = process.nodes.get(id);
@@ -207,7 +207,7 @@ function isCall(node: FlowNode): node is Extract<FlowNode, { readonly implementa
   return node.kind === 'serviceTask' || node.kind === 'businessRuleTask';
 }
 
-/** Its message triggers; a channel call without an answering channel is answered where it asked. */
+/** Returns a node's message triggers. A call without an answering channel is answered on the channel of its request. */
 function waitsOf(node: FlowNode): readonly WaitOnChannel[] {
   if (isCall(node)) {
     const { implementation, responseSource, aliases } = node;

@@ -17,7 +17,7 @@ export function requirePlace(scope: Scope, place: Place): void {
 }
 
 /**
- * For what all modules of a tenant share: signals, data stores, and Camunda's uploads and publications.
+ * Guards the things that all modules of a tenant share: signals, data stores, and Camunda's uploads and publications.
  * @param channel a grant for this channel in every module is enough
  * @throws EngineError SUTRA.TENANT.NOT_FOUND without any grant in the tenant, else SUTRA.AUTH.FORBIDDEN
  */

@@ -1,7 +1,4 @@
-/**
- * What starts instances beside messages: timers, signals, conditions, and a process's id. Pure functions over
- * what is deployed. BPMN 2.0.2 §13.2.
- */
+/** These pure functions find where a timer, a signal, a condition or a process's id starts an instance. Source: BPMN 2.0.2 §13.2. */
 import { EngineError } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../../definitions/feel.ts';
 import {
@@ -18,7 +15,7 @@ import type { LockedStartTimer } from '../store/triggers/start-timers.ts';
 import type { LiveDeployment } from './routing.ts';
 import { firstTimes, startSchedule } from './start-timer-times.ts';
 
-/** What the store arms when the package becomes active. */
+/** Returns the start triggers that the store arms when the package becomes active. */
 export function startTriggersOf(model: PackageModel): StartTriggersAt {
   const { deploymentId } = model;
   return (nowMs) => ({
@@ -103,7 +100,7 @@ export function conditionalStartsOf(
 export interface StartOfTrigger extends Omit<ProcessAddress, 'deploymentId'> {
   readonly startEventId: string;
   readonly trigger: number;
-  /** Null: a timer. */
+  /** This is null for a timer. */
   readonly signalName: string | null;
 }
 
@@ -128,7 +125,7 @@ export function sameStart(
 
 export interface ProcessRequest {
   readonly processId: string;
-  /** Null: whatever there is, if there is only one. */
+  /** A null tenant or module matches any, provided that only one matches. */
   readonly tenant: string | null;
   readonly module: string | null;
   /** Absent: it begins at its start event. */

@@ -39,10 +39,9 @@ import { deliveryOf } from './sent-messages.ts';
 export interface DeadLettersOptions {
   readonly database: Database;
   readonly submit: SubmitTurn;
-  /** As a message of a channel becomes a turn. @throws EngineError of the refusal. */
+  /** Builds the turn in the same way as for any message of the channel. @throws EngineError of the refusal. */
   readonly requestOf: (delivery: InboundDelivery) => Promise<TurnRequest>;
   readonly live: () => readonly LiveDeployment[];
-  /** For the expressions of one message. */
   readonly reader: MessageReader;
   readonly budget: () => TurnBudget;
   readonly maxCount: number;
@@ -50,7 +49,7 @@ export interface DeadLettersOptions {
   readonly log: Log;
 }
 
-/** What takes the place of a message's own. Undefined: the letter's. */
+/** An operator's correction replaces parts of the message. An undefined member keeps the dead letter's value. */
 export interface LetterCorrection {
   readonly body: Uint8Array | undefined;
   readonly contentType: string | undefined;
@@ -81,7 +80,7 @@ export class DeadLetters {
     this.#report = new DeadLetterReport(options);
   }
 
-  /** Of a commit. */
+  /** Reports the dead letters that a commit has written. */
   counted(counts: LetterCounts): void {
     this.#report.counted(counts);
   }
@@ -95,7 +94,7 @@ export class DeadLetters {
     return this.store(route, delivery, refusal);
   }
 
-  /** As `keep`, whatever the refusal is. */
+  /** Stores a dead letter for any refusal, including those that `keep` would not store. */
   async store(route: ChannelRoute, delivery: InboundDelivery, refusal: EngineError): Promise<EngineError> {
     const { channel } = route;
     const { database, budget, maxCount, log } = this.#options;
@@ -135,7 +134,7 @@ export class DeadLetters {
     );
   }
 
-  /** As `keepSent`, for a message that has waited for room. */
+  /** Replaces a message that has waited for room with a dead letter. */
   keepWaiting(id: string, delivery: InboundDelivery, refusal: EngineError): Promise<Replaced> {
     return this.#replace({ ...messageLetter(delivery, null, refusal), id }, lockWaiting, deleteWaiting);
   }
@@ -202,7 +201,7 @@ export class DeadLetters {
     log.info('dead-letter.discarded', { deadLetterId: id, kind: discarded.kind });
   }
 
-  /** Null: the letter has gone or changed since it was read. */
+  /** Returns null if the dead letter has gone or changed since it was read. */
   async #replay(
     letter: DeadLetterRow,
     correction: LetterCorrection | null,
@@ -277,7 +276,7 @@ export class DeadLetters {
     });
   }
 
-  /** In the deployment that is active now: it may be the one with the cause removed. */
+  /** The start is replayed in the active deployment, because that version may have removed the cause. */
   #startOf({
     tenant,
     module,
@@ -310,7 +309,7 @@ function notFound(deadLetterId: string): EngineError {
   return new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', message, { attributes: { deadLetterId } });
 }
 
-/** Null: it was not taken. Of a broadcast the first instance is named. */
+/** Returns null if the message was not taken. For a broadcast, the result names the first instance. */
 function takenAs(answer: TurnAnswer): ReplayedLetter | null {
   if (answer.kind === 'duplicate') return { instanceId: answer.instanceId, isDuplicate: true };
   const first = answer.kind === 'applied' ? answer.instances[0] : undefined;

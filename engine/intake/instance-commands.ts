@@ -43,8 +43,8 @@ export class InstanceCommands {
   }
 
   /**
-   * As `run`, and the same commit records the outcome in the operation's item.
-   * @returns null: nothing was done, because the item is settled or locked, or its operation is not running
+   * Runs a command, and records its outcome in the operation's item in the same commit.
+   * @returns null if nothing was done, because the item is settled or locked, or its operation is not running.
    */
   async runItem(
     { operationId, instanceId, atTurn }: ItemKey & { readonly atTurn: number | null },
@@ -73,7 +73,7 @@ export class InstanceCommands {
     return (await this.#dryTurn(instanceId, { kind: 'describeUserTasks' })).after;
   }
 
-  /** What the command would do now. Nothing is written. */
+  /** Returns the changes that the command would make, without writing anything. */
   async preview(instanceId: string, stimulus: CommandStimulus): Promise<TurnPreview> {
     return previewOf(await this.#dryTurn(instanceId, stimulus));
   }

@@ -89,9 +89,9 @@ export interface IntakeOptions {
   readonly tracer?: Tracer | null;
   readonly meter: Meter;
   readonly log: Log;
-  /** What `now()` is in the expressions that run before a turn. Default: this machine's clock. */
+  /** Expressions that run before a turn read `now()` from this clock. Default: this machine's clock. */
   readonly nowMs?: () => number;
-  /** For the jitter of backoffs. Default: `Math.random`. */
+  /** Backoffs draw their jitter from this function. Default: `Math.random`. */
   readonly random?: () => number;
 }
 
@@ -128,7 +128,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly erasure: Erasure;
   readonly queued: QueuedMessages;
   readonly outboxRowOf: OutboxRowOf;
-  /** Null: no tenant has such a limit. */
+  /** This is null if no tenant has a limit on its messages per minute. */
   readonly rate: MessageRate | null;
   readonly #submit: SubmitTurn;
   readonly #options: IntakeOptions;
@@ -504,7 +504,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return new TurnBudget((this.#options.nowMs ?? Date.now)(), this.#options.settings.feel);
   }
 
-  /** The answer that came back with a dial: it belongs to the delivery's own call and to nothing else. */
+  /** Builds the turn for a remote service's response, which may reach only the call that sent the request. */
   async #peerAnswer(
     route: ChannelRoute,
     inbound: InboundDelivery,

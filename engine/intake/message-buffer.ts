@@ -153,7 +153,7 @@ export class MessageBuffer implements BufferPort {
       const removed = await remove(transaction);
       const letters = removed
         .filter(({ isDeadLettered }) => isDeadLettered)
-        // Without a key: two buffered messages are two letters, and a replay finds the key in the message again.
+        // The letters get no key, so that two buffered messages stay two letters. A replay reads the key from the message.
         .map((message) => messageLetter(message, null, reasonOf(message)));
       return {
         messages: removed,

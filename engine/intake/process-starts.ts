@@ -59,7 +59,6 @@ export interface FailedCondition extends ProcessAddress {
   readonly message: string;
 }
 
-/** Who asks for a start, and in which trace. */
 export interface Requester {
   readonly actor: Actor;
   readonly trace: TraceContext | null;
@@ -186,7 +185,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
   async deliverSignal(signal: DueSignal): Promise<SettledSignal> {
     const { id, name, payload, tenant, target } = signal;
     const answer = await this.#submit({
-      // Those of one instance meet in one shard, in the order of their throws.
+      // The signals of one instance share a shard key, so they arrive in the order of their throws.
       shardKey: target.kind === 'instance' ? target.instanceId : String(id),
       dedup: null,
       settles: {

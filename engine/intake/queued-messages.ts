@@ -52,7 +52,7 @@ export interface QueuedMessagesOptions extends Omit<WaitingLoopOptions, 'request
   readonly prepare: (delivery: InboundDelivery) => Promise<PreparedMessage>;
   /** @throws EngineError of the refusal */
   readonly take: (message: PreparedMessage) => Promise<InboundOutcome | BufferedOutcome>;
-  /** Of one channel. */
+  /** One channel may have at most this many waiting messages. */
   readonly maxCount: number;
 }
 
@@ -64,7 +64,7 @@ export class QueuedMessages implements QueuePort {
   readonly #decoding = new MemoryGate(0);
   /** Both by `channelText`. */
   #counts = new Map<string, WaitingCount>();
-  /** What this replica has stored since the last count began. */
+  /** This replica has stored these messages since the last count began. */
   #added = new Map<string, WaitingCount>();
   #counting: Promise<void> | null = null;
   /** The ages in `#counts` are as of this time. */
@@ -192,7 +192,7 @@ export class QueuedMessages implements QueuePort {
       return { obstacle: 'an earlier message with its key waits', needsPlace: false };
     try {
       if (waiting === undefined || waiting.startCount === 0) return await take(message);
-      // It is tried all the same: it may be a duplicate, or correlate with an instance that runs.
+      // The message is still tried, because it may be a duplicate or belong to a running instance.
       return await take({ ...message, request: withoutPlace(request) });
     } catch (error) {
       if (!ROOM_CODES.has(errorLabel(error))) throw error;
@@ -200,7 +200,7 @@ export class QueuedMessages implements QueuePort {
     }
   }
 
-  /** Undefined also while only a newer release can read the module. */
+  /** Returns undefined for an unknown channel, and also while only a newer release can read its module. */
   #routeOf({ tenant, module, channel }: ChannelName): ChannelRoute | undefined {
     try {
       return this.#options.deployments.route(tenant, module, channel);

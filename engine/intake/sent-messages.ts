@@ -10,7 +10,7 @@ import type { MessageRate } from './tenants/message-rate.ts';
 
 export interface SentMessagesOptions {
   readonly deployments: Pick<DeploymentRegistry, 'sync'>;
-  /** As a message of a channel becomes a turn. @throws EngineError of the refusal. */
+  /** Builds the turn in the same way as for any message of the channel. @throws EngineError of the refusal. */
   readonly requestOf: (delivery: InboundDelivery) => Promise<TurnRequest>;
   readonly submit: SubmitTurn;
   readonly rate: MessageRate | null;

@@ -109,7 +109,7 @@ export class StartCommands {
     return thrown;
   }
 
-  /** Null: the caller's tenants have no deployment. A grant that covers none, such as one for channels, still has its tenant. */
+  /** Returns null if the caller's tenants have no deployment. A grant for channels covers no deployment, but still names a tenant. */
   #tenantOf(named: string | null, scope: Scope): string | null {
     return tenantOf(this.#live(scope), named) ?? tenantOf(this.#live(wholeTenants(scope)), null);
   }

@@ -55,7 +55,7 @@ export class TaskCalls implements TaskCallPort {
     return this.#answer(call, mayNeedNoTurn(call) ? this.#withoutTurn([call]) : null, this.#shardOf(call));
   }
 
-  /** Through one shard: they share commits, and never contend for an instance that several of them reach. */
+  /** The calls get one shard key, so they share commits and never contend for an instance that several of them reach. */
   callMany(calls: readonly TaskCall[]): Promise<readonly PromiseSettledResult<TaskAnswer>[]> {
     const answers = calls.every(mayNeedNoTurn) ? this.#withoutTurn(calls) : null;
     const shardKey = calls[0] === undefined ? '' : this.#shardOf(calls[0]);

@@ -18,7 +18,7 @@ export interface SignalFromOutside {
   readonly tenant: string;
   readonly name: string;
   readonly payload: Value;
-  /** Null: the same request again throws again. */
+  /** Without a key, a repeated request throws the signal again. */
   readonly idempotencyKey: string | null;
   readonly trace?: TraceContext | undefined;
 }

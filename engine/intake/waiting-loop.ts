@@ -72,11 +72,11 @@ export class WaitingLoop implements Service {
   readonly #options: WaitingLoopOptions;
   readonly #loop: WakeLoop;
   readonly #bodies = new MemoryGate(heapLimits.requestBytes);
-  /** By `channelText`: how many starts to try, and where the turn of the other rows has got to. */
+  /** This holds for each `channelText` how many starts to try, and how far the scan of its other rows has got. */
   readonly #progress = new Map<string, { startCount: number; position: number }>();
   /** Keys whose first row may have become free. */
   readonly #freed = new Set<string>();
-  /** By row. */
+  /** This counts the failed attempts of each row. */
   readonly #failures = new Map<string, number>();
   readonly #staying = new Cooldown(BACKOFF, MAX_SET_ASIDE, Math.random);
   /** The last pass met only rows that stay, and has not reached the rows behind them. */
@@ -105,7 +105,7 @@ export class WaitingLoop implements Service {
     return this.#loop.stop();
   }
 
-  /** From now on it also looks for rows that other replicas have stored. */
+  /** Makes the loop also poll for rows that other replicas have stored. */
   watch(): void {
     this.#isWatching = true;
     this.#loop.wakeIn(IDLE_MS);

@@ -1,4 +1,4 @@
-/** What a column of type text or bytea holds. */
+/** A payload is the value of a column of type text or bytea. */
 export type Payload = string | Uint8Array | null;
 
 /**
@@ -14,7 +14,7 @@ export interface PayloadCipher {
   /** Tells the database which keys the session has. Null: none. */
   readonly keyLabels: string | null;
   seal(value: Payload, owner: string): Payload;
-  /** For a jsonb column that holds objects: from JSON text to JSON text. */
+  /** Seals JSON text into other JSON text, for a jsonb column that holds objects. */
   sealJson(json: string | null, owner: string): string | null;
   /**
    * Returns a value that was stored without encryption as it is.

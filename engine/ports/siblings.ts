@@ -1,8 +1,8 @@
 /** The replicas that `sutra serve --processes` runs behind one port. A probe or a scrape reaches one of them, which asks them all. */
 
-/** What a process answers to each question. */
+/** A process gives these reports when its siblings ask for them. */
 export interface ProcessReports {
-  /** In the Prometheus text format. */
+  /** The metrics are in the Prometheus text format. */
   readonly metrics: string;
   readonly readiness:
     | { readonly isReady: true; readonly degraded: readonly string[] }

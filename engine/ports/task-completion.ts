@@ -4,7 +4,7 @@ import type { OutgoingRow, Sent } from './transport.ts';
 export interface TaskResult {
   readonly contentType: string;
   readonly body: Uint8Array;
-  /** Of a Camunda 7 worker that sent local variables: the two JSON objects that the body merges. */
+  /** If a Camunda 7 worker sent local variables, these are the two JSON objects that the body merges. */
   readonly scoped?: { readonly variables: Uint8Array; readonly local: Uint8Array };
   /** The worker's API has only named variables, so the body is not one value. */
   readonly isNamed?: true;
@@ -13,13 +13,13 @@ export interface TaskResult {
 export interface LockProof {
   readonly taskId: string;
   readonly workerId: string;
-  /** Null: the worker's id alone decides, unless the channel declares an effect. */
+  /** Without a token, the worker's id alone proves the lock, unless the channel declares an effect. */
   readonly lockToken: string | null;
   /** The worker's API has no lock tokens, so none is required on any channel. */
   readonly isTokenless?: true | undefined;
 }
 
-/** Who reports the outcome of which attempt. */
+/** A report identifies the worker and the attempt whose outcome it carries. */
 export interface TaskReport extends LockProof {
   readonly completionId: string | null;
   /** Treats any task as if it had a contract with `bad-result: terminal`. */
@@ -27,20 +27,20 @@ export interface TaskReport extends LockProof {
 }
 
 export interface TaskCompletion extends TaskReport {
-  /** Null: the original request's body and content type are delivered again. */
+  /** Without a result, the original request's body and content type are delivered as the answer. */
   readonly result: TaskResult | null;
 }
 
 /** The work has ended in what the model calls an error: the call throws it. */
 export interface TaskBpmnError extends TaskReport {
   readonly code: string;
-  /** Null: the worker said nothing but the code. */
+  /** This is null if the worker gave only a code. */
   readonly message: string | null;
   /** A JSON object in UTF-8: written as variables before the error is thrown. Null: none. */
   readonly variables: Uint8Array | null;
 }
 
-/** What a failed attempt did at its target: nothing, nothing that lasts, or the worker cannot tell. */
+/** A failed attempt did nothing at its target, did nothing that lasts, or had an effect that the worker cannot tell. */
 export const FAILURE_KINDS = ['not_started', 'failed', 'unknown'] as const;
 export type FailureKind = (typeof FAILURE_KINDS)[number];
 
@@ -60,17 +60,17 @@ export interface Failed {
   readonly retryAfterMs: number | null;
 }
 
-/** What the instance or run gets. The task then goes. */
+/** An outcome goes to the task's instance or run, and the task is then deleted. */
 export type Outcome =
   | ({ readonly kind: 'completed' } & Pick<TaskCompletion, 'result'>)
   | ({ readonly kind: 'bpmnError' } & Omit<TaskBpmnError, keyof TaskReport>)
-  /** For a call with `q:retry`, which makes a new task for its next attempt. */
+  /** This outcome is for a call with `q:retry`, which makes a new task for its next attempt. */
   | { readonly kind: 'callFailed'; readonly code: string; readonly message: string };
 
 export type Report = Outcome | Failed;
 export type Ending = Report | { readonly kind: 'unlocked' } | { readonly kind: 'lockLost' };
 
-/** What an operator does with a terminal task, or to make one. */
+/** A repair is an operator's action that makes a task terminal, or that deals with a terminal one. */
 export type Repair =
   | { readonly kind: 'exhaust' }
   | { readonly kind: 'rearm'; readonly retries: number; readonly replay?: TaskReplay | undefined }
@@ -84,7 +84,7 @@ export function byNoWorker(taskId: string, action: TaskCall['action']): TaskCall
   return { taskId, workerId: '', lockToken: null, completionId: null, action };
 }
 
-/** Null: the call leaves the task in place. */
+/** Returns null if the call leaves the task in place. */
 export function outcomeOf({ action }: TaskCall): Outcome | null {
   if (action.kind === 'resolve') return action.outcome;
   return action.kind === 'completed' || action.kind === 'bpmnError' || action.kind === 'callFailed'
@@ -121,7 +121,7 @@ export interface TaskStanding {
 export interface TaskResolution {
   readonly taskId: string;
   readonly outcome: Outcome;
-  /** Null: authentication is off. */
+  /** The actor is null if authentication is off. */
   readonly actor: string | null;
   readonly reason: string | null;
 }
@@ -130,7 +130,7 @@ export interface TaskResolution {
 export type TaskUpgrade = Pick<OutgoingRow, 'channel' | 'deploymentId' | 'version' | 'policy'>;
 
 export interface TaskReplay {
-  /** Null: authentication is off. */
+  /** The actor is null if authentication is off. */
   readonly actor: string | null;
   /** The replay is refused if the task is on another one. */
   readonly expectedChannel: string;
@@ -145,11 +145,11 @@ export interface TaskFacts {
   readonly deploymentId?: string;
   /** When the lock began that the call has ended. Absent as `deploymentId` is. */
   readonly lockedAt?: Date | null;
-  /** Under a contract. The instance has received the outcome only if its status is `completed`. */
+  /** Only a task under a contract has a receipt. The instance has received the outcome only if its status is `completed`. */
   readonly receipt?: TaskReceipt;
-  /** Only of a lost lock. */
+  /** This is set only for a lost lock. */
   readonly hasContract?: boolean;
-  /** Of a task that the call has left without a lock. */
+  /** This is set if the call has left the task in place without a lock. */
   readonly standing?: TaskStanding;
 }
 
@@ -167,7 +167,7 @@ export interface HandedTask
   /** How long the lock lasts. */
   readonly lockMs: number;
   readonly createdAt: Date;
-  /** Null: its channel has no contract. */
+  /** The terms are null if the task's channel has no contract. */
   readonly terms: object | null;
 }
 

@@ -30,7 +30,7 @@ export interface SentContent {
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string;
   readonly body: Uint8Array;
-  /** In their order in the body, which is then JSON that the engine wrote. Undefined: it has none. */
+  /** The body's large values are listed in their order. A body that has any is JSON that the engine wrote. */
   readonly bodyValues?: readonly BodyValue[] | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface BodyValue {
   readonly id: string;
   /** The keys that lead to it. Empty: it is the body. */
   readonly path: readonly string[];
-  /** In bytes, as `length` is. */
+  /** The offset and the length are in bytes. */
   readonly offset: number;
   readonly length: number;
   /** The stored value within whose JSON it stands, and where. Undefined: it is stored itself. */
@@ -49,13 +49,13 @@ export interface BodyValue {
 
 /** One row of the outbox on its way out. */
 export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentContent {
-  /** The attempt that this dial is; the first is 1. */
+  /** Attempts are counted from 1. */
   readonly attempt: number;
   readonly expectsAnswer: boolean;
 }
 
 export interface PeerAnswer {
-  /** As in HTTP. Only a connector's answer has another one than 200. */
+  /** This is an HTTP status. It is always 200, except in a connector's response. */
   readonly status: number;
   readonly contentType: string | null;
   readonly headers: Readonly<Record<string, string>>;
@@ -67,9 +67,9 @@ export type DeliveryResult =
   | { readonly kind: 'delivered' }
   /** Delivered, and the answer came with it: it re-enters under the delivery's own key. */
   | ({ readonly kind: 'answered' } & PeerAnswer)
-  /** Not delivered: back off and dial again. `retryAfterMs` is what the remote service asked for. */
+  /** The delivery failed and is retried after a backoff. `retryAfterMs` is the delay that the remote service asked for. */
   | ({ readonly kind: 'retry'; readonly retryAfterMs: number | null } & FailedDelivery)
-  /** The peer will never take it: poison at once. */
+  /** The remote service will never take the delivery, so it is poisoned at once. */
   | ({ readonly kind: 'refused' } & FailedDelivery);
 
 interface FailedDelivery {
@@ -82,13 +82,13 @@ export interface NetworkSink {
   readonly kind: 'network';
   /** The receiver keeps the order of its messages, so a send waits for the earlier ones with its key. */
   readonly keepsOrder?: boolean | undefined;
-  /** Bounded by `signal`; never throws for what the peer does. */
+  /** Sends the delivery until `signal` aborts. A failure of the remote service is returned, never thrown. */
   deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult>;
   /** How long the delivery's channel lets one attempt take. Undefined: it does not say. */
   timeoutMsOf?(delivery: Delivery): number | undefined;
 }
 
-/** What a turn sends, on its way into the outbox, or straight to where a transactional sink keeps it. */
+/** A turn's send becomes this row, which goes into the outbox or directly to a transactional sink. */
 export interface OutgoingRow extends Sent, SentContent {
   readonly transport: string;
   readonly expectsAnswer: boolean;
@@ -140,7 +140,7 @@ export interface ServiceGate {
   readonly hasCircuit: boolean;
 }
 
-/** What a transport must know of a channel to serve it. */
+/** An endpoint holds all that a transport needs to serve one channel. */
 export interface ChannelEndpoint {
   readonly deploymentId: string;
   readonly tenant: string;
@@ -156,12 +156,12 @@ export interface ChannelEndpoint {
   readonly codec?: string | null | undefined;
   readonly keyHeader?: string | undefined;
   readonly timeoutMs?: number | undefined;
-  /** Of an HTTP channel. A broker's is in `broker`. */
+  /** These are the TLS settings of an HTTP channel. A broker's are in `broker`. */
   readonly tls?: BrokerAddress['tls'] | undefined;
   /** Why the channel must not be used: its addresses are not known on this replica. */
   readonly unresolved?: string | undefined;
   readonly gate?: ServiceGate;
-  /** Its tasks have a fairness key. */
+  /** The channel's tasks have a fairness key. */
   readonly isFair?: true;
   /** Each of those keys has these limits, and the channel has a `gate`. Channels with one `scope` share their keys. */
   readonly keyLimit?: {
@@ -169,7 +169,7 @@ export interface ChannelEndpoint {
     readonly maxConcurrent: number | null;
     readonly perMinute: number | null;
   };
-  /** Of a channel with a `task:` block: what decides which workers may serve it. */
+  /** A channel with a `task:` block has these terms, which decide which workers may serve it. */
   readonly task?: {
     /** The digest of the only release that may. Null: any worker may. */
     readonly release: string | null;
@@ -180,9 +180,9 @@ export interface ChannelEndpoint {
     readonly credentials: ReadonlyMap<string, string>;
   };
   readonly broker?: BrokerAddress;
-  /** Its deliveries leave as CloudEvents, whose attributes they have as `ce-*` headers. */
+  /** The channel's deliveries leave as CloudEvents, and carry the attributes as `ce-*` headers. */
   readonly cloudEvent?: { readonly mode: 'binary' | 'structured' };
-  /** Of an HTTP connector, whose deliveries name their method and URL in the headers `:method` and `:url`. */
+  /** This is set for an HTTP connector, whose deliveries name their method and URL in the headers `:method` and `:url`. */
   readonly connector?: {
     readonly isAnyHost: boolean;
     ruleOf(status: number): 'accept' | 'error' | 'wait' | 'retry' | 'fail';
@@ -203,7 +203,7 @@ export interface InboundDelivery extends ChannelName {
   readonly body: Uint8Array;
 }
 
-/** What became of a message. A refusal is an `EngineError` thrown by `deliver`. */
+/** This describes a message that an instance has taken. A refusal is an `EngineError` thrown by `deliver`. */
 export interface InboundOutcome {
   readonly instanceId: string;
   /** The called instance in it that has received the message. */
@@ -246,12 +246,12 @@ export interface InboundPort {
 /** Why a message has to wait. */
 export interface Obstacle {
   readonly obstacle: string;
-  /** It would start an instance. */
+  /** The message would start an instance. */
   readonly needsPlace: boolean;
 }
 
 export interface QueuedMessage {
-  /** It is to be delivered after the earlier messages that have one of these. */
+  /** The message must be delivered after the earlier messages that have one of these keys. */
   readonly keys: readonly string[];
   /** @throws EngineError with the code of the refusal; nothing was kept then. */
   deliver(sequence?: PlaceInSequence): Promise<InboundOutcome | BufferedOutcome | Obstacle>;
@@ -266,7 +266,7 @@ export interface PlaceInSequence {
   readonly index: number;
 }
 
-/** For the messages of brokers and folders, which come in an order and have no sender to refuse them to. */
+/** This port takes the messages of brokers and folders, which come in an order and have no sender to receive a refusal. */
 export interface QueuePort {
   /** Whether the channel's models give its messages keys. */
   hasKeys(channel: ChannelName): boolean;
@@ -287,9 +287,9 @@ export interface QueuePort {
 }
 
 export interface AddressedInboundPort extends InboundPort {
-  /** As `deliver`, but like all methods here it does not count against the tenant's rate: one request may make many calls. */
+  /** Delivers without counting against the tenant's rate, like all methods here, because one request may make many calls. */
   deliverOrBuffer(delivery: InboundDelivery): Promise<InboundOutcome | BufferedOutcome>;
-  /** As `deliver`, but a message that no instance waits for is refused even if its channel has a buffer. */
+  /** Refuses a message that no instance waits for, even if its channel has a buffer. */
   deliverNow(delivery: InboundDelivery): Promise<InboundOutcome>;
   /**
    * A message for one instance of the module, whatever keys it has: the oldest wait for a message on the channel takes
@@ -332,9 +332,9 @@ export interface AdmittingInboundPort extends InboundPort {
 /** Started before the intake and the relay, and stopped after them. */
 export interface Transport extends Service {
   readonly name: string;
-  /** Null: it sends nothing. */
+  /** The sink is null if the transport sends nothing. */
   readonly sink: Sink | null;
-  /** Null: nothing comes in from outside. */
+  /** The source is null if the transport receives nothing from outside. */
   readonly source: Source | null;
   /** The wanted state: all its endpoints of live deployments, whenever that set changes. May come before `start`. */
   bind(endpoints: readonly ChannelEndpoint[]): void;
@@ -342,7 +342,7 @@ export interface Transport extends Service {
   health(): { readonly isUp: boolean; readonly detail: string | null };
   /** This replica's connections to brokers and folders. One that is down does not make the replica unready. */
   connections?(): readonly ConnectionStatus[];
-  /** What to install before a channel can use this transport. Null: nothing. */
+  /** Returns the package that must be installed before a channel can use this transport, or null. */
   missingClient?(): Promise<string | null>;
   /** The connections of a module that was just deployed which the deployment should warn of. */
   downAtFirst?(owner: Pick<ConnectionStatus, 'tenant' | 'module'>): Promise<readonly ConnectionStatus[]>;

@@ -14,7 +14,7 @@ import { findInboxRows } from '../store/instances/inbox.ts';
 import { markDeliveryInDoubt, noteDroppedResult } from '../store/instances/interrupted-calls.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 
-/** Between two tries. A guess: a busy instance is free within milliseconds, a database is not. */
+/** The pause between tries grows, because a busy instance is free within milliseconds and a database is not. It is a guess. */
 const SETTLE_BACKOFF = { baseDelayMs: 50, maxDelayMs: 2_000, jitter: true } as const;
 
 /**

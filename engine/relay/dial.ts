@@ -3,7 +3,7 @@ import { setTimeout, clearTimeout } from 'node:timers';
 import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
 
-/** What a sink gets to notice that its signal was aborted, before it is given up on. */
+/** A sink has this long to react to its AbortSignal before the relay stops waiting for it. */
 const ABANDON_AFTER_MS = 1_000;
 
 /**

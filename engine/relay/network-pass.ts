@@ -44,7 +44,7 @@ export interface DialLimits {
   readonly dialTimeoutMs: number;
   /** Longer than `dialTimeoutMs` by what settling may take. */
   readonly visibilityMs: number;
-  /** How long `drain` lets dials finish by themselves. */
+  /** `drain` lets requests run for this long before it aborts them. */
   readonly drainMs: number;
 }
 
@@ -67,14 +67,14 @@ export class NetworkPass implements DeliveryPass {
   readonly #halt = new AbortController();
   readonly #dials = new Set<Promise<void>>();
   readonly #dialsPerChannel = new Map<string, number>();
-  /** The last claim left rows behind for want of a dial: the next dial that ends asks for a pass. */
+  /** The last claim left rows behind because too many requests were in flight, so the next one that ends asks for a pass. */
   #hasLeftRows = false;
 
   constructor(sink: NetworkSink, options: DeliveryPassOptions, limits: DialLimits) {
     this.#sink = sink;
     this.#options = options;
     this.#limits = limits;
-    // Every dial and every settlement under way listens; there are at most `maxDials` of each.
+    // Every request and every settlement under way adds a listener, and there are at most `maxDials` of each.
     setMaxListeners(0, this.#halt.signal);
   }
 
@@ -149,7 +149,7 @@ export class NetworkPass implements DeliveryPass {
     await settleDial(this.#options, delivery, result, claimedAt + visibilityMs, this.#halt.signal);
   }
 
-  /** False: it must not be sent now. If it still exists, it becomes due again. */
+  /** Returns false if the delivery must not be sent now. If its row still exists, it becomes due again. */
   async #prolong(delivery: Delivery, visibilityMs: number): Promise<boolean> {
     const { runner, transport, log } = this.#options;
     try {

@@ -45,7 +45,7 @@ export interface RelayOptions {
   readonly dialLimits?: DialLimits;
 }
 
-/** What the relay keeps for one transport. */
+/** An outlet holds the relay's state for one transport. */
 interface Outlet {
   readonly loop: WakeLoop;
   readonly pass: DeliveryPass;
@@ -133,7 +133,7 @@ export class Relay implements Service {
     return nextMs === null || lookMs === null ? (nextMs ?? lookMs) : Math.min(nextMs, lookMs);
   }
 
-  /** After a pass: when to look again, given when the transport's next row is due. */
+  /** Returns the delay until the next pass. It backs off while rows are due that the last pass could not take. */
   #lookAgainIn(outlet: Outlet, dueInMs: number | undefined): number | null {
     if (dueInMs !== undefined && dueInMs <= 0) {
       outlet.heldLooks += 1;

@@ -31,11 +31,11 @@ import type { SentOutcome, SentPort } from '../turns/ports.ts';
 const PAGE_ROWS = 100;
 const PAGE_BYTES = 4 * 2 ** 20;
 
-/** Between two looks. Without notifications, as behind a pooler in transaction mode, polling alone must be quick. */
+/** The loop polls at these intervals. It must poll quickly without notifications, as behind a pooler in transaction mode. */
 const POLL_MS = { unused: 5_000, notified: 1_000, unnotified: 20 } as const;
 
 const COOLDOWN = { baseDelayMs: 10, maxDelayMs: 1_000, jitter: true } as const;
-/** Of modules and channels. Each needs a grant. */
+/** At most this many modules and channels cool down at once. Each needs a grant, so senders cannot add to them. */
 const MAX_COOLING = 100_000;
 
 /** The reasons of about 10,000 channels fit. */
@@ -54,7 +54,7 @@ export class SendLoop implements Service {
   readonly #options: SendLoopOptions;
   readonly #loop: WakeLoop;
   readonly #cooling = new Cooldown(COOLDOWN, MAX_COOLING, Math.random);
-  /** By module: its first row, if that has failed. */
+  /** This counts the failed attempts of the first row of each module. */
   readonly #failures = new Map<string, { readonly id: string; readonly count: number }>();
   /** Why each channel was last passed over, so that the log says it once. It is bounded, because senders choose the names. */
   readonly #held = new SizedCache<string>(MAX_HELD_CHARACTERS);
@@ -126,7 +126,7 @@ export class SendLoop implements Service {
     }
   }
 
-  /** False: the row stays, and its module or channel is cooling down. */
+  /** Returns false if the row stays in the queue. Its module or channel then cools down. */
   async #settle(row: SentRow, outcome: SentOutcome): Promise<boolean> {
     if (typeof outcome === 'string') return outcome !== 'busy' || this.#wait(row);
     const { error } = outcome;

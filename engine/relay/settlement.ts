@@ -62,8 +62,8 @@ export class Settlement {
   }
 
   /**
-   * The attempt failed: put off or, at the attempt ceiling, poisoned (E1). `wishMs` is the receiver's own
-   * request; it lengthens the delay, up to the longest backoff: a receiver cannot put a delivery off for ever.
+   * Reschedules a failed delivery, or poisons it at the attempt ceiling (E1). `wishMs` is the delay that the receiver asked
+   * for. It counts only up to the longest backoff, so that a receiver cannot postpone a delivery indefinitely.
    */
   async failed(delivery: Delivery, error: string, wishMs: number | null = null): Promise<void> {
     const { retry, random, wakeIn } = this.#options;

@@ -19,7 +19,7 @@ export function tracedSink(sink: NetworkSink, transport: string, tracer: Tracer)
         'sutra.attempt': attempt,
       };
       const span = tracer.start({ name: `deliver ${channel}`, kind: 'client', parent, attributes });
-      // Only the kind of failure: its text may quote the remote service's answer.
+      // The span gets only the kind of failure, because its text may quote the remote service's answer.
       let error: string | null = 'retry';
       try {
         const result = await sink.deliver({ ...delivery, headers: { ...headers, ...span.context } }, signal);

@@ -21,7 +21,7 @@ import { errorLabel } from './refusal.ts';
 /** Fills the next rows of the pass. It may be called twice for the same rows. */
 export type Backfill = (pass: BackfillPass) => Promise<FilledBatch>;
 
-/** Between two batches, to leave the database to other work. A guess. */
+/** The loop pauses between batches to leave the database to other work. The length is a guess. */
 const PAUSE_MS = 20;
 
 /** @param backfills by the names of their rows in the table `backfill` */

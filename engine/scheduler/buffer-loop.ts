@@ -9,7 +9,7 @@ import { DueLoop, type DueLoopOptions } from './due-loop.ts';
 import type { TakenRows } from './due-rows.ts';
 import { errorLabel, isOutage } from './refusal.ts';
 
-/** Below the loop's longest sleep, so that an idle loop sweeps each time it wakes. */
+/** The interval is shorter than the loop's longest sleep, so that an idle loop sweeps each time it wakes. */
 const SWEEP_INTERVAL_MS = 4_000;
 
 export interface BufferLoopOptions extends DueLoopOptions {

@@ -27,7 +27,7 @@ const MAX_SLEEP_MS = 5_000;
 
 export interface DueWork<Row> extends RowSource<Row> {
   next(): Promise<NextTimer>;
-  /** For a pass that fails: its label in `sutra_clock_failures_total`, and its event in the log. */
+  /** A failed pass gets this label in `sutra_clock_failures_total`, and this event in the log. */
   readonly passFailure: { readonly of: string; readonly event: string };
 }
 
@@ -77,12 +77,12 @@ export class DueLoop<Row> implements Service {
     await this.#loop.stop();
   }
 
-  /** After a commit that wrote rows which are due at once. */
+  /** Call this after a commit has written rows that are due at once. */
   wake(): void {
     this.#loop.wake();
   }
 
-  /** After a commit that wrote rows: when the earliest of them is due, by the database's clock. */
+  /** Call this after a commit has written rows, with their earliest due time by the database's clock. */
   noticeDue(dueAtMs: number): void {
     if (this.#anchor === null) {
       this.#loop.wake();

@@ -29,9 +29,9 @@ const START: Position = { endedAt: '-infinity', id: '00000000-0000-0000-0000-000
 export class ProcessRetention {
   readonly #runner: StatementRunner;
   readonly #settings: Pick<Settings, 'instance' | 'inbox'>;
-  /** By retention. */
+  /** This maps each retention to the position that its walk has reached. */
   readonly #positions = new Map<number, Position>();
-  /** By deployment and process. */
+  /** This maps a deployment and process to the retention that its package gives it. */
   #own = new Map<string, number>();
 
   constructor(runner: StatementRunner, settings: Pick<Settings, 'instance' | 'inbox'>) {

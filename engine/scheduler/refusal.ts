@@ -4,11 +4,9 @@ import { storeCodes } from '../store/driver/codes.ts';
 import { intakeCodes } from '../turns/codes.ts';
 
 /**
- * `outage`: the database is away; nothing is known about the delivery.
- * `pressed`: the engine has no room at this moment; no attempt was made.
- * `retryable`: this attempt failed, a later one may succeed. Also every error that is no refusal at all: a
- * bug must not cost a delivery.
- * `refused`: the same delivery will be refused again.
+ * An `outage` means that the database is unavailable, so nothing is known about the delivery. With `pressed`, the engine had
+ * no room and made no attempt. A `retryable` attempt failed, but a later one may succeed; that includes every unexpected
+ * error, because a bug must not cost a delivery. A `refused` delivery would be refused again.
  */
 export type RefusalKind = 'outage' | 'pressed' | 'retryable' | 'refused';
 
@@ -83,14 +81,14 @@ export function isLackOfRoom(error: unknown): boolean {
   return kind === 'outage' || kind === 'pressed' || ROOM_CODES.has(errorLabel(error));
 }
 
-/** What a dead letter says of any error. */
+/** Turns any error into the coded error that a dead letter records. */
 export function asRefusal(error: unknown, what = 'message'): EngineError {
   return error instanceof EngineError
     ? error
     : new EngineError('SUTRA.INTAKE.TURN_FAILED', `The ${what} failed with ${errorLabel(error)}.`);
 }
 
-/** What may be said of an unexpected error: its code or its class, since its message may quote data. */
+/** Returns an error's code or class for the log, because its message may quote users' data. */
 export function errorLabel(error: unknown): string {
   if (error instanceof EngineError) return error.code;
   if (!(error instanceof Error)) return 'unknown error';

@@ -50,10 +50,10 @@ export interface RetentionOptions {
 const INSTANCE_BATCH = 200;
 const ROW_BATCH = 1_000;
 
-/** Of silent or revoked workers and withdrawn releases. Long enough for a worker on a laptop to survive a holiday weekend. */
+/** Silent or revoked workers and withdrawn releases are kept long enough for a worker on a laptop to survive a holiday weekend. */
 export const WORKER_RETENTION_MS = 7 * 86_400_000;
 
-/** Of operations on sets, from their last change. Long enough to read on Monday what ran the week before. */
+/** An operation is kept for this long after its last change, so that an operator can read on Monday what ran the week before. */
 const OPERATION_RETENTION_MS = 7 * 86_400_000;
 
 /** A waiting replica reads a reply within a second. The rest is for a request that a broker delivers again after a crash. */
@@ -103,7 +103,7 @@ export class Retention implements Service {
     for (const rows of rowsAfterInstances(settings)) await sweep.purge(rows);
     await sweep.retryFailed(Math.max(MIN_RETRY_MS, settings.instance.retentionSweepIntervalMs / 10));
     const { subjects: _uncounted, ...swept } = sweep.counts;
-    // Those of this purge, of killed replicas, and of replicas of release 0.2.0.
+    // Unsealed audit links are left by this sweep, by killed replicas, and by replicas of release 0.2.0.
     while (!this.#stopping.signal.aborted && (await sealLinks(database)));
     for (const deploymentId of await reopenDeployments(database)) {
       this.#options.log.warn('deployment.reopened', { deploymentId });

@@ -36,7 +36,7 @@ export interface VacuumLoopOptions {
    * Shorter: the embedded session, or a connection, is held oftener.
    */
   readonly intervalMs?: number;
-  /** For tests. Default: the monotonic clock, in milliseconds. */
+  /** Tests replace the clock, which counts milliseconds. Default: the monotonic clock. */
   readonly now?: () => number;
 }
 
@@ -62,7 +62,7 @@ const CHECKPOINT_CHECKS_PER_INTERVAL = 12;
 /** So that vacuums of a table take at most a tenth of a replica's time. A guess. */
 const REST_FACTOR = 10;
 
-/** Null: a server, and a pool of one connection. A vacuum would hold up every turn; autovacuum does it all. */
+/** Returns null on a server with a pool of one connection, where a vacuum would hold up every turn. Autovacuum does the work there. */
 export function createVacuumLoop(options: VacuumLoopOptions): VacuumLoop | null {
   const { kind, poolSize } = options.database;
   return kind === 'postgresql' && poolSize < 2 ? null : new VacuumLoop(options);
@@ -75,7 +75,7 @@ export class VacuumLoop implements Service {
   readonly #now: () => number;
   readonly #loop: WakeLoop;
   readonly #checkpoints: WakeLoop | null;
-  /** By table: until when it is left alone. */
+  /** This maps a table to the time before which it is not vacuumed again. */
   readonly #restingUntil = new Map<string, number>();
 
   constructor(options: VacuumLoopOptions) {
@@ -128,7 +128,7 @@ export class VacuumLoop implements Service {
     try {
       await this.#care.vacuum(database, upkeep);
     } catch (error) {
-      // Not thrown: the other tables have their turn. When the database is away, the next look finds that out.
+      // The error is not thrown, so that the other tables get their turn. The next pass notices an unavailable database.
       failure = { error };
     }
     const endedAt = this.#now();

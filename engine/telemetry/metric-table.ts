@@ -6,7 +6,7 @@ export type MetricRow = { readonly help: string; readonly labels?: readonly stri
   | { readonly kind: 'histogram'; readonly buckets: readonly number[] }
 );
 
-/** From a turn that is nearly free to a request held to its end. */
+/** The buckets range from a turn that costs nearly nothing to a request that is held for its whole time. */
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
 const QUEUE = ['tenant', 'module', 'channel'];
 const BATCH_SIZES = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512];

@@ -46,7 +46,7 @@ export function createMetrics(options: MetricsOptions): Metrics {
 class Family<Child> {
   readonly #make: (labels: Labels) => Child;
   readonly #labelNames: readonly string[];
-  /** As many as there are combinations, which the table keeps few. */
+  /** There is one child for each combination of labels, and the table of metrics keeps those few. */
   readonly #children = new Map<string, Child>();
   /** Frozen labels are somebody's constants, and found by themselves. */
   readonly #ofConstants = new WeakMap<Labels, Child>();
@@ -82,7 +82,7 @@ class Family<Child> {
   }
 }
 
-/** What was counted since the library was last told, which is when somebody reads the metrics. */
+/** A tally collects counts, and passes them to the library only when the metrics are read. */
 class Tally {
   readonly #labels: Labels;
   #amount = 0;
@@ -105,7 +105,7 @@ class Tally {
 /** A guess: enough that the library's code stays in the processor's caches, which for a single value it never is. */
 const MAX_OBSERVATIONS = 256;
 
-/** What was observed since the library was last told, which is when there are many, or when somebody reads the metrics. */
+/** This collects observations, and passes them to the library when there are many or when the metrics are read. */
 class Observations {
   readonly #histogram: Histogram.Internal<string>;
   readonly #values: number[] = [];

@@ -3,8 +3,8 @@ import type { Log } from './observe.ts';
 import type { Tracer } from './tracer.ts';
 
 /**
- * Null: nothing is exported. These variables are often set for every program of a cluster, so a value that the engine
- * cannot serve gets a warning and does not stop the start.
+ * Returns null if no traces are exported. These variables are often set for every program of a cluster, so a value that the
+ * engine cannot serve gets a warning and does not stop the start.
  */
 export async function openTracer(
   environment: Readonly<Record<string, string | undefined>>,

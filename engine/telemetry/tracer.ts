@@ -7,7 +7,7 @@ export type SpanAttributes = Readonly<Record<string, string | number | undefined
 export interface SpanStart {
   readonly name: string;
   readonly kind: 'internal' | 'consumer' | 'producer' | 'client';
-  /** Null: the span begins a trace. */
+  /** A span without a parent begins a trace. */
   readonly parent: TraceContext | null;
   /** A span of another trace that has caused this one. */
   readonly link?: TraceContext | undefined;
@@ -17,7 +17,7 @@ export interface SpanStart {
 }
 
 export interface Span {
-  /** What makes another span its child. */
+  /** A child span takes this context as its parent. */
   readonly context: TraceContext;
   /** A span that is never ended is never exported. @param error a code; null: it succeeded */
   end(error: string | null): void;

@@ -11,7 +11,7 @@ import { queueKeyOf, storableKey, waitKeyOf } from './buffer-keys.ts';
 import { aliasTarget, keyedTargets, startTargets } from './message-targets.ts';
 import type { AliasTarget, BufferPlan, StartTarget, Target } from './turn.ts';
 
-/** Null: the message has no key that a later wait could have, so there is no point in keeping it. */
+/** Returns null if the message has no key that a later wait could have, because keeping it would be pointless. */
 export function channelBufferPlan(
   route: ChannelRoute,
   { headers, contentType, body }: InboundDelivery,
@@ -100,7 +100,7 @@ export function publicationTargets(
   return waits === null ? starts : [waits, ...starts];
 }
 
-/** What is stored of a publication whose targets are known. */
+/** Builds the stored form of a publication whose targets are known. */
 export function publishedMessage(
   { tenant, channel, headers, contentType, body }: Omit<InboundDelivery, 'module'>,
   correlationKey: string,

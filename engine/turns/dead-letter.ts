@@ -16,7 +16,7 @@ export function isForGood(error: EngineError): boolean {
   return error.attributes['retryable'] === false && error.code !== 'SUTRA.INTAKE.TURN_FAILED';
 }
 
-/** What the channel could not take, whoever sends it again. What is too large to be read is too large to be kept. */
+/** A channel would repeat these refusals for any sender. A body that is too large to read is also too large to keep. */
 const refusedByChannel = /^SUTRA\.(?:CODEC|INBOUND)\./;
 
 /** Does the message go to the dead letters, if its channel keeps them? */
@@ -25,7 +25,7 @@ export function isMessageForGood(error: EngineError): boolean {
   return refusedByChannel.test(error.code) && error.code !== 'SUTRA.CODEC.PAYLOAD_TOO_LARGE';
 }
 
-/** Of our own messages none is longer; a guess. */
+/** None of the engine's own error messages should be longer than this. It is a guess. */
 const maxReasonLength = 2_000;
 
 /** Code and message of the refusal, as PostgreSQL can store them. */
@@ -58,7 +58,7 @@ export function messageLetter(
   };
 }
 
-/** Null: the signal was for an instance, which does not wait for it any more. */
+/** Returns null for a signal to an instance that no longer waits for it, which needs no dead letter. */
 export function startLetter(
   settles: SignalSettlement | StartTimerSettlement,
   error: EngineError,
@@ -84,8 +84,8 @@ export function startLetter(
 }
 
 /**
- * By what the sender's repetitions are known: the dedup key that the message would have had, or what of it can be
- * read without its body; null: none.
+ * Returns the key by which repetitions of a refused message are recognised, or null. It is the dedup key that the message
+ * would have had, or the part of it that can be read without the body.
  */
 export async function keyOfRefused(
   route: ChannelRoute,
@@ -108,7 +108,7 @@ export async function keyOfRefused(
   return known ?? orNull(() => headerKeyOf(route.channel, delivery.headers)) ?? eventKeyOf(delivery);
 }
 
-/** Of a CloudEvent in binary mode, as its dedup key is made. */
+/** Returns the dedup key of a CloudEvent in binary mode. */
 function eventKeyOf({ headers }: InboundDelivery): string | null {
   const { 'ce-id': id, 'ce-source': source } = headers;
   if (id === undefined) return null;

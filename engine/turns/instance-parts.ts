@@ -16,7 +16,7 @@ export interface StoredPart {
 }
 
 export interface PartsRead {
-  /** By part id. */
+  /** The keys are the ids of the parts. */
   readonly parts: ReadonlyMap<number, StoredPart>;
   /** These are all parts that the instance has. */
   readonly areAll: boolean;
@@ -63,7 +63,7 @@ export class InstanceParts {
     return [...this.#read.values()].map(({ part }) => part);
   }
 
-  /** What a turn made of the parts that it was given: those that are missing are gone, others are new. */
+  /** Replaces the parts that a turn was given with those that it returned. A part that it did not return is deleted. */
   replace(choice: PartChoice, parts: readonly Part[]): void {
     for (const { id } of this.chosen(choice)) this.#present?.delete(id);
     for (const part of parts) this.#put(part);

@@ -27,7 +27,7 @@ export interface JournalEntry {
   readonly event: string;
   readonly elementId: string | null;
   readonly detail: Readonly<Record<string, unknown>>;
-  /** Of an audited element. */
+  /** Only the entry of an audited element has a payload. */
   readonly payload?: Value;
 }
 
@@ -42,7 +42,7 @@ export interface InstanceOrigin {
 type MigratedCallEffect = Extract<Effect, { readonly kind: 'callMigrated' }>;
 
 export class InstanceWork {
-  /** Its deployment is that of the snapshot, which a migration changes. */
+  /** The origin follows the deployment of the snapshot, which a migration changes. */
   origin: InstanceOrigin;
   /** Null for an instance that this batch starts. */
   readonly readSnapshot: Snapshot | null;
@@ -51,29 +51,29 @@ export class InstanceWork {
   turn: number;
   readonly sends: SendEffect[] = [];
   readonly withdrawnKeys: string[] = [];
-  /** Those of them that a turn of a timer has withdrawn. */
+  /** The calls with these keys were withdrawn because a timer fired. */
   timedOutKeys: Set<string> | null = null;
   /** This maps the key of each call whose report is newly awaited to the id that its wait had. */
   interruptedKeys: Map<string, number> | null = null;
   /** The log warns of these entries of the history after the commit. */
   warnings: HistoryEffect[] | null = null;
   block: Extract<Effect, { readonly kind: 'blocked' }> | null = null;
-  /** By idempotency key: calls sent by earlier commits, whose rows go with the instance to another deployment. */
+  /** Earlier commits sent these calls, whose rows move to another deployment with the instance. The keys are idempotency keys. */
   migratedCalls: Map<string, MigratedCallEffect> | null = null;
   timersSet: Map<number, { elementId: string; dueAtMs: number; partId: number | null }> | null = null;
   timersCleared: Set<number> | null = null;
   readonly aliases: AliasEffect[] = [];
   /** Other deployments whose processes it has called. */
   calls: Set<string> | null = null;
-  /** By call id: those that have changed. */
+  /** This maps the call id of each called instance that has changed to its change. */
   calledInstances: Map<number, CalledInstanceEffect> | null = null;
   readonly parts: InstanceParts;
-  /** What it has thrown, for everyone else. */
+  /** The instance has thrown these signals, which the commit passes on to all other receivers. */
   readonly signals: Extract<Effect, { readonly kind: 'signalThrown' }>[] = [];
   readonly journal: { turn: number; entries: JournalEntry[] }[] = [];
-  /** By turn: the trace of the sender whose message, signal or request caused it. */
+  /** This maps a turn to the trace of the sender whose message, signal or request caused it. */
   inboundTraces: Map<number, TraceContext> | null = null;
-  /** By a person: nothing that it has not got rid of leaves any more, not even what it only sent. */
+  /** An operator has cancelled the instance, so its undelivered rows are withdrawn, including sends that await no answer. */
   isCancelled = false;
   /** The first reply of this batch; an earlier turn's reply stays (the writes see to it). */
   reply: StoredReply | null = null;

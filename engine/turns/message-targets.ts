@@ -21,7 +21,7 @@ import { instanceOfKey } from './implicit-key.ts';
 import type { AliasTarget, StartTarget, Target } from './turn.ts';
 
 export interface MessagePlan {
-  /** What the message can start; its first may have a dedup key and an acknowledgement of its own. */
+  /** The message can trigger these start events. The first may have its own dedup key and acknowledgement mode. */
   readonly starts: readonly StartRoute[];
   readonly targets: readonly Target[];
   /** All starts are taken together. */
@@ -44,7 +44,7 @@ export function planMessage(
   return { starts, targets: [...keyedTargets(route, message, budget), ...started], isBroadcast };
 }
 
-/** What this message starts; more than one only on a broadcast channel. */
+/** Returns the start events that the message triggers. Only a broadcast channel can have more than one. */
 export function startsOf(route: ChannelRoute, message: InboundMessage): readonly StartRoute[] {
   let starts = matchStarts(route, message);
   // An unreadable message has no type. It goes to a start that says what becomes of invalid ones.

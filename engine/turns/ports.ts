@@ -21,10 +21,7 @@ export interface StartTimerPort {
   fireStartTimer(timer: DueStartTimer): Promise<SettledTurn>;
 }
 
-/**
- * As `SettledTurn`. `dropped`: the instance does not wait for the signal any more; the row is gone.
- * `held`: the instance has failed; the row is kept until its repair.
- */
+/** A signal is `dropped` if its instance no longer waits for it, and `held` until the repair if its instance has failed. */
 export type SettledSignal = SettledTurn | 'dropped' | 'held';
 
 export interface SignalPort {

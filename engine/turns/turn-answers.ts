@@ -4,7 +4,7 @@ import type { Stimulus } from '../core/state/stimulus.ts';
 import type { SettledTurn } from './ports.ts';
 import type { InstanceTarget, TurnAnswer } from './turn.ts';
 
-/** For whoever names the instance: no matter whose it is. */
+/** Builds a target that reaches the instance by its id, whichever tenant and module it belongs to. */
 export function instanceTarget(
   instanceId: string,
   stimulus: Exclude<Stimulus, { kind: 'start' }>,
@@ -30,7 +30,7 @@ export function settledTurn(answer: TurnAnswer): SettledTurn {
   }
 }
 
-/** Of a turn whose instance (or task) `what` stayed locked too long. */
+/** Builds the error for a turn whose instance or task stayed locked too long. `what` is the id of either. */
 export function busyError(what: string): EngineError {
   return new EngineError('SUTRA.INTAKE.INSTANCE_BUSY', 'The instance is locked by other work; try again.', {
     attributes: { subject: what, retryable: true },

@@ -18,7 +18,7 @@ export interface TurnPreview {
   readonly failure: { readonly code: string; readonly message: string; readonly elementId: string } | null;
   readonly tokens: readonly { readonly id: number; readonly elementId: string; readonly state: string }[];
   readonly waits: readonly WaitPreview[];
-  /** Those of `waits` that are not there now. */
+  /** The turn would open these of the `waits`. */
   readonly newWaits: readonly WaitPreview[];
   /** Waits that are there now and would be over: of calls the task or the delivery goes with them. */
   readonly endedWaits: readonly WaitPreview[];
@@ -34,7 +34,7 @@ export interface TurnPreview {
 interface Change {
   readonly kind: string;
   readonly elementId: string | null;
-  /** Of the variable, alias or field, or when the timer would be due. */
+  /** This is the name of the variable, alias or field, or the time at which the timer would be due. */
   readonly name: string | null;
 }
 
@@ -104,7 +104,7 @@ function effectChange(effect: Effect): Change {
   return { kind: effect.kind, elementId: 'elementId' in effect ? effect.elementId : null, name };
 }
 
-/** Of the instance itself, of the variables in each scope that it would have, and of each wait that would stay. */
+/** Lists the changes to the instance itself, to the variables of each remaining scope, and to each remaining wait. */
 function stateChanges(before: Snapshot, after: Snapshot): readonly Change[] {
   const scopes = new Map(scopesOf(before).map((scope) => [scope.id, scope]));
   const waits = new Map(waitsOf(before).map((wait) => [wait.id, wait]));

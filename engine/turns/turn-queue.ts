@@ -42,7 +42,7 @@ export interface TurnQueueOptions {
   readonly refused?: (refusal: TurnRefusal) => void;
   /** Default: this process's monotonic clock. */
   readonly nowMs?: () => number;
-  /** Of the time since it was asked last, how much the thread was busy: 0 to 1. Default: as Node tells. */
+  /** Returns the share of time, from 0 to 1, that the thread was busy since the last call. Default: Node's own measure. */
   readonly busyShare?: () => number;
 }
 
@@ -85,9 +85,9 @@ export class TurnQueue implements Service {
   readonly #pacing: Pacing;
   #batchCount = 0;
   #finishedCount = 0;
-  /** What was refused since a batch last began or ended: thousands a second for the same reason cost one error. */
+  /** Refusals are reused until a batch begins or ends, so that thousands a second for one reason cost one error object. */
   readonly #refusals = new Map<string, EngineError>();
-  /** When the next look for a batch was put off to the end of the round of I/O events; null: it is not. */
+  /** At this time the next batch was deferred to the end of the round of I/O events. It is null if none is deferred. */
   #scheduledAt: number | null = null;
   /** Looks whether a small batch is to begin beside the one under way. */
   #besideTimer: NodeJS.Timeout | null = null;
@@ -216,7 +216,7 @@ export class TurnQueue implements Service {
     if (turn.isContinuing) this.#pacing.continuingArrived();
     if (this.#scheduledAt !== null) return;
     this.#scheduledAt = nowMs;
-    // After the current round of I/O events, so that what arrived together commits together.
+    // The batch begins after the current round of I/O events, so that turns which arrived together commit together.
     setImmediate(() => {
       this.#scheduledAt = null;
       this.#begin();
@@ -246,13 +246,13 @@ export class TurnQueue implements Service {
   #room(): number {
     const { maxBatch, maxUnpaced = maxBatch, maxWaitMs } = this.#options;
     const nowMs = this.#nowMs();
-    // With large orders, a queue is full long before it has that many.
+    // Recent refusals count too, because a queue of large messages is full long before it has `maxUnpaced` of them.
     const isOverloaded = this.#waiting.newCount > maxUnpaced || nowMs - this.#refusedAt < 2 * maxWaitMs;
     if (!isOverloaded) return Infinity;
     return this.#pacing.room(this.#waiting.newWaitMs(nowMs), nowMs);
   }
 
-  /** False: no turn could be taken. */
+  /** Returns false if no turn could be taken. */
   #beginBatch(room: number): boolean {
     const newBefore = this.#waiting.newCount;
     const batch = this.#waiting.take(this.#options.maxBatch, this.#nowMs(), room);
@@ -262,7 +262,7 @@ export class TurnQueue implements Service {
     return true;
   }
 
-  /** Not unref'd: senders wait for the answers. */
+  /** The timer keeps the process alive, because senders wait for their answers. */
   #lookAgain(): void {
     if (this.#pacingTimer !== null) return;
     this.#pacingTimer = setTimeout(() => {
@@ -329,7 +329,7 @@ export class TurnQueue implements Service {
     }
     turn.busyCount += 1;
     const delayMs = equalJitter(growingDelayMs(turn.busyCount, 2, maxBusyDelayMs), Math.random());
-    // Not unref'd: it ends within a second, and someone waits for the answer.
+    // The timer keeps the process alive, because it ends within a second and a caller waits for the answer.
     setTimeout(() => {
       this.#push(turn);
     }, delayMs);

@@ -26,9 +26,9 @@ export interface StartTarget {
   readonly deploymentId: string;
   readonly processId: string;
   readonly stimulus: Extract<Stimulus, { kind: 'start' }>;
-  /** It starts only while fewer instances hold this alias. */
+  /** The instance starts only while fewer than `maxCount` instances hold this alias. */
   readonly limit?: { readonly key: AliasKey; readonly maxCount: number };
-  /** Its tenant has no room: the turn gets this error if it comes to the start. */
+  /** The tenant has no room for another instance, so the turn gets this error if it would start one. */
   readonly refusal?: EngineError;
 }
 
@@ -39,7 +39,7 @@ export interface InstanceTarget {
   /** A key from outside reaches only instances of the sender's module; null: any, an operator's command. */
   readonly scope: { readonly tenant: string; readonly module: string } | null;
   readonly stimulus: Exclude<Stimulus, { kind: 'start' }>;
-  /** It is refused as busy unless the instance has had exactly so many turns. */
+  /** The turn is refused as busy unless the instance has had exactly this many turns. */
   readonly atTurn?: number;
 }
 
@@ -80,7 +80,7 @@ export interface OutboxSettlement {
 export interface SignalSettlement {
   readonly kind: 'signal';
   readonly id: number;
-  /** What it is to start, for the dead letter; null: it is for an instance. */
+  /** A dead letter needs this description of the start. It is null if the signal is for an existing instance. */
   readonly start: SignalStart | null;
 }
 
@@ -115,7 +115,7 @@ export interface BufferedSettlement {
 export interface SentSettlement {
   readonly kind: 'sent';
   readonly id: string;
-  /** It holds only if each of these rows has gone, or is taken earlier in the same batch. */
+  /** The message is taken only if each of these rows has gone, or is taken earlier in the same batch. */
   readonly aheadIds: readonly string[];
 }
 
@@ -173,9 +173,9 @@ export interface BufferPlan {
   readonly message: BufferedMessage;
   /** How long to keep a message that has just arrived. Zero: it is not kept. */
   readonly keepMs: number;
-  /** Its place in the buffer; null when it has just arrived. */
+  /** This is the message's place in the buffer, or null if it has just arrived. */
   readonly position: number | null;
-  /** Of a publication: its inbox key in each module that has one. Null: it is a message of one channel. */
+  /** A publication has one inbox key for each module that records it. This is null for a message of one channel. */
   readonly inboxKeys: readonly InboxKey[] | null;
 }
 
@@ -188,24 +188,22 @@ export interface TurnRequest {
   readonly targets: readonly Target[];
   /** All start targets are taken together: a broadcast. */
   readonly isBroadcast: boolean;
-  /** It is applied under the lock of its instance, its one target, and nothing of it is kept. */
+  /** A dry turn is applied under the lock of its one instance, and nothing of it is stored. */
   readonly isDry?: true;
-  /** What brought it, for the journal, where neither the stimulus nor the settlement says it. */
+  /** The journal gets this cause where neither the stimulus nor the settlement explains the turn. */
   readonly cause?: JournalEntry;
-  /** Its message may be buffered, comes out of the buffer, or is a publication. */
+  /** The turn has a plan if its message may be buffered, comes out of the buffer, or is a publication. */
   readonly buffer?: BufferPlan;
   readonly sequence?: PlaceInSequence;
 }
 
-/** It follows others in a sequence. If it is not taken, its sender tries it again when those are. */
+/** A follower comes after other turns of a sequence. If it is not taken, its sender retries it once they have been. */
 export function isFollower({ sequence }: Pick<TurnRequest, 'sequence'>): boolean {
   return sequence !== undefined && sequence.index > 0;
 }
 
-/** As `TurnQueue.submit`. */
 export type SubmitTurn = (request: TurnRequest) => Promise<TurnAnswer>;
 
-/** What an instance became by the commit. */
 export interface InstanceAfterTurn {
   readonly instanceId: string;
   readonly status: 'running' | 'completed' | 'terminated' | 'failed';
@@ -222,7 +220,7 @@ export interface InstanceAfterTurn {
 export interface BufferedAnswer {
   readonly kind: 'buffered';
   readonly messageId: string;
-  /** It was there already. */
+  /** The buffer already held the message. */
   readonly isDuplicate: boolean;
 }
 
@@ -245,7 +243,7 @@ export type TurnAnswer =
   | { readonly kind: 'replayed'; readonly task: TaskFacts }
   /** A dry turn: what it would have done. */
   | { readonly kind: 'previewed'; readonly turn: DryTurn }
-  /** What it settles is gone already. */
+  /** The row that the turn would settle has already gone. */
   | { readonly kind: 'gone' }
   /** Locked elsewhere: try again later. */
   | { readonly kind: 'busy' }

@@ -25,9 +25,9 @@ export interface WaitingTurn {
 }
 
 export interface Batch<Turn> {
-  /** In the order in which they are to be applied. */
+  /** The turns must be applied in this order. */
   readonly turns: Turn[];
-  /** Of `WaitingTurns`. */
+  /** `WaitingTurns` frees these lanes when the batch is released. */
   readonly lanes: Set<Lane<Turn>>;
 }
 
@@ -54,7 +54,7 @@ interface Lane<Turn> {
   batch: Batch<Turn> | null;
 }
 
-/** Of one kind. The turns of `freed` came before all of `arrived`. */
+/** These lines hold the turns of one kind. The turns of `freed` came before all turns of `arrived`. */
 interface Lines<Turn> {
   readonly arrived: Line<Entry<Turn>>;
   readonly freed: Line<Lane<Turn>>;
@@ -76,7 +76,6 @@ class Line<Item> {
     this.#last = link;
   }
 
-  /** Null: it is empty. */
   shift(): Item | null {
     const link = this.#first;
     if (link === null) return null;

@@ -46,25 +46,25 @@ import { WorkAdvance, type AdvanceState } from './work-advance.ts';
 
 export interface LockedState extends AdvanceState {
   readonly instances: ReadonlyMap<string, LockedInstance>;
-  /** Of the locked instances. */
+  /** This holds the snapshot of each locked instance. */
   readonly snapshots: ReadonlyMap<string, Snapshot>;
-  /** What was read of their parts; absent: nothing. */
+  /** This holds the parts that were read of each locked instance, if any were. */
   readonly parts: ReadonlyMap<string, PartsRead>;
   /** Ids that exist but are locked by another commit. */
   readonly lockedElsewhere: ReadonlySet<string>;
-  /** By `aliasText`. */
+  /** The keys are made by `aliasText`. */
   readonly aliasHolders: ReadonlyMap<string, readonly string[]>;
-  /** By `aliasText`: who holds a unique value; null when looked up and free. */
+  /** This maps the `aliasText` of a unique value to its holder, or to null if it was looked up and is free. */
   readonly uniqueHolders: ReadonlyMap<string, string | null>;
-  /** By `inboxText`: keys that were committed before. */
+  /** Earlier commits have recorded these dedup keys, which are written as `inboxText`. */
   readonly recordedKeys: ReadonlyMap<string, string>;
-  /** By `recordText`: what was read of data stores. */
+  /** This holds the records that were read from data stores, by their `recordText`. */
   readonly records: ReadonlyMap<string, ReadRecord>;
-  /** What packages' tables have refused in earlier tries at this batch. */
+  /** Tables of packages have given these refusals in earlier tries of this batch. */
   readonly tableRefusals: readonly TableRefusal[];
-  /** Null: no turn of the batch concerns the message buffer. */
+  /** This is null if no turn of the batch concerns the message buffer. */
   readonly buffer: BufferState | null;
-  /** By `aliasText`: the live instances of channels that limit them. Null: no turn starts one there. */
+  /** This counts the live instances of each limited channel by `aliasText`. It is null if no turn starts an instance on one. */
   readonly takenPlaces: ReadonlyMap<string, number> | null;
 }
 
@@ -280,7 +280,7 @@ class ApplyPass implements TurnSteps {
         if (error) return { kind: 'refused', error };
         const obstacles = this.records.accept(work.origin.tenant, result.effects);
         if (obstacles.length > 0) return this.#advance.lack(obstacles);
-        // Not left to `commit`: a turn may make many attempts before it.
+        // The size is counted here and not in `commit`, because a turn may make many attempts before that.
         this.#size.addTurn(work.snapshot, result);
         return { kind: 'accepted', work, stimulus: target.stimulus, result, choice };
       }
@@ -344,7 +344,7 @@ class ApplyPass implements TurnSteps {
     };
   }
 
-  /** Null: the start has no message to give to the holder. */
+  /** Returns null if the start has no message to give to the instance that holds its alias. */
   #correlateInstead(
     { stimulus, tenant, module, deploymentId, processId }: StartTarget,
     { name, value }: AliasEffect,
@@ -397,7 +397,7 @@ class ApplyPass implements TurnSteps {
     return { tenant: origin.tenant, module, name, value };
   }
 
-  /** Null: there is no such instance. */
+  /** Returns null if there is no such instance. */
   #workOf(instanceId: string): InstanceWork | 'busy' | null {
     const open = this.works.get(instanceId);
     if (open !== undefined) return open;

@@ -101,7 +101,7 @@ function ofModule(deployments: readonly LiveDeployment[], module: string): LiveD
   return deployments.find(({ model }) => model.identity.module === module);
 }
 
-/** What a model may send to by name, as the check of a deployment has it for names that are written out. */
+/** A computed channel name must meet the same rule that a deployment checks for names that are written out. */
 function isSendable(channel: ChannelDefinition | undefined): boolean {
   return channel !== undefined && channel.direction !== 'inbound';
 }
@@ -111,13 +111,13 @@ export function calledDeployments(scopes: readonly Scope[]): readonly string[] {
   return scopes.map(({ called }) => called?.deploymentId).filter((id) => id !== undefined);
 }
 
-/** Those of a snapshot and of the parts that were loaded with it. */
+/** Returns the deployments that are called in a snapshot and in the parts that were loaded with it. */
 export function calledIn({ scopes, parts }: Snapshot): readonly string[] {
   if (parts === undefined) return calledDeployments(scopes);
   return [...calledDeployments(scopes), ...parts.flatMap((part) => calledDeployments(part.scopes))];
 }
 
-/** By process: it holds a call activity, so instances of it may have called other deployments. */
+/** This remembers whether a process has a call activity, so that its instances may have called other deployments. */
 const callers = new WeakMap<ProcessDefinition, boolean>();
 
 export function mayCall(process: ProcessDefinition): boolean {

@@ -4,16 +4,16 @@ import type { StartTarget } from '../../turns/turn.ts';
 import { aliasText } from './key-texts.ts';
 
 export class ChannelPlaces {
-  /** By `aliasText`: the places that are taken, those of the batch's accepted turns included. */
+  /** This counts the taken places by `aliasText`, including those of the batch's accepted turns. */
   readonly #taken: Map<string, number>;
-  /** Of the turn that is being applied; a broadcast takes several places or none. */
+  /** The current turn has asked for these places. A broadcast takes several places or none. */
   #pending: string[] = [];
 
   constructor(stored: ReadonlyMap<string, number>) {
     this.#taken = new Map(stored);
   }
 
-  /** Null: the start has a place. @param isOver the instance ends in its first turn, and so gives its place back */
+  /** Returns null if the start has a place. @param isOver the instance ends in its first turn, and so gives its place back */
   take({ key, maxCount }: NonNullable<StartTarget['limit']>, isOver: boolean): EngineError | null {
     const text = aliasText(key);
     const count = (this.#taken.get(text) ?? 0) + this.#pending.filter((each) => each === text).length;

@@ -1,7 +1,4 @@
-/**
- * What stands against a migration that the core cannot know: which deployments there are, and how their channels bring
- * what is sent.
- */
+/** Checks a migration against facts that the core cannot know: which deployments exist, and how their channels deliver. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { channelOfTask, type PackageModel } from '../../../definitions/model/package-model.ts';
 import { contractDifferences, contractDocumentOf } from '../../../definitions/package/contract-document.ts';
@@ -15,7 +12,7 @@ import type { Target } from '../../turns/turn.ts';
 
 export interface MigrationState {
   readonly models: ReadonlyMap<string, PackageModel>;
-  /** Of the deployments that migrations of the batch name: those that are active or drain. */
+  /** The batch's migrations name these deployments, and they are active or draining. */
   readonly migrationTargets: ReadonlySet<string>;
 }
 
@@ -26,7 +23,7 @@ export function migrationTargetOf(target: Target): string | null {
     : null;
 }
 
-/** Null: the stimulus is no migration, or one to a deployment of the instance's own module. */
+/** Returns null if the stimulus is no migration, or if it migrates to a deployment of the instance's own module. */
 export function refusedTarget(
   { id: instanceId, tenant, module }: InstanceOrigin,
   stimulus: Stimulus,

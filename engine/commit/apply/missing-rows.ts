@@ -5,13 +5,13 @@ import { recordText, type RecordRequest } from '../../store/instances/data-recor
 export class MissingRows {
   /** Instances to lock. */
   readonly instanceIds = new Set<string>();
-  /** By `aliasText`: unique values to look up. */
+  /** These unique alias values must be looked up. The keys are made by `aliasText`. */
   readonly uniqueKeys = new Map<string, AliasKey>();
   /** Instances whose parts must all be read. */
   readonly partsOf = new Set<string>();
   /** The tasks and outbox rows of these instances must be locked and read. */
   readonly requestsOf = new Set<string>();
-  /** By `recordText`. */
+  /** The keys are made by `recordText`. */
   readonly records = new Map<string, RecordRequest>();
   /** A message is to be buffered, and it is not known whether there is room. */
   lacksBufferRoom = false;

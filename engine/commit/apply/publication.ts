@@ -18,14 +18,14 @@ export class Publication {
   /** Ids of the processes that have the message, those of earlier commits included. */
   readonly receivedBy: Set<string>;
   readonly attempts: AcceptedAttempt[] = [];
-  /** By module: the first instance there that has received it now. */
+  /** This maps each module to its first instance that has received the publication in this turn. */
   readonly firstInModule = new Map<string, string>();
   readonly #steps: TurnSteps;
   readonly #turn: ReadyTurn;
   readonly #plan: BufferPlan;
   readonly #older: readonly MessageGroup[];
   readonly #triedIds = new Set<string>();
-  /** By process id: the refusal of a failed instance that waits for the message. */
+  /** This maps a process id to the refusal of a failed instance that waits for the message. */
   readonly #failed = new Map<string, EngineError>();
 
   /** @param older the groups of its queue that begin before it */

@@ -22,10 +22,10 @@ export interface ReadyTurn {
   readonly settlesDelivery: boolean;
   /** The part of the snapshot that the turn concerns, where its stimulus does not tell; null: none. */
   readonly partId: number | null;
-  /** What brought the turn, for the journal. */
+  /** The journal records this as the cause of the turn. */
   readonly cause: JournalEntry | null;
   readonly isDry: boolean;
-  /** Null: its message is never buffered. */
+  /** This is null if the turn's message is never buffered. */
   readonly buffer: BufferPlan | null;
   readonly sequence?: PlaceInSequence | undefined;
 }
@@ -42,7 +42,7 @@ export type AppliedTurn =
   | { readonly kind: 'busy' }
   | { readonly kind: 'refused'; readonly error: EngineError };
 
-/** What an instance would become by a stimulus. Nothing has changed until it is committed. */
+/** An accepted attempt holds the result of a stimulus. The instance does not change until the attempt is committed. */
 export interface AcceptedAttempt {
   readonly kind: 'accepted';
   readonly work: InstanceWork;
@@ -69,7 +69,7 @@ export interface TurnSteps {
   holdersOf(key: AliasKey): readonly string[];
   /** The instance that holds the unique alias, or null. */
   uniqueHolder(key: AliasKey): string | null;
-  /** Null: the batch has not locked the instance. */
+  /** Returns null if the batch has not locked the instance. */
   workOf(instanceId: string): InstanceWork | null;
 }
 

@@ -25,7 +25,7 @@ export type Availability = 'here' | 'missing' | 'locked-elsewhere';
 /** A record as the batch has read it. */
 export interface ReadRecord {
   readonly access: RecordState['access'];
-  /** Null: there is no such record, or `decoded` holds it. */
+  /** This is null if there is no such record, or if `decoded` holds its value. */
   readonly value: string | null;
   /** Kept, because a loop may read one record many times. */
   decoded?: Value;
@@ -41,7 +41,7 @@ interface Write extends RecordName {
 }
 
 export class RecordView {
-  /** By `recordText`. */
+  /** The keys are made by `recordText`. */
   readonly #read: ReadonlyMap<string, ReadRecord>;
   readonly #refusals: readonly TableRefusal[];
   readonly #kept = new Map<string, Write>();
@@ -121,7 +121,7 @@ export class RecordView {
     if (this.#pending.size > 0) this.#pending.clear();
   }
 
-  /** What the batch must write: the last value of each record. */
+  /** Returns the last value of each changed record, which is all that the batch must write. */
   writes(): readonly RecordWrite[] {
     return [...this.#kept.values()].map((write) => ({
       ...write,

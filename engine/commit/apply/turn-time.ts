@@ -5,7 +5,7 @@
  *    from the placeholder are discarded.
  */
 export class TurnTime {
-  /** Null: the database has not been asked. */
+  /** This is null until the database has been asked for the time. */
   readMs: number | null = null;
   #wasAsked = false;
 

@@ -118,7 +118,7 @@ export class WorkAdvance {
   /** Says what must be read or locked before the turn can go on. */
   lack(requests: readonly RecordRequest[]): { readonly kind: 'busy' } {
     for (const request of requests) {
-      // What another commit has locked is asked for again when the turn comes again.
+      // A record that another commit has locked is requested again when the turn is retried.
       if (this.#records.availability(request) === 'missing') this.#needs.addRecord(request);
     }
     return { kind: 'busy' };

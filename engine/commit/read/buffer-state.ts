@@ -19,9 +19,9 @@ export interface BufferLimits {
 
 export class BufferState {
   readonly limits: BufferLimits;
-  /** By queue key. */
+  /** The keys are the messages' queue keys. */
   readonly queues = new Map<string, MessageGroup[]>();
-  /** By `inboxText`. */
+  /** The keys are made by `inboxText`. */
   readonly duplicates = new Map<string, BufferedDuplicate>();
   /** How many more messages may wait. Null until a turn needs to know. */
   room: number | null = null;

@@ -38,7 +38,7 @@ export function writeLetters(
       letters.filter(({ id }) => keptIds.has(id) === isKept).map(({ kind }) => kind);
     return { kept: kindsOf(true), dropped: kindsOf(false) };
   });
-  // Whoever waits for the writes meets the failure there.
+  // The caller awaits the writes, and gets the failure from there.
   counts.catch(() => undefined);
   return { writes: [...writes, counts], counts };
 }

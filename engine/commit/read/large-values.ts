@@ -39,14 +39,14 @@ import type { BatchSize } from '../batch-size.ts';
 /** Characters of all texts together. A guess: what a replica at full load works on in some seconds. */
 const MAX_REMEMBERED = 32 * 1024 * 1024;
 
-/** With more large values in one instance, to compare each string with each would cost more than to hash it. A guess. */
+/** Beyond this many large values in one instance, comparing them pairwise would cost more than hashing them. It is a guess. */
 const MAX_COMPARED = 32;
 
 interface Remembered {
   readonly value: Value;
   readonly length: number;
   readonly bytes: number;
-  /** Null: several instances have used it. */
+  /** This is null once several instances have used the value. */
   instanceId: string | null;
 }
 
@@ -58,14 +58,14 @@ export interface StoredText {
 
 export interface ReadSnapshot {
   readonly snapshot: Snapshot;
-  /** Of the large values that it names. */
+  /** The snapshot refers to the large values with these ids. */
   readonly valueIds: ReadonlySet<string>;
 }
 
 export interface WrittenSnapshot {
   readonly text: string;
   readonly inserts: readonly ValueRow[];
-  /** What it named when it was read, and no longer names. */
+  /** The snapshot referred to these values when it was read, and no longer does. */
   readonly deletes: readonly ValueKey[];
   /** The ids of the values that it names. Null: there are none. */
   readonly values: ReadonlyMap<Value, string> | null;
@@ -73,7 +73,7 @@ export interface WrittenSnapshot {
 
 export class LargeValues {
   readonly #ids = new WeakMap<object, string>();
-  /** By id, the one used longest ago first. */
+  /** The values are kept by id, with the least recently used first. */
   readonly #remembered = new Map<string, Remembered>();
   #length = 0;
   #bytes = 0;

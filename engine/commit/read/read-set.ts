@@ -10,7 +10,7 @@ import { partOfStimulus } from '../apply/turn-parts.ts';
 
 export interface Known {
   readonly settlements: Settlement[];
-  /** Under which messages are, or will be, recorded. */
+  /** The batch's messages are, or will be, recorded under these keys. */
   readonly keys: InboxKey[];
   readonly taskIds: string[];
   /** Tasks that end with a result, which is recorded under the task's own key. */
@@ -18,7 +18,7 @@ export interface Known {
   readonly instanceIds: string[];
 }
 
-/** Before anything is read. */
+/** Collects the rows that the turns are known to need before anything is read. */
 export function knownOf(turns: readonly TurnRequest[]): Known {
   const known: Known = { settlements: [], keys: [], taskIds: [], resultIds: [], instanceIds: [] };
   for (const { settles, dedup, targets, buffer } of turns) {
@@ -36,12 +36,12 @@ export function knownOf(turns: readonly TurnRequest[]): Known {
 export interface ReadSet {
   readonly instanceIds: string[];
   readonly aliasKeys: AliasKey[];
-  /** In which instances are to start. */
+  /** The batch starts instances in these deployments. */
   readonly deploymentIds: string[];
   readonly migrationTargetIds: string[];
   readonly parts: PartKey[];
   readonly bufferPlans: BufferPlan[];
-  /** Of the channels that limit their instances. */
+  /** These keys belong to the channels that limit their instances. */
   readonly placeKeys: AliasKey[];
 }
 

@@ -1,7 +1,4 @@
-/**
- * What a batch reads and locks before anything is applied: a constant number of statements, whatever
- * the batch's size, each only when some turn needs it.
- */
+/** Reads and locks a batch's rows. The number of statements does not grow with the batch, and each runs only if a turn needs it. */
 import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import { parseWithValues } from '../../../definitions/data/values/value-codec.ts';
@@ -64,15 +61,15 @@ const INSTANCES_PER_LOCK = 1_024;
 export type LoadModel = (deploymentId: string, runner: StatementRunner) => Promise<PackageModel | null>;
 
 export interface LockedSettlements extends LockedTriggers, KnownTasks {
-  /** By `timerText`. */
+  /** The keys are made by `timerText`. */
   readonly timers: ReadonlyMap<string, LockedTimer>;
   readonly outboxIds: ReadonlyMap<string, unknown>;
   readonly deadLetterIds: ReadonlyMap<string, unknown>;
   readonly sentIds: ReadonlyMap<string, unknown>;
   readonly waitingIds: ReadonlyMap<string, unknown>;
-  /** By `itemText`. */
+  /** The keys are made by `itemText`. */
   readonly items: ReadonlyMap<string, unknown>;
-  /** By id: how many processes have received each buffered message. */
+  /** This maps the id of each buffered message to the number of processes that have received it. */
   readonly buffered: ReadonlyMap<string, number>;
   /** Tasks, timers (`timerText`), outbox rows, dead letters and triggers that exist but are locked by another commit. */
   readonly lockedElsewhere: ReadonlySet<string>;
@@ -154,7 +151,7 @@ export async function lockSettlements(
   };
 }
 
-/** Of a batch that settles these tasks and nothing else. */
+/** Builds the settlements of a batch that settles these tasks and nothing else. */
 export function onlyTasks(tasks: readonly TaskRecord[]): LockedSettlements {
   if (tasks.length === 0) return NOTHING_LOCKED;
   const byId = new Map<string, TaskRecord>();
@@ -202,7 +199,7 @@ export class BatchState implements LockedState {
   readonly time = new TurnTime();
   readonly instances = new Map<string, LockedInstance>();
   readonly snapshots = new Map<string, Snapshot>();
-  /** By instance: the large values that its snapshot names. */
+  /** This maps each instance to the large values that its snapshot refers to. */
   readonly valueIds = new Map<string, ReadonlySet<string>>();
   readonly parts = new Map<string, PartsRead & { readonly parts: Map<number, StoredPart> }>();
   readonly records = new Map<string, ReadRecord>();
@@ -256,7 +253,7 @@ export class BatchState implements LockedState {
     await this.buffer.read(plans);
   }
 
-  /** In one order everywhere, so that two commits do not deadlock. */
+  /** Every commit locks the keys in the same order, so that two commits do not deadlock. */
   async readPlaces(keys: readonly AliasKey[]): Promise<void> {
     const wanted = [...new Map(keys.map((key) => [aliasText(key), key]))].sort(([one], [other]) =>
       one < other ? -1 : 1,
@@ -297,7 +294,7 @@ export class BatchState implements LockedState {
     return true;
   }
 
-  /** As `lock`, of the instances to which tasks belong. One that is locked elsewhere is not noted: `lock` finds it so. */
+  /** Locks the instances of the tasks. An instance that is locked elsewhere is not noted here, because `lock` finds that out. */
   async lockOfTasks(taskIds: readonly string[]): Promise<void> {
     if (taskIds.length === 0) return;
     await this.takeInstances(await lockInstancesOfTasks(this.#runner, taskIds));

@@ -60,7 +60,7 @@ export class RowCache {
     this.#outdatedAt = this.#nowMs();
   }
 
-  /** After a commit. @param waiting those of the changed instances that wait for a call */
+  /** Updates the cache after a commit. @param waiting holds the changed instances that wait for a call. */
   committed(changedIds: readonly string[], waiting: readonly CachedInstance[]): void {
     for (const id of changedIds) this.#forget(id);
     for (const instance of waiting) {
@@ -94,7 +94,7 @@ export class RowCache {
     return this.#tasks.get(taskId)?.instanceId;
   }
 
-  /** For a write that confirms the row by itself (`store/tasks/end-attempts.ts`). */
+  /** The caller's write must confirm the remembered row itself (`store/tasks/end-attempts.ts`). */
   takeTask(taskId: string): TaskRecord | undefined {
     const task = this.#tasks.get(taskId);
     this.#tasks.delete(taskId);
@@ -120,7 +120,7 @@ export class RowCache {
     this.#tasks.delete(task.id);
     const instance = this.#instances.get(task.instanceId);
     if (instance?.callKeys.includes(task.idempotencyKey) !== true) return null;
-    // Of a later attempt the history tells the last error, which its fetch does not know.
+    // A later attempt must be read, because the history records its last error and its fetch does not know that.
     if (task.generation > 1 || nowMs >= task.untilMs || needsBody(settles)) return null;
     const isPlain = outcomeOf(settles) === settles.action && settles.isStrict !== true;
     return isPlain ? { task, instance } : null;

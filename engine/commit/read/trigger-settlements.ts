@@ -20,7 +20,7 @@ import type { Settlement, SignalSettlement, StartTimerSettlement } from '../../t
 export type TriggerSettlement = SignalSettlement | StartTimerSettlement;
 
 export interface LockedTriggers {
-  /** By `triggerText`. */
+  /** The keys are made by `triggerText`. */
   readonly signals: ReadonlyMap<string, unknown>;
   readonly startTimers: ReadonlyMap<string, LockedStartTimer>;
 }

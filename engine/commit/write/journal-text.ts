@@ -6,7 +6,7 @@
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import type { JournalEntry } from '../../turns/instance-work.ts';
 
-/** Of all payloads of a turn together, in bytes: a row holds far more, but a turn may send ten thousand. A guess. */
+/** This bounds all payloads of one turn together. A row could hold far more, but a turn may send ten thousand. It is a guess. */
 const MAX_TURN_BYTES = 4 * 1024 * 1024;
 
 /** @param maxPayloadBytes of a larger payload only the size is said */
@@ -26,5 +26,5 @@ export function journalText(entries: readonly JournalEntry[], maxPayloadBytes: n
   return toPlainJson(written);
 }
 
-/** What `jsonb` does not take: a NUL, and half of a surrogate pair, which JSON writes as an escape. */
+/** `jsonb` refuses a NUL and half of a surrogate pair, both of which JSON writes as an escape. */
 const UNSTORABLE = /\\u(?:0000|d[89a-f])/;

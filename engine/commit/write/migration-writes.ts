@@ -27,7 +27,7 @@ export function writeMigrations(
 ): MigrationWrites {
   if (works.every((work) => work.migratedCalls === null && work.readSnapshot?.status !== 'failed'))
     return NONE;
-  // Of an ended instance there are none: its calls were withdrawn.
+  // An ended instance has no calls to migrate, because they were withdrawn.
   const calls = works.flatMap((work) => migratedCalls(work, models));
   const failures = works.flatMap(movedFailure);
   const writes: Promise<unknown>[] = [];
@@ -35,7 +35,7 @@ export function writeMigrations(
   if (calls.length > 0) {
     writes.push(migrateOutboxRows(runner, calls));
     fetchable = migrateTasks(runner, calls);
-    // Whoever waits for the writes meets the failure there.
+    // The caller awaits the writes, and gets the failure from there.
     fetchable.catch(() => undefined);
     const instanceIds = [...new Set(calls.map((call) => call.instanceId))];
     writes.push(fetchable, moveDeliveryIncidents(runner, instanceIds));

@@ -1,7 +1,4 @@
-/**
- * From a send to its outbox row: the channel's transport, and, for a transport that parks, the budget
- * and policy as they are now.
- */
+/** Builds the outbox row of a send. The row of a task gets the retry budget and the policy that hold at this moment. */
 import { newId } from '../../../base/new-id.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { Settings } from '../../../config/settings.ts';
@@ -25,9 +22,9 @@ import { encodeTaskBody } from './task-body.ts';
 export type OutboxRowOf = (
   origin: InstanceOrigin,
   send: SendEffect,
-  /** Of the deployment whose process sends, which may be a called one. */
+  /** This is the model of the deployment whose process sends, which may be a called one. */
   model: PackageModel | undefined,
-  /** Those to which a task may refer. */
+  /** A task may refer to these stored values instead of copying them. */
   values?: StoredValues,
 ) => OutboxRow;
 

@@ -8,7 +8,7 @@ import type { OutboxRowOf } from './outbox-row.ts';
 import { withOrder } from './send-order.ts';
 import type { StoredValues } from './stored-values.ts';
 
-/** By transport: sinks that take what turns send in the turns' own commit. The others' rows go into the outbox. */
+/** These sinks, keyed by transport, take a turn's sends in its own commit. The rows of other transports go into the outbox. */
 export type DirectSinks = ReadonlyMap<string, TransactionalSink>;
 
 interface SendOptions {

@@ -9,7 +9,7 @@ import type { InstanceWork } from '../../turns/instance-work.ts';
 import { mayCall } from '../apply/call-targets.ts';
 import { expectCount, WriteConflict } from './write-conflict.ts';
 
-/** Of an ended instance nothing is kept: its parts are of use to a running one only. */
+/** The parts of an ended instance are deleted, because only a running one needs them. */
 export function writeParts(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
   if (!works.some(({ parts }) => parts.areAny || parts.mayBeStored)) return [];
   const changes = works

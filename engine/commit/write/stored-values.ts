@@ -22,7 +22,7 @@ export interface StoredJson extends Pick<BodyValue, 'id' | 'partOf'> {
 interface Part {
   readonly value: Value;
   readonly keys: readonly string[];
-  /** In the JSON of the whole. Null: no task has needed it yet. */
+  /** This locates the part in the JSON of the whole value. It is null until a task needs it. */
   place: { readonly id: string; readonly offset: number; readonly length: number } | null;
 }
 
@@ -49,7 +49,7 @@ export class StoredValues {
     return this.#parts.has(value);
   }
 
-  /** Null: it must be copied, because it is too small a part, or the stored text has the types of dates or long numbers in it. */
+  /** Returns null if the value must be copied: it is too small a part, or the stored text has typed dates or long numbers. */
   jsonOf(value: Value): StoredJson | null {
     const id = this.#ids.get(value);
     if (id !== undefined) return wholeJson(value, id);
@@ -98,7 +98,7 @@ function placeOf({ keys }: Part, whole: Value, json: Buffer): NonNullable<Part['
     let isBefore = true;
     end -= '}'.length;
     for (const [name, entry] of Object.entries(isContext(node) ? node : {})) {
-      // With its colon, and the brace or comma before it.
+      // The length includes the member's colon, and the brace or comma before it.
       const length = Buffer.byteLength(toPlainJson(name) + (name === key ? '' : toPlainJson(entry))) + 2;
       if (isBefore) start += length;
       else end -= length;

@@ -1,4 +1,4 @@
-/** What a batch writes for the attempts that it has ended, and to the runs whose steps they are. */
+/** Writes the attempts that a batch has ended, and updates the runs whose steps they are. */
 import { MAX_BACKOFF_ATTEMPTS } from '../../../definitions/model/backoff.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { outcomeOf } from '../../ports/task-completion.ts';

@@ -63,7 +63,7 @@ export function writeTriggers(
   if (repairedIds.length > 0) due.push(releaseSignalDeliveries(runner, repairedIds));
   if (due.length === 0) return { writes, hasSignals: NO_SIGNALS };
   const hasSignals = Promise.all(due).then((counts) => counts.some((count) => count > 0));
-  // Whoever waits for the writes meets the failure there.
+  // The caller awaits the writes, and gets the failure from there.
   hasSignals.catch(() => undefined);
   return { writes: [...writes, ...due], hasSignals };
 }

@@ -115,7 +115,7 @@ function isTask({ kind }: Wait): boolean {
   return kind === 'user-task';
 }
 
-/** By their tokens. */
+/** Returns the open user tasks by the ids of their tokens. */
 function openTasks(snapshot: Snapshot | null, parts: readonly Part[]): ReadonlyMap<number, OpenTask> {
   const tasks = new Map<number, OpenTask>();
   for (const part of [null, ...parts]) {

@@ -86,7 +86,7 @@ export interface WriteOptions {
   /** The largest payload in the history. */
   readonly maxAuditBytes: number;
   readonly largeValues: LargeValues;
-  /** By instance: the large values that its snapshot named when it was read. */
+  /** This maps each instance to the large values that its snapshot referred to when it was read. */
   readonly valueIds: ReadonlyMap<string, ReadonlySet<string>>;
   /** No replica can run that would take such a task's stored body for the whole. */
   readonly mayReferToValues: boolean;
@@ -95,7 +95,7 @@ export interface WriteOptions {
   readonly buffering: Buffering;
 }
 
-/** What the parts that wait for commits must be told. */
+/** This summary of a commit tells the loops and the dispatcher which work has appeared. */
 export interface Written {
   readonly transports: ReadonlySet<string>;
   readonly earliestTimerMs: number | null;
@@ -250,12 +250,12 @@ function writeMain(
   return writes;
 }
 
-/** Under `dropsEnded`. */
+/** Tells whether the commit deletes the instance, provided that `dropsEnded` is set. */
 function isDropped({ hasEnded, origin }: InstanceWork, models: WriteOptions['models']): boolean {
   return hasEnded && models.get(origin.deploymentId)?.retention?.has(origin.processId) !== true;
 }
 
-/** Its transaction is known with the answer. */
+/** `writtenBy` is filled in later, because the transaction's id comes with the database's answer. */
 type WaitingInstance = CachedInstance & { writtenBy: string };
 
 async function noteWriter(written: Promise<string>, waiting: readonly WaitingInstance[]): Promise<void> {
@@ -269,7 +269,7 @@ interface InstanceRows {
   readonly newValues: ValueRow[];
   readonly oldValues: ValueKey[];
   readonly waiting: WaitingInstance[];
-  /** By instance: those to which its new tasks may refer. Null: no instance has any. */
+  /** This maps each instance to the values that its new tasks may refer to. It is null if no instance has any. */
   values: Map<string, StoredValues> | null;
 }
 

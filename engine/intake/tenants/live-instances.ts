@@ -20,9 +20,9 @@ const MAX_REUSE_MS = 5_000;
 const MAX_ROOMY_REUSE_MS = 1_000;
 
 interface Tally {
-  /** As counted, with the instances that this replica has started since. */
+  /** This is the last count, plus the instances that this replica has started since. */
   liveCount: number;
-  /** Of all time. */
+  /** This count is never reset. */
   startedCount: number;
   /** Starts that have a place, and no answer yet. */
   reservedCount: number;
@@ -34,7 +34,7 @@ interface Tally {
 export class LiveInstances {
   readonly #limit: TenantLimit;
   readonly #deps: LimitDeps;
-  /** Only a tenant with a deployment gets one. */
+  /** Only a tenant with a deployment gets a tally. */
   readonly #tallies = new Map<string, Tally>();
 
   constructor(limit: TenantLimit, deps: LimitDeps) {

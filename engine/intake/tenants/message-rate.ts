@@ -31,7 +31,7 @@ interface Bucket {
   readonly limit: number;
   /** One message's share of a minute. */
   readonly costMs: number;
-  /** By this process's monotonic clock. */
+  /** This time is by the process's monotonic clock. */
   fullAt: number;
   /** Messages that the tenant's row does not have yet. */
   unsharedCount: number;
@@ -87,7 +87,7 @@ export class MessageRate implements Service {
     this.#spend(tenant, 1);
   }
 
-  /** For a message that was counted, and has to come again. */
+  /** Refunds a message that was counted but not taken, because its sender has to repeat it. */
   giveBack(tenant: string): void {
     this.#spend(tenant, -1);
   }
