@@ -109,7 +109,8 @@ export function waitingAndOrder(stage: Stage, target): void {
     it("delivers one instance's sends with one key in their order", async () => {
       const sends = numbers(6).map((n) => ({
         send: 'out',
-        body: { id: '=order.id', n },
+        id: `send-${n}`,
+        body: `={id: order.id, n: ${n}}`,
         headers: { 'record-key': '=string(order.id)' },
       }));
       const channels = {
