@@ -157,16 +157,20 @@ export class InstanceWork {
     this.sends.splice(0, Infinity, ...spared);
   }
 
+  #withdrawCall(key: string, entries: readonly JournalEntry[]): void {
+    this.#withdraw(key);
+    // If an operator has fired the timer, the command's entry comes first.
+    if (entries[0]?.event === 'timerFired' || entries[1]?.event === 'timerFired')
+      (this.timedOutKeys ??= new Set()).add(key);
+  }
+
   #take(effect: Effect, entries: JournalEntry[]): void {
     switch (effect.kind) {
       case 'send':
         this.sends.push(effect);
         return;
       case 'callWithdrawn':
-        this.#withdraw(effect.idempotencyKey);
-        // If an operator has fired the timer, the command's entry comes first.
-        if (entries[0]?.event === 'timerFired' || entries[1]?.event === 'timerFired')
-          (this.timedOutKeys ??= new Set()).add(effect.idempotencyKey);
+        this.#withdrawCall(effect.idempotencyKey, entries);
         return;
       case 'callInterrupted':
         (this.interruptedKeys ??= new Map()).set(effect.idempotencyKey, effect.waitId);
