@@ -19,9 +19,12 @@ export class VariableDeclarations {
   /** These maps have the name under which the schema of each channel is declared. */
   readonly #byChannel = new Map<string, string>();
   readonly #byType = new Map<StaticType, string>();
+  /** Lint follows no types through a package in the original format. */
+  readonly #isFollowed: boolean;
   #objectCount = 0;
 
   constructor(model: PackageModel, typeOfFolder: (folder: string | null) => string) {
+    this.#isFollowed = model.isOriginalFormat !== true;
     this.#facts = new PackageFacts(model);
     this.#typesOf = VariableTypes.ofPackage(this.#facts);
     for (const { name, schemaName } of model.channels.values()) {
@@ -48,7 +51,8 @@ export class VariableDeclarations {
         const members = getOrAdd(isMerged ? merged : written, name, () => new Set<string>());
         this.#objectCount = 0;
         if (channel !== null) members.add(this.#byChannel.get(channel) ?? UNKNOWN);
-        else if (inside.length > 0 || !(value.isDeclared || isComplete)) members.add(UNKNOWN);
+        else if (!this.#isFollowed || inside.length > 0 || !(value.isDeclared || isComplete))
+          members.add(UNKNOWN);
         else for (const member of this.#membersOf(value.type, origin)) members.add(member);
       }
     }

@@ -139,7 +139,7 @@ function* compileUnder(
   // Without all of them a payload would seem to be less than it is.
   const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
   const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
-  const typed = { channels, schemas: known, forms, edition, processes: processes.values() };
+  const typed = { channels, schemas: known, forms, edition, isOriginalFormat, processes: processes.values() };
   findings.push(...(yield* checkUses({ ...typed, ...expressions })));
 
   const declarations = declarationsOf(labels, processes, options, findings);

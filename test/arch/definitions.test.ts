@@ -8,7 +8,8 @@ const filesWith = (pattern: RegExp, within = /./) =>
   sources.flatMap(([path, text]) => (within.test(path) && pattern.test(text) ? [path] : []));
 
 test('only readsAndWrites works out which variables a node sets', () => {
-  const users = /^(?:cli|definitions\/(?:checks|package|model\/variables))\//;
+  // The compilers fill these fields in, so only the code that reads a finished model is looked at.
+  const users = /^(?:cli|definitions\/(?:checks|package(?!\/compile\/)|model\/variables))\//;
   assert.deepEqual(filesWith(/\b(?:outputVariable|outputCollection|codeVariable)\b/, users), [
     'definitions/model/variables/variable-writes.ts',
   ]);

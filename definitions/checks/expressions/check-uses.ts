@@ -28,6 +28,7 @@ export interface CheckedParts {
   readonly channels: PackageModel['channels'];
   readonly schemas: PackageModel['schemas'];
   readonly forms?: PackageModel['forms'];
+  readonly isOriginalFormat?: boolean | undefined;
   readonly edition?: Edition;
   readonly processes: Iterable<ProcessDefinition>;
   readonly channelExpressions: readonly ChannelExpression[];
@@ -44,7 +45,10 @@ export function* checkUses(parts: CheckedParts): Steps<readonly Finding[]> {
     processes: new Map(all.map((each) => [each.id, each])),
   });
   const typesOf = VariableTypes.ofPackage(facts);
-  const followed = new Set(all.filter((process) => hasTypes(process, facts.parts)));
+  // In the original format, a call's mappings read its answer under a name that no variable has.
+  const followed = new Set(
+    all.filter((process) => parts.isOriginalFormat !== true && hasTypes(process, facts.parts)),
+  );
   const findings: Finding[] = [];
   // Advice has a bound of its own, so that it never pushes out a finding that counts.
   const advice: Finding[] = [];

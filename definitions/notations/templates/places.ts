@@ -4,7 +4,8 @@
  * A template first renders its own text, with a `HOLE` for each value. A filler reads that text as its format does, and fills
  * the holes in their order. The compiler runs the same filler once over the whole template, to learn what each place is.
  */
-import { CST, Lexer, parseDocument } from 'yaml';
+import { CST, Lexer } from 'yaml';
+import { parseYaml } from '../../../base/parse-yaml.ts';
 import { csvCell, withoutFormula } from '../../data/formats/write-csv.ts';
 import { escapeXml } from '../../data/formats/xml-value.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';
@@ -165,7 +166,8 @@ function yamlToken(token: string, type: string | null, take: Take): string {
 }
 
 function yamlContent(block: string): string {
-  return String(parseDocument(block, { logLevel: 'silent' }).toJS());
+  const { root } = parseYaml(block, { maxDepth: 2 });
+  return String(root?.toJSON());
 }
 
 function yamlValue(value: Value): string {

@@ -4,10 +4,16 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { hasBehaviour, keptMeaning } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
-import type { DataMapping, FlowNode, ProcessDefinition, ServiceTask } from '../../model/model.ts';
+import type {
+  DataMapping,
+  FlowNode,
+  ProcessDefinition,
+  ServiceTask,
+  SequenceFlow,
+} from '../../model/model.ts';
 import { ANSWER, REQUEST_NAMES } from '../../model/original-body.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
-import { expressionsIn } from '../../model/variables/variable-reads.ts';
+import { readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import type { ChannelRequest } from '../../model/vendor-model.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 
@@ -104,8 +110,9 @@ function withAnswer(mapping: DataMapping, name: string): DataMapping {
   return { ...mapping, from: { kind: 'expression', expression: { ...expression, evaluate } } };
 }
 
-function unsupportedReads(part: { readonly place: Place }): readonly Finding[] {
-  const readers = expressionsIn(part).filter(({ names }) => names.includes('event'));
+function unsupportedReads(part: FlowNode | SequenceFlow): readonly Finding[] {
+  const expressions = 'kind' in part ? readsAndWrites(part).expressions : [part.condition ?? []].flat();
+  const readers = expressions.filter(({ names }) => names.includes('event'));
   return Object.entries(EVENT_FACTS)
     .filter(([fact]) => readers.some((expression) => readsFact(expression, fact)))
     .map(([fact, ourWay]) => unsupported(`event.${fact}`, `it is null, so ${ourWay}`, part.place));
@@ -119,8 +126,9 @@ function readsFact({ text, tree }: CompiledExpression, fact: string): boolean {
 }
 
 function targetsOf(node: FlowNode): readonly string[] {
-  const mappings = 'data' in node ? [...node.data.inputs, ...node.data.outputs] : [];
-  return mappings.flatMap(({ to }) => (to.kind === 'variable' ? to.path.slice(0, 1) : []));
+  return readsAndWrites(node).writes.flatMap(({ origin, path }) =>
+    origin.kind === 'mapping' || origin.kind === 'store' ? path.slice(0, 1) : [],
+  );
 }
 
 function unsupportedWrites(node: FlowNode): readonly Finding[] {

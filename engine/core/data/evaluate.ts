@@ -12,12 +12,12 @@ import { ALL_VARIABLES } from '../../../definitions/feel/camunda/names.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { ANSWER } from '../../../definitions/model/original-body.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
+import { recordMissingNames } from '../semantics/missing-names.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { executionOf, isCamunda7, isUsersCounter, loopCount } from './camunda7-variables.ts';
-import { recordMissingNames } from './missing-names.ts';
 import { lookUp, visibleContext } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
