@@ -4,9 +4,9 @@
  *
  * N1 In doubt a name is sensitive: what an expression mentions in any way counts as read, and it is not asked where in
  *    the package which variable of a name is visible.
- * N2 Told by names alone. What a peer puts into an answer under a name of its own is not known here.
- * N3 What makes a text or a list of whatever a value holds, `string(order)`, is sensitive: it may hold anything, and its
- *    names are gone.
+ * N2 Only names are followed. A value that a remote service returns under another name is not recognised here.
+ * N3 The result of flattening a value, such as `string(order)`, is sensitive, because it may hold anything and has lost the
+ *    names of its properties.
  * N4 `ANYTHING` is among them when something makes variables from a sensitive one under names that nobody can tell.
  * N5 Under edition 4, a variable that is computed from a sensitive one is hidden like a declared one, unless it is declared
  *    open. N3 does not count for that, or `string(order.id)` would hide the id of every order.

@@ -5,8 +5,8 @@
  *    its channel's schema, is an error.
  * U2 In a process a name is unknown only where nothing in it can have made the variable, and that is a warning; so is
  *    what rests on the types of variables. Where variables of any name can be made, names say nothing.
- * U3 What is wrong whatever the variables are is an error everywhere.
- * U4 What only the followed types show (`VariableTypes`) is a warning, and counts only in a package that names edition 4.
+ * U3 A mistake that does not depend on the variables is an error everywhere.
+ * U4 A mistake that only `VariableTypes` shows is a warning, and counts only in a package that names edition 4.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';

@@ -1,8 +1,8 @@
 /**
  * Which places of a scope can have tokens at the same time. A place is a sequence flow or a flow node.
  *
- * K1 What can be is never missed: if two places have tokens at once in any run, they are said to be concurrent. So what
- *    is not concurrent never is. Conditions and data are not looked at; every choice may go either way.
+ * K1 If two places have tokens at once in any run, they are reported as concurrent, so the answer "not concurrent" is
+ *    certain. Conditions and data are ignored, and every choice may go either way.
  * K2 More may be said than can be: pairs of places stand for whole distributions of tokens, and an inclusive or complex
  *    join lets each token pass by itself.
  * K3 Proof of K1: by induction over the moves of a run. A move takes tokens from its inputs and puts one on each of its

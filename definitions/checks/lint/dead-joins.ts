@@ -3,7 +3,7 @@
  *
  * J1 Only what can be proved is reported (concurrency.ts, K1): some flow into the gateway never has a token, or two of
  *    them never have one together.
- * J2 What is dead only because another join is dead is not reported beside it, unless there are very many.
+ * J2 A join that is dead only because another one is gets no finding of its own, unless there are very many.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';

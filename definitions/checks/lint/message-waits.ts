@@ -1,8 +1,8 @@
 /**
  * Waits that no message can end, and starts that no message can reach.
  *
- * W1 To a `pull` or `local` channel nothing comes but what processes of the module send. What workers answer to a call
- *    on a pull channel goes to that call alone.
+ * W1 A `pull` or `local` channel gets only the messages that the module's processes send. A worker's answer to a call on a
+ *    pull channel goes to that call alone.
  * W2 A wait is found by an alias that has a value there, or by the key of something that the instance sent. Called
  *    processes are of the same instance. Where one of another package is called nothing is said; that one of
  *    another package calls, and sends first, is not thought of.

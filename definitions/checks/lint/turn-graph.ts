@@ -2,8 +2,8 @@
  * This graph tells which parts of a process can run within one turn, from one wait to the next.
  *
  * T1 A node has two moments: when it is entered, and when it is done. Between those of a node that waits lies a turn's end.
- * T2 What can follow within a turn is never missed. What only may follow is said to: whether activities are passed at
- *    once, which error is caught where, what is compensated is not worked out.
+ * T2 The graph has every step that can follow within a turn, and some that cannot. It does not work out whether an activity
+ *    completes at once, where an error is caught, or which activities are compensated.
  * T3 Everything that one turn does is in `momentsFrom` of the moment at which it begins, in whatever order.
  */
 import {

@@ -1,8 +1,8 @@
 /**
  * Variables that nothing reads.
  *
- * U1 Only what has no other use is reported: a declaration, the result of a script or a decision. What comes with a
- *    message or an answer must go somewhere.
+ * U1 Only declarations and the results of scripts and decisions are reported, because they have no other use. The payload
+ *    of a message or an answer must go somewhere.
  * U2 A variable that may be passed on with all the others, seen by a person, or taken by a process that calls, is read.
  */
 import type { Finding } from '../../../base/engine-error.ts';

@@ -4,7 +4,7 @@
  * P1 It never throws for bad input: every fault is a finding with a code, one sentence, and a place.
  * P2 It reports all faults of a file. Only a file that is not XML ends at its first few.
  * P3 A file with one error yields no process: a package is deployed whole or not at all.
- * P4 Whatever yields a process holds nothing that would be ignored (check/structure.ts, check/q.ts).
+ * P4 A file that yields a process holds nothing that would be ignored (check/structure.ts, check/q.ts).
  */
 import { deepFreeze } from '../../../base/deep-freeze.ts';
 import type { Finding } from '../../../base/engine-error.ts';

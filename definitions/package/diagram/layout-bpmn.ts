@@ -3,7 +3,7 @@
  *
  * L1 Only the diagram is taken from the library. The model stays the text that was written, to the letter.
  * L2 Sub-processes are drawn open: the parts of a flow are read together with what is around them.
- * L3 What the library does not draw, the associations of compensation, is drawn here.
+ * L3 The library does not draw the associations of compensation, so this file does.
  */
 import { layoutProcess } from 'bpmn-auto-layout';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';

@@ -1,7 +1,7 @@
 /**
  * Steps that part one path and bring its branches together again.
  *
- * B1 What comes out of such a step is one token at most, whatever branch it took.
+ * B1 At most one token leaves such a step, whichever branch it took.
  * B2 A join of all branches waits for no branch that has ended. `end` in a branch that can also go on makes it an
  *    inclusive gateway, which waits only for what can still come; a parallel one would wait for ever.
  */

@@ -1,9 +1,9 @@
 /**
  * The ids of what is made for a flow.
  *
- * I1 What an author could name (a join, the end of a part) has an id that depends on its step alone: when another
- *    step has that id, that is reported, and nothing is renamed in silence.
- * I2 What nobody names (a sequence flow, an error beside the process) takes the next id that is free.
+ * I1 An element that an author could name, such as a join, has an id that depends on its step alone. If another step has
+ *    that id, this is reported, and nothing is renamed in silence.
+ * I2 An element that nobody names, such as a sequence flow, takes the next free id.
  */
 import type { Finding } from '../../../../base/engine-error.ts';
 import { MAX_ID_LENGTH } from '../../../data/xml/schema-values.ts';

@@ -1,7 +1,7 @@
 /**
  * A flow as the YAML text that a person would write.
  *
- * Y1 What the text says when it is read is the flow that was written, ids included.
+ * Y1 Reading the text gives the flow that was written, ids included.
  * Y2 Nothing is written that goes without saying: an id that is derived anyhow, an option with its default.
  */
 import { stringify } from 'yaml';

@@ -1,7 +1,7 @@
 /**
  * The vocabulary of flows as a table: the reader reads by it, and docs/flow.schema.json is made of it.
  *
- * Q1 What is not in it does not exist, and a flow that uses it is refused.
+ * Q1 A flow that uses a verb or key outside this table is refused.
  */
 import type { FlowVariable, Verb } from '../flow.ts';
 import { byFlag, readVariableFlags } from '../variable-flags.ts';

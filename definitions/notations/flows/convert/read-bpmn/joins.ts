@@ -1,8 +1,8 @@
 /**
  * This file finds where the paths of a split come together.
  *
- * J1 A step that splits ends where all of its paths that go on come together. What comes together elsewhere, or with
- *    paths of other steps, cannot be said, and is refused at the split.
+ * J1 A step that splits ends where all its continuing paths come together. A flow cannot express paths that meet elsewhere,
+ *    or meet those of other steps, so they are refused at the split.
  * J2 Paths of which one is taken never come together in a parallel gateway, and paths that are all taken in nothing
  *    that does not wait: what would wait for ever, or run twice, is refused and not repaired.
  */

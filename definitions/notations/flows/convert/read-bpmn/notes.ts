@@ -1,7 +1,7 @@
 /**
  * This file finds how a converted flow differs from its process, by building the flow and comparing the two.
  *
- * N1 A flow node whose id is lost is named. Of sequence flows only the number is: each has another id.
+ * N1 A flow node whose id is lost is named. Sequence flows are only counted, because each gets another id.
  */
 import { attributeOf, type XmlElement } from '../../../../data/xml/document.ts';
 import { shown } from '../../../../data/xml/shown.ts';

@@ -3,8 +3,8 @@
  *
  * C1 It takes nothing that it cannot say: what has no step, option or form is refused, all of it at once, each with
  *    its place and what to do instead.
- * C2 What it takes runs as before. Ids of steps stay; what a flow makes by itself (joins, sequence flows, starts and
- *    ends of parts) gets the ids that the flow makes, which is noted.
+ * C2 A converted process runs as before, and its steps keep their ids. Joins, sequence flows, and the starts and ends of
+ *    blocks get the ids that the flow generates, which is noted.
  * C3 The file was compiled before: its own faults are not this reader's.
  */
 import type { Finding } from '../../../../../base/engine-error.ts';
