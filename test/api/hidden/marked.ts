@@ -38,6 +38,11 @@ const FLOWS = {
   doom: flow({ start: 'doomed', merge: true }, { send: { destination: '=card' } }),
   queue: flow({ call: 'limited' }),
   short: flow(copies),
+  race: flow(
+    { parallel: { any: [[{ call: 'undoable', compensate: [{ call: 'work' }] }], [{ wait: 'paid' }]] } },
+    { wait: { timer: 'P1D' } },
+    { compensate: 'all' },
+  ),
 };
 
 const RULES = `<definitions xmlns="https://www.omg.org/spec/DMN/20230324/MODEL/" id="rules" name="Rules" namespace="urn:test">
@@ -62,6 +67,7 @@ export const shop = (peerUrl, version = '1.0.0') =>
   packageFiles({
     version,
     channels: `  - { name: work, transport: pull }
+  - { name: undoable, transport: pull }
   - { name: limited, transport: pull, task: { concurrency-key: payload.card, max-concurrent-per-key: 1 } }
   - { name: hook, transport: http, bind: "${peerUrl}/hook" }
   - { name: paid, transport: http, bind: POST /paid, ack-mode: on-persist }
@@ -124,6 +130,18 @@ export function makers(admin) {
       const said = { errorMessage: `${MARKER} was declined`, errorDetails: `at ${MARKER}` };
       await post(`${path}/failure`, { workerId: 'w', retries: 0, ...said });
       return path.split('/').at(-1);
+    },
+    interrupted: async () => {
+      const id = await start('race');
+      const taskId = await taskOf(id);
+      await post(`/engine-rest/external-task/${taskId}/lock`, { workerId: 'w', lockDuration: 60_000 });
+      await post(`/sutra/external-tasks/${taskId}/failure`, {
+        workerId: 'w',
+        errorMessage: MARKER,
+        outcome: 'unknown',
+      });
+      await post('/engine-rest/message', { messageName: 'paid', processInstanceId: id });
+      return id;
     },
     stuck: async () =>
       (await admin.get(`/sutra/external-tasks/${await make.terminalTask()}`)).body.instanceId,

@@ -43,6 +43,7 @@ const routes = routeTable(
 const SUBJECTS = [
   [/\/ad-hoc\//, ['adHoc']],
   [/\/timers\//, ['sleeping']],
+  [/\/interrupted-calls\//, ['interrupted']],
   [/\/resolution$/, ['failure']],
   [/\/incidents?\/\{/, ['failure', 'taskIncident']],
   [/\/job\/\{/, ['job']],
@@ -108,6 +109,7 @@ const REQUESTS = [
   ],
   [/^POST \/sutra\S+\/variables$/, dryAndReal({ variables: { again: MARKER } })],
   [/^POST \/sutra\/operations$/, dryAndReal({ action: 'retry', filter: { value: MARKER } })],
+  [/\/interrupted-calls\//, dryAndReal({ action: 'undo', result: card, reason: `about ${MARKER}` })],
   [/\/resolve$/, [{ result: card }]],
   [/\/external-tasks\/\{id\}\/replay$/, [{ acknowledgeDuplicateRisk: true }]],
   [/\/dead-letters\/\{id\}\/replay$/, [{}, { body: { card: 'none' } }]],
@@ -261,7 +263,8 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
   async function pathsOf(route, id) {
     const tokenId = route.path.includes('{tokenId}') && (await admin.instance(id)).tokens[0].id;
     const waitId = route.path.includes('{waitId}') && (await admin.instance(id)).waits[0].id;
-    const given = { ...PARAMETERS, tokenId, waitId, key: pick(KEYS, route) ?? 1 };
+    const number = route.path.includes('{number}') && (await admin.instance(id)).interruptedCalls[0].number;
+    const given = { ...PARAMETERS, tokenId, waitId, number, key: pick(KEYS, route) ?? 1 };
     const path =
       id === null
         ? route.path

@@ -28,6 +28,7 @@ function taskOf(contentType: string, body: Uint8Array): LockedTask {
     createdAt: new Date(0),
     deadline: null,
     terms: null,
+    policy: {},
     lockToken: 'secret',
     tokenHash: new Uint8Array(32),
   };
