@@ -35,6 +35,19 @@ export function readStory(entries: readonly Entry[]): Story {
   return { ...end, answeredKeys: reader.answeredKeys };
 }
 
+/** A dropped result may be noted at any time. It must be noted once for a task, and must not have been taken as well. */
+export function withoutDroppedResults<Each extends Entry>(entries: readonly Each[]): readonly Each[] {
+  const results = entries.filter(({ event }) => event === 'resultDropped' || event === 'taskCompleted');
+  const taskIds = results.flatMap(({ detail }) => detail['taskId'] ?? []);
+  assert.deepEqual(taskIds, [...new Set(taskIds)], 'the result of a task is taken or dropped once');
+  return entries.filter(({ event }) => event !== 'resultDropped');
+}
+
+/** Leaves out the results that were dropped after the instance was read, which can happen even to one that has ended. */
+export function asOfTurn<Each extends Entry>(entries: readonly Each[], readTurn: number): readonly Each[] {
+  return entries.filter(({ event, turn }) => event !== 'resultDropped' || (turn ?? 0) <= readTurn);
+}
+
 class StoryReader {
   readonly answeredKeys = new Map<string, string>();
   readonly #words: readonly string[];
@@ -42,7 +55,7 @@ class StoryReader {
 
   constructor(entries: readonly Entry[]) {
     const firstKeys = new Map<string | null, string>();
-    this.#words = entries
+    this.#words = withoutDroppedResults(entries)
       .filter(({ turn, event }) => turn !== null && event !== 'flowTaken')
       .map((entry) => this.#wordOf(entry, firstKeys));
   }

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import type { TestDatabase } from './database.ts';
 import { pause } from './fault-load.ts';
-import { readStory, type Entry, type Story } from './retry-audit-story.ts';
+import { readStory, type Entry, type Story, asOfTurn } from './retry-audit-story.ts';
 import type { RetryLoadClient } from './retry-load-client.ts';
 import type { RetryLoadPeer } from './retry-load-peer.ts';
 import type { RetryLoad } from './retry-load.ts';
@@ -79,7 +79,7 @@ export async function auditStories(
 async function auditInstance(client: RetryLoadClient, id: string): Promise<Told> {
   const instance = (await client.get(`/sutra/instances/${id}`)) as unknown as Instance;
   const history = await client.get(`/sutra/instances/${id}/history`);
-  const entries = history['entries'] as readonly Entry[];
+  const entries = asOfTurn(history['entries'] as readonly Entry[], instance.turn);
   const turns = [...new Set(entries.flatMap(({ turn }) => (turn === null ? [] : [turn])))];
   const counted = Array.from({ length: instance.turn }, (_, index) => index + 1);
   assert.deepEqual(turns, counted, `the journal of ${id} has each turn, in order`);

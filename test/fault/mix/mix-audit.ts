@@ -1,6 +1,7 @@
 /** Is each order where its journal says, and did each thing that anybody was told of happen, and happen once? */
 import assert from 'node:assert/strict';
 import type { TestDatabase } from '../../support/database.ts';
+import { asOfTurn, withoutDroppedResults } from '../../support/retry-audit-story.ts';
 import { instancesOf } from '../../support/retry-audit.ts';
 import type { RetryLoadClient } from '../../support/retry-load-client.ts';
 import type { MixLoad } from './mix-load.ts';
@@ -112,7 +113,7 @@ export class MixAudit {
     const instance = (await this.#client.get(`/sutra/instances/${id}`)) as unknown as SeenInstance;
     const history = await this.#client.get(`/sutra/instances/${id}/history`);
     assert.equal(history['nextCursor'], null, 'an order has no more turns than a page');
-    const entries = history['entries'] as readonly Entry[];
+    const entries = asOfTurn(history['entries'] as readonly Entry[], instance.turn);
     const turns = new Set(entries.flatMap(({ turn }) => (turn === null ? [] : [turn])));
     if (turns.size !== instance.turn) {
       assert.ok(turns.size > instance.turn, `the journal of ${id} has each turn`);
@@ -121,7 +122,7 @@ export class MixAudit {
     const versionOf = (deployment: string): ReturnType<MixOperators['versionOf']> =>
       this.#operators.versionOf(deployment);
     const replay = new MixReplay({ id, n: instance.variables.order.n, deploymentId, versionOf });
-    replay.follow(entries);
+    replay.follow(withoutDroppedResults(entries));
     compare(instance, replay);
     return replay;
   }
