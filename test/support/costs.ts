@@ -43,7 +43,7 @@ export const readCosts = (): Costs => parseCosts(readFileSync(RECORD, 'utf8'));
 export function estimateSeconds(costs: Costs, file: string, tier: Tier): number {
   const cost = costs.get(file);
   if (cost === undefined) return UNMEASURED_SECONDS[tier];
-  const { server = 0, embedded = tier === 'fast' ? server : server * EMBEDDED_FACTOR } = cost;
+  const { server = 0, embedded = tier === 'db' ? server * EMBEDDED_FACTOR : server } = cost;
   return LOAD_SECONDS + Math.max(server, embedded);
 }
 
@@ -51,10 +51,10 @@ function rowOf(file: string, { embedded, server }: Partial<Record<Setup, number>
   return `${[file, embedded?.toFixed(1), server?.toFixed(1)].join('\t').trimEnd()}\n`;
 }
 
-/** A file costs its CPU time. One that mostly waits still occupies a test process, so it costs at least half its duration. */
+/** A file costs its CPU time. One that mostly waits still occupies a test process, so it costs at least a third of its duration. */
 export function logCosts(measured: readonly FileCost[], setup: Setup): void {
   const rows = measured.map(({ file, cpuMs, durationMs }) =>
-    rowOf(file, { [setup]: Math.max(cpuMs, durationMs / 2) / 1000 }),
+    rowOf(file, { [setup]: Math.max(cpuMs, durationMs / 3) / 1000 }),
   );
   appendFileSync(LOG, rows.join(''));
 }

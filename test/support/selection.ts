@@ -1,5 +1,4 @@
 /** Chooses the test files that fit into the time of `npm test` or `npm run test:fast`. */
-import { posix } from 'node:path';
 
 export interface Budget {
   /** The sum of the files' costs. Compiling and starting the test processes come on top. */
@@ -10,7 +9,7 @@ export interface Budget {
 
 /** Five minutes on two cores are about 550 s of CPU time. */
 export const DEFAULT_BUDGET: Budget = {
-  seconds: 400,
+  seconds: 450,
   essential: [
     'test/e2e/tutorial.test.ts',
     'test/fault/kill-once.test.ts',
@@ -25,7 +24,11 @@ export const DEFAULT_BUDGET: Budget = {
 export const FAST_BUDGET: Budget = { seconds: 70, essential: [] };
 
 /** Every other folder of tests stands for a part of the source. */
-const CROSS_CUTTING = /^test\/(?:e2e|fault|fuzz|public|release|soak|support|core\/expected)\//;
+const CROSS_CUTTING = /^test\/(?:e2e|fault|fuzz|public|release|soak|support)\//;
+
+/** Sub-folders count by themselves only where they mirror the source. Those of `test/api` mostly name features. */
+const folderOf = (file: string) =>
+  /^test\/(?:(?:channels|definitions)\/|api\/(?=camunda|rest|weave))?[^/]+\//.exec(file)?.[0];
 
 export interface Candidate {
   readonly file: string;
@@ -38,9 +41,9 @@ export interface Candidate {
 export function selectFiles(candidates: readonly Candidate[], budget: Budget): Set<string> {
   const byCost = candidates.toSorted((one, other) => one.seconds - other.seconds);
   const chosen = new Set(byCost.filter(({ file }) => budget.essential.includes(file)));
-  const folders = new Set([...chosen].map(({ file }) => posix.dirname(file)));
+  const folders = new Set([...chosen].map(({ file }) => folderOf(file)));
   for (const candidate of byCost.toSorted((one, other) => Number(one.hasNeeds) - Number(other.hasNeeds))) {
-    const folder = posix.dirname(candidate.file);
+    const folder = folderOf(candidate.file);
     if (!folders.has(folder) && !CROSS_CUTTING.test(candidate.file)) chosen.add(candidate);
     folders.add(folder);
   }
