@@ -84,7 +84,7 @@ describe('settings from their sources', () => {
         retry: { baseDelayMs: 1_000, maxDelayMs: 300_000, jitter: true, maxAttempts: null },
       },
       inbox: { retentionMs: 604_800_000 },
-      run: { retentionMs: 604_800_000, idleRetentionMs: 2_592_000_000 },
+      run: { retentionMs: 604_800_000, idleRetentionMs: 2_592_000_000, refusesMisplacedJobs: false },
       instance: {
         retentionMs: 604_800_000,
         retentionSweepIntervalMs: 3_600_000,
