@@ -117,10 +117,11 @@ export function waitingAndOrder(stage: Stage, target): void {
         in: { transport: 'http', bind: 'POST /sequence', 'ack-mode': 'on-persist' },
         out: end.channel('sequence-out', 'outbound'),
       };
-      const out = await stage.listen('sequence-out');
       await stage.engine.deploy(
         filesOf('sequence', channels, [{ start: 'in', variable: 'order' }, ...sends]),
       );
+      await stage.until('sequence', 'up');
+      const out = await stage.listen('sequence-out');
       await Promise.all(numbers(10).map((id) => stage.engine.post('/sequence', { id })));
       const arrived = (id) => [
         ...new Set(out.filter(({ body }) => body.id === id).map(({ body }) => body.n)),
