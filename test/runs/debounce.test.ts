@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../../worker/index.ts';
-import { connect, grant, taken } from '../send/shop.ts';
+import { connect, count, grant, taken } from '../send/shop.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { NOW, succeed } from './run-calls.ts';
@@ -103,7 +103,9 @@ for (const target of postgresqlOnly()) {
       for (const n of numbers) await client.inTransaction(app).enqueue('by-sql', n, debounced);
       await app.query('COMMIT');
       await taken(store.url);
-      assert.deepEqual(await inputsOn('by-sql'), [numbers.at(-1)]);
+      assert.equal(await count(store.url, "external_task WHERE channel = 'by-sql'"), 1);
+      // The other replica may still be repeating these jobs, which locks the task for a moment. So this fetch waits.
+      assert.equal((await engine.fetchTask('by-sql')).body, numbers.at(-1));
     });
 
     it('refuses a debounce without a delay, a longest wait below the delay, and a dependency', async () => {
