@@ -106,10 +106,10 @@ for (const target of testDatabases()) {
         assert.equal((await rest.deploy({ ...PACK, ...byEdition(form, {}) })).id, pack.id);
         const { findings } = (await engine.get(`/sutra/deployments/${pack.id}/findings`)).body;
         const kept = findings.filter(({ code }) => code === 'SUTRA.DIALECT.EARLIER_EDITION');
-        const others = kept.filter(
-          ({ message }) => !message.includes('the called process as part of its caller'),
-        );
-        assert.deepEqual([kept.length - others.length, others.length > 0], [1, byEdition(true, false)]);
+        const count = (words) => kept.filter(({ message }) => message.includes(words)).length;
+        assert.equal(count('the called process as part of its caller'), 1);
+        assert.equal(count('the branches that begin here take turns'), 1);
+        assert.equal(kept.length > 2, byEdition(true, false));
       });
 
       test('starts as many instances for one Camunda 8 correlation key as its release did', async () => {
