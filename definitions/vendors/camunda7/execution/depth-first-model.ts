@@ -1,3 +1,4 @@
+import { deepFreeze } from '../../../../base/deep-freeze.ts';
 /** Collects what the core must know to run a process in Camunda 7's order, from the file and its compiled process. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
@@ -35,7 +36,7 @@ export function depthFirstModelOf(
     if (event === 'end') getOrAdd(endListenerIds, elementId, () => []).push(id);
   const wrappers = nodes.filter(({ id }) => id.endsWith(SCOPE_SUFFIX) && !written.has(id));
   const outputs = nodes.map((node) => [node.id, parameterNames(elementOf(node), 'outputParameter')] as const);
-  return {
+  const model: DepthFirstModel = {
     inlineIds: idsOf(nodes.filter((node) => isInline(node, elementOf(node)))),
     asyncIds: idsOf([
       ...[...process.flows.values()].filter(({ id }) => isAsyncFlow(written, id)),
@@ -51,6 +52,9 @@ export function depthFirstModelOf(
     scriptResults: new Map(nodes.flatMap(({ id }) => scriptResultOf(id, written.get(id)))),
     conditions: new Map(nodes.filter(isConditional).map((node) => [node.id, filterOf(elementOf(node))])),
   };
+  for (const map of [listeners, endListenerIds, model.finalOutputs, model.conditions])
+    for (const value of map.values()) deepFreeze(value);
+  return Object.freeze(model);
 }
 
 function scriptResultOf(id: string, element: XmlElement | undefined): readonly [string, string][] {
