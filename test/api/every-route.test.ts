@@ -79,6 +79,7 @@ for (const target of anyDatabase()) {
         id: ids[concerns.guarded?.id] ?? unknownId,
         tokenId: 1,
         waitId: 1,
+        number: 1,
         processId: 'plain',
         name: 'work',
       };

@@ -222,13 +222,13 @@ for (const target of testDatabases()) {
       ];
       const tree = await get(`process-instance/${root}/activity-instances`);
       assert.deepEqual(tree.childActivityInstances.map(outline), [
-        ['sub', ['pick#multiInstanceBody', ['pick'], ['pick']]],
         ['c'],
+        ['sub', ['pick#multiInstanceBody', ['pick'], ['pick']]],
       ]);
       assert.deepEqual(outline(await get(`process-instance/${called}/activity-instances`)).slice(1), [
         ['score'],
       ]);
-      const run = tree.childActivityInstances[0].childActivityInstances[0].childActivityInstances[1];
+      const run = tree.childActivityInstances[1].childActivityInstances[0].childActivityInstances[1];
       const locals = await pluck(
         `variable-instance?activityInstanceIdIn=${run.id}&variableNameLike=%25e%25&sortBy=variableName&sortOrder=asc`,
         'name',
@@ -349,6 +349,7 @@ for (const target of testDatabases()) {
       const leaves = (node) =>
         node.childActivityInstances.length === 0 ? [node] : node.childActivityInstances.flatMap(leaves);
       const active = async (id) => leaves(await get(`process-instance/${id}/activity-instances`));
+      const picks = async () => (await active(root)).filter(({ activityId }) => activityId === 'pick');
       const where = async (id) => (await active(id)).map(({ activityId }) => activityId).sort();
       const [cancel, start] = ['cancel', 'startBeforeActivity'].map((type) => (activityId) => ({
         type,
@@ -356,7 +357,7 @@ for (const target of testDatabases()) {
       }));
       const timers = () => api.ids(`job?processInstanceId=${root}`);
 
-      await modify(root, { type: 'cancel', activityInstanceId: (await active(root))[1].id });
+      await modify(root, { type: 'cancel', activityInstanceId: (await picks())[1].id });
       assert.deepEqual(
         await pluck(`history/activity-instance?processInstanceId=${root}&canceled=true`, 'activityId'),
         ['pick'],
@@ -371,7 +372,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(await where(root), ['c', 'pick']);
       // Started first, the sub-process stays open with its timer. Cancelled first, it is entered anew.
       const armed = await timers();
-      await modify(root, start('pick'), { type: 'cancel', activityInstanceId: (await active(root))[0].id });
+      await modify(root, start('pick'), { type: 'cancel', activityInstanceId: (await picks())[0].id });
       assert.deepEqual([await where(root), await timers()], [['c', 'pick', 'pick'], armed]);
       await modify(root, cancel('pick#multiInstanceBody'), start('pick'));
       assert.deepEqual(await where(root), ['c', 'pick', 'pick']);
