@@ -52,7 +52,8 @@ describe('sutra instance migrate', () => {
   it('takes twenty instances and their tasks to another version, also the task that a worker has', async () => {
     const from = await engine.deploy(shop('1.0.0', picking('pick')));
     const ids = await Promise.all(Array.from({ length: 20 }, () => begin()));
-    const held = await engine.fetchTask('picking');
+    // The lock must outlast five commands, also on a busy machine.
+    const held = await engine.fetchTask('picking', { lockDuration: 'PT10M' });
     const to = await engine.deploy(shop('2.0.0', picking('collect')));
     const args = ['--process', 'order', '--deployment', from, '--to', to];
 

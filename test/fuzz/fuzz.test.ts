@@ -42,7 +42,8 @@ test('mutated files neither crash nor hang, and every promise holds', async () =
 });
 
 describe('an input that once failed', () => {
-  const child = new FuzzChild(limits);
+  // Each call is judged by its CPU time. The wait by the clock only ends a real hang, so it must outlast a busy machine.
+  const child = new FuzzChild({ ...limits, patience: 4 });
   after(() => child.stop());
   for (const { name, seed, index, bytes } of [...readRegressions(), ...builtRegressions()]) {
     test(name, async () => {
