@@ -1,8 +1,8 @@
-import { isError } from '../../base/as-error.ts';
 /**
  * What differs between RabbitMQ, NATS, MQTT and folders. An adapter opens one connection and translates messages. It never
  * reconnects, retries or decides what becomes of a message.
  */
+import { isError } from '../../base/as-error.ts';
 import type { BrokerAddress } from '../../base/broker-address.ts';
 
 /** This timeout applies to connecting, and to each answer of the broker during the set-up. It is a guess. */

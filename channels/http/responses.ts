@@ -1,5 +1,5 @@
-import { isError } from '../../base/as-error.ts';
 /** Reads a remote service's response within bounds, and words its failures for an operator. */
+import { isError } from '../../base/as-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { DeliveryResult } from '../../engine/ports/transport.ts';

@@ -1,4 +1,3 @@
-import * as lists from '../../base/operate/list-filters.ts';
 /**
  * Dead letters: what nobody could process, kept for a person.
  *
@@ -7,6 +6,7 @@ import * as lists from '../../base/operate/list-filters.ts';
  * L3 What is written of a letter raises its `attempts`: whoever has read it and locks it by both knows that it is
  *    still what was read.
  */
+import * as lists from '../../base/operate/list-filters.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { returningIds, returningNothing } from './driver/returning.ts';
 import { storableText } from './driver/storable-text.ts';

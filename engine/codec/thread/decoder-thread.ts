@@ -1,10 +1,10 @@
-import { setImmediate as nextRound } from 'node:timers/promises';
 /**
  * Owns one decoding thread, which takes one request at a time.
  *
  * T1 The thread keeps the process alive only while a request waits for its answer.
  * T2 A thread that has died or was ended fails its request at once, and is never used again.
  */
+import { setImmediate as nextRound } from 'node:timers/promises';
 import { getHeapStatistics } from 'node:v8';
 import type { Worker } from 'node:worker_threads';
 import { EngineError } from '../../../base/engine-error.ts';

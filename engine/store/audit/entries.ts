@@ -1,5 +1,5 @@
-import * as lists from '../../../base/operate/list-filters.ts';
 /** The audit log: one row for each request that is recorded. */
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database, Statement } from '../driver/database.ts';

@@ -1,5 +1,5 @@
-import { tableNamesWith } from '../catalogue/selections.ts';
 /** Finds the tenants and modules to which ids belong, whatever they are the ids of. */
+import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 

@@ -1,4 +1,3 @@
-import { OWNED_TABLES, type OwnedTable } from '../catalogue/selections.ts';
 /**
  * Deletes everything that belongs to instances or runs. It reads no payload, so it also works for one that is damaged.
  *
@@ -7,6 +6,7 @@ import { OWNED_TABLES, type OwnedTable } from '../catalogue/selections.ts';
  *    so the statement after it sees their receipts and incidents.
  * E3 No receipt keeps the token of a lock, so a late report cannot store its result or its error.
  */
+import { OWNED_TABLES, type OwnedTable } from '../catalogue/selections.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { withdrawErased } from '../instances/withdrawals.ts';
 import { lockRuns } from '../runs/runs.ts';

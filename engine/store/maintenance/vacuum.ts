@@ -1,8 +1,8 @@
-import { tableNamesWith } from '../catalogue/selections.ts';
 /**
  * Vacuums and checkpoints. The embedded database has no background processes, so the engine does the work of autovacuum and
  * of the checkpointer. On a server it vacuums only the queues, sooner than autovacuum would.
  */
+import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 

@@ -1,5 +1,5 @@
-import * as lists from '../../../base/operate/list-filters.ts';
 /** Buffered messages as operators list them: without body and headers, which are the sender's data. */
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import { bound, whereFiltered, type FilterOf } from './filters.ts';

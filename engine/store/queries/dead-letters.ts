@@ -1,5 +1,5 @@
-import * as lists from '../../../base/operate/list-filters.ts';
 /** Reads dead letters for operators. A list has no body and no header, because a sender may have put anything there. */
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { DeadLetterWrite } from '../dead-letters.ts';
 import type { Database } from '../driver/database.ts';
 import { headOf, opening, withOpenSize, type WithHead } from '../encryption/open-rows.ts';

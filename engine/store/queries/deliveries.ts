@@ -1,5 +1,5 @@
-import * as lists from '../../../base/operate/list-filters.ts';
 /** Reads pending deliveries for operators. It never reads a body or a header, which may hold secrets. */
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';

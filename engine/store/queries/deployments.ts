@@ -1,5 +1,5 @@
-import * as lists from '../../../base/operate/list-filters.ts';
 /** Reads deployments for operators, and has the probe by which readiness asks the database. */
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { LiveDeploymentRow } from '../deployments.ts';
 import type { Database } from '../driver/database.ts';
 import { returningFirst, returningOne, returningRows } from '../driver/returning.ts';

@@ -1,5 +1,5 @@
-import * as lists from '../../../base/operate/list-filters.ts';
 /** Reads runs and their steps for operators and producers. */
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';

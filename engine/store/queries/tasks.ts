@@ -1,5 +1,5 @@
-import * as lists from '../../../base/operate/list-filters.ts';
 /** Reads external tasks for operators. It never reads a lock token or its hash, and a list has no body. */
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';

@@ -1,5 +1,5 @@
-import * as lists from '../../../base/operate/list-filters.ts';
 /** Releases and workers as operators list them, newest first. */
+import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
 import { isLately } from '../workers/pollers.ts';

@@ -1,5 +1,5 @@
-import { deepFreeze } from '../../../../base/deep-freeze.ts';
 /** Collects what the core must know to run a process in Camunda 7's order, from the file and its compiled process. */
+import { deepFreeze } from '../../../../base/deep-freeze.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import type { ChangeFilter, DepthFirstModel, ListenerTask } from '../../../model/depth-first.ts';
