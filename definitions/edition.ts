@@ -257,6 +257,11 @@ export const behaviours = {
     before:
       'A send or call carries all variables, a reply null, and the mapping sees the first message. The rest is refused.',
   },
+  'long-schema-numbers': {
+    since: 3.5,
+    now: 'A number in a JSON Schema may have 34 digits.',
+    before: 'A number that a double would round is refused.',
+  },
   'xsd-types': {
     since: 3.5,
     now: 'A value gets the type that its XSD gives it in any way: by `xsi:type`, a substitution group, a wildcard, a list or a union. Defaults are filled in, and white space follows the type.',

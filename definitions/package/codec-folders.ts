@@ -54,7 +54,7 @@ export function* readCodecFolders(
     const message = `${path} is not read: schemas are schemas/<codec>/<name>.json, or .xsd files of a codec that a channel names.`;
     findings.push({ code: 'SUTRA.PACKAGE.FILE_UNUSED', severity: 'warning', message, place: { file: path } });
   }
-  const json = yield* readSchemas(jsonSchemas);
+  const json = yield* readSchemas(jsonSchemas, edition);
   return { folders, schemas: json.schemas, findings: [...findings, ...xsdFiles.findings, ...json.findings] };
 }
 

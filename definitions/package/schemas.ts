@@ -3,7 +3,8 @@ import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import { schemaFault } from '../data/formats/compile-schema.ts';
 import { schemaWithDoubles } from '../data/formats/exact-keywords.ts';
-import { parseExactJsonFile } from '../data/values/exact-json.ts';
+import { defaultJsonLimits, parseExactJsonFile } from '../data/values/exact-json.ts';
+import { hasBehaviour, type Edition } from '../edition.ts';
 import type { PackageModel } from '../model/package-model.ts';
 import type { PackageLayout } from './layout.ts';
 
@@ -12,7 +13,8 @@ export interface SchemasReading {
   readonly findings: readonly Finding[];
 }
 
-export function* readSchemas(files: PackageLayout['schemas']): Steps<SchemasReading> {
+export function* readSchemas(files: PackageLayout['schemas'], edition?: Edition): Steps<SchemasReading> {
+  const numbers = hasBehaviour({ edition }, 'long-schema-numbers') ? 'all' : 'doubles';
   const schemas = new Map<string, Map<string, unknown>>();
   const findings: Finding[] = [];
   for (const { folder, name, file } of files) {
@@ -29,7 +31,7 @@ export function* readSchemas(files: PackageLayout['schemas']): Steps<SchemasRead
         place,
       });
     };
-    const parsed = parseExactJsonFile(file.content);
+    const parsed = parseExactJsonFile(file.content, { ...defaultJsonLimits, numbers });
     if (!parsed.ok) {
       note(`The schema cannot be read: ${parsed.message}`, parsed.line, parsed.column);
       continue;

@@ -91,6 +91,16 @@ for (const [schema, valid, invalid, reason] of [
     assert.match(refusal(list, [exact(invalid)]), reason);
   });
 
+test('a schema is refused for a number that its edition would round', () => {
+  const isRefused = (maximum, edition) => {
+    const file = { path: 'a.json', content: Buffer.from(`{"maximum": ${maximum}}`) };
+    return runAtOnce(readSchemas([{ folder: 's', name: 'a', file }], edition)).findings.length > 0;
+  };
+  assert.equal(isRefused('9007199254740993', 3), true);
+  assert.equal(isRefused('9007199254740993', 3.5), false);
+  assert.equal(isRefused('12345678901234567890123456789012345', 3.5), true);
+});
+
 const nested = (depth: number) => (depth === 0 ? 'leaf' : [nested(depth - 1)]);
 const branch = { type: 'array', items: { $ref: '#' } };
 

@@ -112,7 +112,7 @@ export const badPackages: readonly BadPackage[] = [
   spoilt(
     'a schema with a number that would be rounded',
     'schemas/a/b.json',
-    '{"maximum": 9007199254740993}',
+    '{"maximum": 12345678901234567890123456789012345}',
     'SUTRA.PACKAGE.SCHEMA_INVALID',
   ),
   spoilt('a schema that is too deep', 'schemas/a/b.json', '['.repeat(1_000), 'SUTRA.PACKAGE.SCHEMA_INVALID'),
