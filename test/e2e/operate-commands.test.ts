@@ -386,10 +386,14 @@ describe("the operators' commands", () => {
   });
 
   it('fire a timer that is named, or the only one', async () => {
-    await engine.deploy({
-      'package.yaml': 'labels: { tenant: test, module: naps, version: 1.0.0 }',
-      'flows/nap.yaml': 'steps: [{ wait: { timer: P1D } }]',
-    });
+    const files = [
+      { path: 'package.yaml', text: 'labels: { tenant: test, module: naps, version: 1.0.0 }' },
+      { path: 'flows/nap.yaml', text: 'steps: [{ wait: { timer: P1D } }]' },
+    ];
+    assert.equal(
+      (await engine.post('/admin/deployments', { files }, { 'x-api-key': ADMIN_KEY })).status,
+      201,
+    );
     const { instanceId } = (await engine.post('/sutra/processes/nap/start', {})).body;
     const refused = await run(['instance', 'fire-timer', instanceId, 'other']);
     assert.equal(refused.code, 2);
