@@ -108,9 +108,10 @@ describe('the shipped package', () => {
       .filter((path) => /^dist\/(?:bin|worker)\/.*\.js$/.test(path))
       .flatMap((path) =>
         [...read(path).matchAll(imports)].flatMap(([, first, name = first]) => {
+          const [library] = /^(?:@[^/]+\/)?[^/]+/.exec(name);
           const isThere = name.startsWith('.')
             ? shipped.includes(posix.join(posix.dirname(path), name))
-            : isBuiltin(name) || name in dependencies || name in peerDependencies;
+            : isBuiltin(name) || library in dependencies || library in peerDependencies;
           return isThere ? [] : `${path}: ${name}`;
         }),
       );
