@@ -64,7 +64,7 @@ const seedsOf = (rows: number): readonly string[] => [
 
 const ID = 'gen_random_uuid()';
 const IDS = `ARRAY[${ID}, ${ID}]`;
-const ENDS = `(${IDS}${", '{NULL,NULL}'".repeat(35)})`;
+const ENDS = `(${IDS}${", '{NULL,NULL}'".repeat(36)})`;
 const MIGRATED = `(${IDS}, '{a,b}', '{d,d}', '{1,1}', '{p,p}', '{e,e}', '{"{}","{}"}', '{f,t}')`;
 const CLAIM_VALUES = `'{}', 1000000, 30000, '{c0,c1}', '{dep-0,dep-1}', '{5,5}', '{0,0}', '{1,2}', '{w,w}',
   '{"\\\\x01","\\\\x02"}', '{NULL,NULL}', '{0,1}', '{0,0}', '{0,1}'`;
