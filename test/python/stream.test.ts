@@ -32,6 +32,7 @@ for (const target of hasPython ? postgresqlOnly() : []) {
         transport: 'stream',
         channels,
         concurrency: 3,
+        drainTimeout: 'PT0S',
         lockDuration: 'PT10M',
         log: () => {},
       });

@@ -11,9 +11,11 @@ import { PYTHON_ENV, pythonFile } from '../python/python.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { sql } from '../support/own-servers.ts';
+import { isCompiled } from '../support/program.ts';
 import { connect, grant } from './shop.ts';
 
-const MANIFEST = resolve('.cache/orms/package.json');
+// Compiled tests run in .cache/compiled.
+const MANIFEST = resolve(isCompiled ? '..' : '.cache', 'orms/package.json');
 const load = createRequire(MANIFEST);
 const python = ['python3', '/usr/bin/python3'].find(
   (program) => spawnSync(program, ['-c', 'import asyncpg, psycopg, psycopg2, sqlalchemy']).status === 0,

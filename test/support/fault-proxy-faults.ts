@@ -87,7 +87,8 @@ export const faults = {
   'reset-after-headers': async (call) => {
     const answer = await call.forward();
     call.socket.write(headOf(answer, { 'content-length': String(answer.body.length) }));
-    setTimeout(() => resetSocket(call.socket), RESET_AFTER_MS).unref();
+    // A client in this process must get to read the head first. If both reach it together, Node reports a plain end.
+    setTimeout(() => setImmediate(resetSocket, call.socket), RESET_AFTER_MS).unref();
   },
   'truncated-length': async (call) => {
     const answer = await call.forward();
