@@ -43,7 +43,7 @@ export function formatSummary(results: readonly ScenarioResult[], findings: read
   return parts.join(', ');
 }
 
-/** The shape is in docs/reference/scenarios.md. `findings`: of scenario files that cannot be run. */
+/** The shape is in docs/reference/testing.md. `findings`: of scenario files that cannot be run. */
 export function formatResultsJson(results: readonly ScenarioResult[], findings: readonly Finding[]): string {
   const failedCount = results.filter(({ isPassed }) => !isPassed).length;
   return JSON.stringify(

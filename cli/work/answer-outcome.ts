@@ -1,4 +1,4 @@
-/** Turns an endpoint's answer into the outcome of its task. `docs/reference/work-command.md` has the table. */
+/** Turns an endpoint's answer into the outcome of its task. `docs/reference/cli.md` has the table. */
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { failed, isFailureOutcome, type Failed, type Outcome } from './outcome.ts';

@@ -1,4 +1,4 @@
-/** Turns the end of a command into the outcome of its task. `docs/reference/work-command.md` has the table. */
+/** Turns the end of a command into the outcome of its task. `docs/reference/cli.md` has the table. */
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { failed, type Completed, type Failed, type Outcome, type TaskResult } from './outcome.ts';
 import type { Report } from './report.ts';

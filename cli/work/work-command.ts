@@ -106,7 +106,7 @@ On file descriptor 3 it may say, one JSON object a line:
   echo '{"progress": 0.4}' >&3
   echo '{"bpmnError": {"code": "NO_STOCK"}}' >&3
 
-docs/reference/work-command.md has all of it, and what the answers of an endpoint mean.`;
+docs/reference/cli.md has all of it, and what the answers of an endpoint mean.`;
 
 async function run(
   channels: readonly string[],

@@ -45,7 +45,7 @@ export const retentionRows = {
     minMs: 1,
     maxMs: SPAN_MAX_MS,
     meaning:
-      'How long a [run](runs.md) that has succeeded is kept, with its results and its idempotency keys.',
+      'How long a [run](jobs.md) that has succeeded is kept, with its results and its idempotency keys.',
   },
   'sutra.run.idle-retention': {
     field: 'run.idleRetentionMs',

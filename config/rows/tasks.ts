@@ -90,7 +90,7 @@ export const taskRows = {
     kind: 'boolean',
     default: 'false',
     meaning:
-      'Refuse a [job whose channel only another module declares](runs.md#misplaced-jobs). Otherwise the job gets a warning, ' +
+      'Refuse a [job whose channel only another module declares](jobs.md#misplaced-jobs). Otherwise the job gets a warning, ' +
       "and runs without that channel's rules.",
   },
 } as const satisfies SettingRows;

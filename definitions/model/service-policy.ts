@@ -1,4 +1,4 @@
-/** A service is the pull channels of one module that share a policy. See docs/reference/policies.md. */
+/** A service is the pull channels of one module that share a policy. See docs/reference/task-options.md. */
 import { BACKOFF_PRESETS } from './backoff.ts';
 import type { Backoff } from './task-contract.ts';
 

@@ -1,4 +1,4 @@
-/** A contract holds the promises of a pull channel about its tasks. See docs/reference/contracts.md. */
+/** A contract holds the promises of a pull channel about its tasks. See docs/reference/task-options.md. */
 
 export const TASK_EFFECTS = ['unknown', 'idempotent', 'once'] as const;
 export type TaskEffect = (typeof TASK_EFFECTS)[number];

@@ -1,4 +1,4 @@
-/** Runs: groups of durable steps that need no process model. See docs/reference/runs.md. Callers check the scope. */
+/** Runs: groups of durable steps that need no process model. See docs/reference/jobs.md. Callers check the scope. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';

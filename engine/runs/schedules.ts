@@ -1,5 +1,5 @@
 /**
- * Schedules: jobs that are added at the times of a cron expression. See docs/reference/runs.md.
+ * Schedules: jobs that are added at the times of a cron expression. See docs/reference/jobs.md.
  *
  * S1 An occurrence is one commit, under the lock of the schedule's row: it adds a finished run with its step, and moves the
  *    row to the next time. So no kill and no second replica can lose or double it.

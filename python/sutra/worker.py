@@ -47,7 +47,7 @@ class Health:
 
 
 class Worker:
-    """docs/reference/python.md explains the options. A wrong one raises `ValueError`."""
+    """docs/reference/sdks.md explains the options. A wrong one raises `ValueError`."""
 
     def __init__(
         self,

@@ -41,7 +41,7 @@ interface LiveService extends ServiceName {
 
 const UNSET: ServiceSettings = { policyVersion: 0, policy: NO_POLICY, pausedAt: null, pauseReason: null };
 
-/** A change resolves when every replica obeys it. See docs/reference/policies.md. @throws SUTRA.SERVICE.* */
+/** A change resolves when every replica obeys it. See docs/reference/task-options.md. @throws SUTRA.SERVICE.* */
 export class ServiceCommands {
   readonly #options: ServiceCommandOptions;
 

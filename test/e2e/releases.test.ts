@@ -1,4 +1,4 @@
-/** The example of docs/reference/releases.md, with the commands and the SDK. */
+/** The example of docs/reference/task-options.md, with the commands and the SDK. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Worker } from '../../worker/index.ts';

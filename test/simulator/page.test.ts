@@ -1,4 +1,4 @@
-/** The scenario of `docs/reference/scenarios.md`, and one for each thing that the page describes, run on the example. */
+/** The scenario of `docs/reference/testing.md`, and one for each thing that the page describes, run on the example. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, describe, it } from 'node:test';
@@ -8,7 +8,7 @@ import type { ScenarioResult } from '../../server/simulator/run-scenarios.ts';
 import { projectDir } from '../e2e/command.ts';
 import { assertPassed, closeDatabase, runAll } from './run.ts';
 
-const page = readFileSync(`${projectDir}docs/reference/scenarios.md`, 'utf8');
+const page = readFileSync(`${projectDir}docs/reference/testing.md`, 'utf8');
 const example = `${projectDir}examples/order-scoring`;
 
 const scenarios = [
@@ -106,7 +106,7 @@ function printed(results: readonly ScenarioResult[]): string {
   return withoutTimes([...results.map(formatResult), formatSummary(results, [])].join('\n'));
 }
 
-describe('docs/reference/scenarios.md', () => {
+describe('docs/reference/testing.md', () => {
   after(closeDatabase);
 
   it('has scenarios that pass, and one that fails as it says', async () => {

@@ -143,7 +143,7 @@ class SoakRun {
     }
   }
 
-  /** As docs/reference/contracts.md says: look the charge up at the bank, and then resolve or re-arm the task. */
+  /** As docs/reference/task-options.md says: look the charge up at the bank, and then resolve or re-arm the task. */
   async #settle(id: string): Promise<void> {
     const { client } = this.#stage;
     const task = await client.get(`/sutra/external-tasks/${id}`);

@@ -1,4 +1,4 @@
-/** Follows the statements of docs/production.md and docs/reference/database.md: separate roles, `sutra db`, a backup and a restore. */
+/** Follows the statements of docs/production.md and docs/reference/hosting.md: separate roles, `sutra db`, a backup and a restore. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
@@ -11,7 +11,7 @@ import { hasServerPrograms, OwnPostgres, sql } from '../support/own-servers.ts';
 import { CANARY } from './encryption/canary.ts';
 import { beginOrder, finishOrder, runOrder, withEngine } from './on-url.ts';
 
-const page = ['production.md', 'reference/database.md']
+const page = ['production.md', 'reference/hosting.md']
   .map((path) => readFileSync(new URL(`../../docs/${path}`, import.meta.url), 'utf8'))
   .join('\n');
 const SCHEMA = { SUTRA_DATASOURCE_SCHEMA: 'sutra' };

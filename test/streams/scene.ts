@@ -65,7 +65,7 @@ export function replicas(target, env = {}, start = (options) => TestEngine.start
   return scene;
 }
 
-/** A worker written from docs/reference/streams.md alone. */
+/** A worker written from docs/reference/external-tasks.md alone. */
 export class HandMadeStream {
   readonly frames = [];
   #lastId = 0;

@@ -172,12 +172,12 @@ export const LIMITS: Rows = [
     'The response has `isCut`.',
   ],
   [
-    '[Searchable paths](search.md#searchable-paths) of a package; characters of a path',
+    '[Searchable paths](operate.md#searchable-paths) of a package; characters of a path',
     `${count(MAX_SEARCHABLE_PATHS)}; ${count(MAX_PATH_LENGTH)}`,
     '`SUTRA.PACKAGE.VALUE_INVALID`',
   ],
   [
-    'Instances whose history one request for [timings](timings.md#samples) reads',
+    'Instances whose history one request for [timings](operate.md#samples) reads',
     count(SAMPLE_SIZE),
     'The response has `isSampled`.',
   ],
@@ -234,7 +234,7 @@ export const LIMITS: Rows = [
     '413 `SUTRA.INTAKE.TURN_TOO_LARGE`',
   ],
   [
-    '[Pause in a turn](database.md#a-replica-freezes) (`sutra.datasource.idle-in-transaction-timeout`)',
+    '[Pause in a turn](hosting.md#a-replica-freezes) (`sutra.datasource.idle-in-transaction-timeout`)',
     setting('sutra.datasource.idle-in-transaction-timeout'),
     'The turn runs again, with six times as long.',
   ],
@@ -355,7 +355,7 @@ export const LIMITS: Rows = [
   ],
   ['Progress note', size(MAX_PROGRESS_BYTES), '400'],
   [
-    'Head and body of a frame on a [stream](streams.md)',
+    'Head and body of a frame on a [stream](external-tasks.md#streams-queries-and-sticky-workers)',
     `${size(frames.MAX_HEAD_BYTES)}, ${size(frames.MAX_FRAME_BODY_BYTES)}`,
     'The stream is closed.',
   ],
@@ -438,10 +438,10 @@ export const LIMITS: Rows = [
     `${size(configFile.MAX_FILE_BYTES)}, ${size(MAX_SECRET_BYTES)}`,
     'The engine does not start.',
   ],
-  ['Steps of a [run](runs.md)', count(MAX_STEPS), '`SUTRA.RUN.FULL`'],
+  ['Steps of a [run](jobs.md)', count(MAX_STEPS), '`SUTRA.RUN.FULL`'],
   ['`maxAttempts` of a step or a replay', count(MAX_BACKOFF_ATTEMPTS), '400'],
   ['`delay` of a step', `${count(MAX_DELAY_MS / 86_400_000)} days`, '400'],
-  ['[Schedules](runs.md#schedules) of one module', count(MAX_SCHEDULES), '`SUTRA.SCHEDULE.TOO_MANY`'],
+  ['[Schedules](jobs.md#schedules) of one module', count(MAX_SCHEDULES), '`SUTRA.SCHEDULE.TOO_MANY`'],
   [
     'Published contracts and channels made for steps, in one module',
     count(MAX_RUN_CHANNELS),

@@ -65,7 +65,7 @@ A message for one receiver looks among at most 2,000 holders of a \`multi\` alia
 ## Lowering a ceiling
 
 A ceiling that you lower also binds the deployed packages: a channel's \`lock-duration\`, \`retries\`, \`retry-timeout\`, \`payload-cap-bytes\` and \`buffer\`. At its start, and after a
-[reload](ceilings.md#changing-a-ceiling), the engine logs \`channel-over-ceiling\` for each such value, and uses the ceiling in its place.
+[reload](monitoring.md#changing-a-ceiling), the engine logs \`channel-over-ceiling\` for each such value, and uses the ceiling in its place.
 
 Waiting tasks are lowered too, and stay so if you raise the ceiling again. Locks and retry times that are already set run to their end.
 `;

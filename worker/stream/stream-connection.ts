@@ -1,5 +1,5 @@
 /**
- * One WebSocket to the engine, from its registration to its end. docs/reference/streams.md has the frames.
+ * One WebSocket to the engine, from its registration to its end. docs/reference/external-tasks.md has the frames.
  *
  * N1 Every call ends: with its reply, at its timeout, or with the connection.
  * N2 A frame that is not understood ends the connection, because a reply or a cancellation may have been in it.

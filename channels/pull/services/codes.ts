@@ -1,4 +1,4 @@
-/** The error codes of services. See docs/reference/policies.md. */
+/** The error codes of services. See docs/reference/task-options.md. */
 import type { CodeTable } from '../../../base/engine-error.ts';
 
 export const serviceCodes = {

@@ -1,4 +1,4 @@
-/** The error codes of streams and queries. See docs/reference/streams.md. */
+/** The error codes of streams and queries. See docs/reference/external-tasks.md. */
 import { EngineError, type CodeTable } from '../../../base/engine-error.ts';
 
 export const streamCodes = {

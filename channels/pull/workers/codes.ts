@@ -1,4 +1,4 @@
-/** The error codes of releases, registered workers and credential leases. See docs/reference/releases.md. */
+/** The error codes of releases, registered workers and credential leases. See docs/reference/task-options.md. */
 import { EngineError, type CodeTable } from '../../../base/engine-error.ts';
 
 export const workerCodes = {

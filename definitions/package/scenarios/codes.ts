@@ -17,7 +17,7 @@ export const scenarioCodes = {
   'SUTRA.SCENARIO.KEY_MISSING': {
     ...refused,
     meaning: 'A scenario lacks a key that it needs.',
-    remedy: 'Add the named key; docs/reference/scenarios.md has all of them.',
+    remedy: 'Add the named key; docs/reference/testing.md has all of them.',
   },
   'SUTRA.SCENARIO.KEY_CONFLICT': {
     ...refused,
@@ -38,7 +38,7 @@ export const scenarioCodes = {
   'SUTRA.SCENARIO.NONE_FOUND': {
     ...refused,
     meaning: 'The package has no scenario, or none of the name that was asked for.',
-    remedy: 'Put one into scenarios/ as docs/reference/scenarios.md shows, or correct --scenario.',
+    remedy: 'Put one into scenarios/ as docs/reference/testing.md shows, or correct --scenario.',
   },
   'SUTRA.SCENARIO.MESSAGE_REFUSED': {
     ...refused,

@@ -1,5 +1,5 @@
 /**
- * The files of `scenarios/` to scenarios. The format is docs/reference/scenarios.md.
+ * The files of `scenarios/` to scenarios. The format is docs/reference/testing.md.
  *
  * S1 Every fault of a file is found, with line and column; a file with one yields no scenario.
  * S2 A name that the package does not have is a fault of the scenario, found before anything runs.

@@ -56,7 +56,7 @@ export const storeCodes = {
     retry: 'after-change',
     meaning: 'The database role lacks a privilege that the engine needs.',
     remedy:
-      'Nothing was changed. If migrations are pending, run `sutra db migrate` as the owner of the tables. Otherwise grant what the message names; docs/reference/database.md#separate-roles has the statements.',
+      'Nothing was changed. If migrations are pending, run `sutra db migrate` as the owner of the tables. Otherwise grant what the message names; docs/reference/hosting.md#separate-roles has the statements.',
   },
   'SUTRA.STORE.MIGRATION_FAILED': {
     httpStatus: 503,

@@ -18,7 +18,7 @@ import { readTarget, type PgTarget } from './pg-target.ts';
 import { tlsNotice } from './pg-tls.ts';
 
 export interface PgDatabaseOptions {
-  /** `postgres://user:password@host:port/database?…`, with the parameters of docs/reference/database.md. */
+  /** `postgres://user:password@host:port/database?…`, with the parameters of docs/reference/hosting.md. */
   readonly url: string;
   readonly poolMax: number;
   /** `sutra.datasource.schema`. Default: as `pg-schema.ts` finds it. */

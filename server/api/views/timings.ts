@@ -1,5 +1,5 @@
 /**
- * How long the elements of a process took in a period, from the histories of its instances. See docs/reference/timings.md.
+ * How long the elements of a process took in a period, from the histories of its instances. See docs/reference/operate.md.
  *
  * T1 A visit belongs to the period in which it ended.
  * T2 The work is bounded, whatever the period holds. Beyond that it reads a sample, and the answer says so.

@@ -1,5 +1,5 @@
 /**
- * Finds the rows of a list whose instance holds a value. See docs/reference/search.md.
+ * Finds the rows of a list whose instance holds a value. See docs/reference/operate.md.
  *
  * F1 A match is decided on the instance as operators are shown it, so a hidden value never matches. The index only names
  *    candidates, and nothing in the answer counts them.

@@ -1,4 +1,4 @@
-/** The error format of the Weave worker protocol, and the definition of its routes. See docs/reference/weave.md. */
+/** The error format of the Weave worker protocol, and the definition of its routes. See docs/reference/external-tasks.md. */
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
 import { checkField, nameViolation } from '../../../channels/pull/task-limits.ts';

@@ -1,4 +1,4 @@
-/** Admits, lists and withdraws releases. See docs/reference/releases.md. */
+/** Admits, lists and withdraws releases. See docs/reference/task-options.md. */
 import { z } from 'zod';
 import { isUuid } from '../../../../base/new-id.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';

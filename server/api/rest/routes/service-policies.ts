@@ -1,4 +1,4 @@
-/** Routes that show services, set their policies, and pause and resume them. See docs/reference/policies.md. */
+/** Routes that show services, set their policies, and pause and resume them. See docs/reference/task-options.md. */
 import { z } from 'zod';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limits.ts';

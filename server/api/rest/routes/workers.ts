@@ -1,4 +1,4 @@
-/** Registers, lists and revokes workers. See docs/reference/releases.md. */
+/** Registers, lists and revokes workers. See docs/reference/task-options.md. */
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { listWorkers } from '../../../../engine/store/queries/workers.ts';
 import { callerOf } from '../../caller-tasks.ts';

@@ -1,4 +1,4 @@
-/** Routes of runs and their steps. See docs/reference/runs.md. */
+/** Routes of runs and their steps. See docs/reference/jobs.md. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';

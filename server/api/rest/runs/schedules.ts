@@ -1,4 +1,4 @@
-/** Routes of schedules. See docs/reference/runs.md. */
+/** Routes of schedules. See docs/reference/jobs.md. */
 import { z } from 'zod';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';

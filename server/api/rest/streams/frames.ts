@@ -1,5 +1,5 @@
 /**
- * The frames of docs/reference/streams.md. A frame is one WebSocket message: a head of one line of JSON, and optionally a line feed and a
+ * The frames of docs/reference/external-tasks.md. A frame is one WebSocket message: a head of one line of JSON, and optionally a line feed and a
  * JSON body. The head is read first and alone, so a call whose body is refused can still be answered.
  */
 import { z } from 'zod';

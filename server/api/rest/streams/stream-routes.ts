@@ -1,4 +1,4 @@
-/** A worker opens a stream, and a caller asks such a worker about an instance. See docs/reference/streams.md. */
+/** A worker opens a stream, and a caller asks such a worker about an instance. See docs/reference/external-tasks.md. */
 import type { Socket } from 'node:net';
 import type * as Ws from 'ws';
 import { z } from 'zod';
@@ -43,7 +43,7 @@ export function streamRoute(deps: StreamDeps, taskRoutes: readonly ServedRoute[]
     summary:
       'Opens a WebSocket on which a worker gets tasks, cancellations and queries, and reports outcomes.',
     answers: {
-      101: jsonDoc('A WebSocket. docs/reference/streams.md describes its frames.', 'StreamFrameHead'),
+      101: jsonDoc('A WebSocket. docs/reference/external-tasks.md describes its frames.', 'StreamFrameHead'),
     },
     codes: ['SUTRA.STREAM.UPGRADE_REQUIRED'],
     handle: async (call) => {

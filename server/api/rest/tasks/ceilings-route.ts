@@ -1,4 +1,4 @@
-/** The ceilings, with what workers ask for and use. See docs/reference/ceilings.md. */
+/** The ceilings, with what workers ask for and use. See docs/reference/monitoring.md. */
 import { MEASURED_CEILINGS } from '../../../../channels/pull/monitoring/ceiling-use.ts';
 import {
   ceilingKeys,
