@@ -1,11 +1,11 @@
 /**
- * The pure core: one stimulus for one instance, from quiescent point to quiescent point.
+ * The pure core. It applies one stimulus to one instance, and runs the instance until all its tokens wait.
  *
- * A1 Equal arguments give equal results, to the byte. No clock, no randomness, no I/O; nothing given is changed.
+ * A1 Equal arguments give byte-identical results. The core uses no clock, randomness or I/O, and changes no argument.
  * A2 A stimulus that does not fit the snapshot is refused and changes nothing.
- * A3 Total over valid models: data that an element cannot work with makes a failed instance, never a throw.
- *    What throws (InvariantError) is a bug, or a snapshot that does not belong to the process.
- * A4 Which parts were given changes nothing but whether the answer is `incomplete`.
+ * A3 In a valid model, data that an element cannot work with fails the instance and never throws. An InvariantError means a bug,
+ *    or a snapshot that does not belong to the process.
+ * A4 The choice of parts (separately stored loop runs) that the caller loads affects only whether the result is `incomplete`.
  */
 import { assertNever, InvariantError } from '../../base/invariant-error.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
@@ -43,7 +43,7 @@ const REPAIRS: ReadonlySet<Stimulus['kind']> = new Set(['retry', 'move', 'modify
 
 /**
  * Applies the stimulus to the instance and runs it until it waits or has ended.
- * @param snapshot null exactly for a `start`
+ * @param snapshot null for a `start` stimulus, and for no other
  * @throws InvariantError only for bugs
  */
 export function advance(
@@ -63,7 +63,7 @@ export function advance(
     if (error instanceof NeedsParts) return { kind: 'incomplete', needsParts: true, records: [] };
     if (error instanceof NeedsRequests)
       return { kind: 'incomplete', needsParts: false, needsRequests: true, records: [] };
-    // No token has run yet, so data that cannot be taken in refuses the stimulus and fails nothing.
+    // No token has run yet, so unusable data leads to a refusal of the stimulus, and the instance does not fail.
     if (error instanceof ElementFailure) return refusal(error.code, error.message, true);
     if (error instanceof NeedsRecord) return { kind: 'incomplete', needsParts: false, records: [error.key] };
     throw error;
@@ -94,7 +94,7 @@ function apply(
     return held ?? takeLateReport(step, stimulus) ?? applyTo(step, stimulus);
   };
   const result = applyOnce(false);
-  // Only running a retry or a move shows whether it repairs the instance. If it does, the kept outcomes go with it.
+  // Only running a command shows whether it repairs the instance. If so, it runs again with the outcomes kept during the failure.
   const isRepair = REPAIRS.has(stimulus.kind);
   if (!isRepair || result.kind !== 'advanced' || result.snapshot.status === 'failed') return result;
   return hasKeptOutcomes(snapshot) ? applyOnce(true) : result;

@@ -1,6 +1,6 @@
 /**
- * What each stimulus does to an instance that exists. Each function first asks whether it fits the
- * snapshot, and only then begins to change anything: a refusal has touched nothing.
+ * Applies each kind of stimulus to an existing instance. Each function checks that the stimulus fits the snapshot before it
+ * changes anything, so a refusal leaves the instance as it was.
  */
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { Context } from '../../definitions/data/values/value.ts';
@@ -34,7 +34,7 @@ import type { ProcessChoice, Stimulus } from './state/stimulus.ts';
 
 export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { readonly kind: Kind }>;
 
-/** Runs the step to its quiescent point and gives its result. */
+/** Runs all tokens until they wait or end, and returns the new snapshot and the effects. */
 export function run(step: Step, isFresh = false): AdvanceResult {
   if (step.before.interruptedCalls !== undefined) resumeCompensations(step);
   if (step.isRepairing) takeKeptOutcomes(step, isFresh);
@@ -44,8 +44,8 @@ export function run(step: Step, isFresh = false): AdvanceResult {
 }
 
 /**
- * Results come before BPMN errors, and each in the order of arrival. An error may interrupt the other calls, and work that
- * is done must have completed by then, or it would never be compensated.
+ * Applies the call outcomes that arrived while the instance was failed: first results, then BPMN errors, each in order of
+ * arrival. An error may interrupt other calls, whose finished work must have completed by then to be compensated.
  */
 function takeKeptOutcomes(step: Step, isFresh: boolean): void {
   const outcomes = [...step.waits.values()]
@@ -79,7 +79,7 @@ export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): Adv
     const text = `the attempt ${key} of a call of instance ${before.instanceId} has failed, and its answer comes too late`;
     return refusal('SUTRA.DISPATCH.CHANNEL_CALL.RETRY_PENDING', text);
   }
-  // A repair may let the instance wait for the message, but never again under the key of a call that is over.
+  // After a repair the instance may wait for this message, unless the message has only the key of a call that has ended.
   if (before.status === 'failed' && !isSpentKey(step, stimulus)) return failedRefusal(before);
   const wait = findWait(step, stimulus);
   if (wait === undefined) return notWaitingRefusal(before, channel);
@@ -89,7 +89,7 @@ export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): Adv
   return run(step);
 }
 
-/** The oldest matching wait of each chosen process receives it. Waits that open as a result do not. */
+/** Delivers a published message to the oldest matching wait of each chosen process, but not to waits that open as a result. */
 function receivePublication(
   step: Step,
   stimulus: StimulusOf<'message'>,
@@ -105,7 +105,7 @@ function receivePublication(
   if (waits.size === 0) return notWaitingRefusal(before, stimulus.channel);
   if (before.status === 'failed') return failedRefusal(before);
   for (const [processId, wait] of waits) {
-    // An earlier one may have interrupted it.
+    // Delivering the message to an earlier wait may have interrupted this wait.
     if (!step.waits.has(wait.id)) continue;
     const refused = admit(step, wait, stimulus.message);
     if (refused !== null) return refused;
@@ -180,7 +180,7 @@ export function fireTimer(step: Step, { waitId }: StimulusOf<'timer'>): AdvanceR
   return run(step);
 }
 
-/** A due timer's row is deleted by the turn that has locked it. A command has locked none, so it clears the timer itself. */
+/** Fires a timer on an operator's command. Unlike a due timer's turn, a command does not delete the timer's row, so an effect must. */
 export function fireTimerEarly(step: Step, { waitId }: StimulusOf<'fireTimer'>): AdvanceResult {
   if (step.waits.get(waitId)?.kind === 'call')
     return refusal('SUTRA.CORE.WAIT_GONE', `instance ${step.before.instanceId} has no timer ${waitId}`);
@@ -189,7 +189,7 @@ export function fireTimerEarly(step: Step, { waitId }: StimulusOf<'fireTimer'>):
   return { ...result, effects: [{ kind: 'timerCleared', waitId }, ...result.effects] };
 }
 
-/** A task that turns terminal sets a timer under the id of its call's wait (store/tasks/end-attempts.ts). */
+/** Fails a call whose task is out of attempts. Such a task sets a timer with the id of the call's wait (store/tasks/end-attempts.ts). */
 function endTerminalCall(step: Step, wait: Wait): AdvanceResult {
   const { before } = step;
   if (before.status === 'failed') return failedRefusal(before);
@@ -200,7 +200,7 @@ function endTerminalCall(step: Step, wait: Wait): AdvanceResult {
   return run(step);
 }
 
-/** An attempt has timed out, or the next one is due. */
+/** Handles a call's timer, which means either that the current attempt has timed out or that the next attempt is due. */
 function fireCallTimer(step: Step, wait: WaitOf<'timer'>): void {
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
@@ -213,7 +213,7 @@ function fireCallTimer(step: Step, wait: WaitOf<'timer'>): void {
   );
 }
 
-/** The work of a call has ended in a BPMN error: its variables are written, then it is thrown at the call. */
+/** Handles a BPMN error that a worker reports: writes the error's variables, then throws the error at the calling task. */
 export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>): AdvanceResult {
   const { before } = step;
   const wait = findCall(step, stimulus.key);
@@ -226,7 +226,7 @@ export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>):
 function takeCallError(step: Step, wait: Wait, { code, message, variables }: CallError): void {
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
-  // Judged by the variables as they were, too: the worker may quote what it was given and overwrites now.
+  // Look for sensitive values before the variables change: the message may quote a value that the worker now overwrites.
   const isShown = message === null || auditText(step, token.scope, message, null) !== null;
   step.satisfyWait(wait);
   historyOfVariables(step, token.scope, node, variables);
@@ -240,8 +240,8 @@ function takeCallError(step: Step, wait: Wait, { code, message, variables }: Cal
 }
 
 /**
- * The attempt under the key has failed: it was not delivered, or its work could not be done. Without `q:retry` that is
- * for whoever delivers or works to keep, as an incident.
+ * Handles a call attempt that could not be delivered, or whose work failed. If the task has no `q:retry`, the stimulus is
+ * refused, and the delivery or the worker's task becomes an incident instead.
  */
 export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'>): AdvanceResult {
   const { before } = step;
@@ -336,7 +336,7 @@ function adHocGone({ instanceId }: Snapshot, tokenId: number): AdvanceResult {
   return refusal('SUTRA.CORE.WAIT_GONE', text);
 }
 
-/** Writes variables, also of a failed instance: that is how one is repaired. */
+/** Writes variables. It also works on a failed instance, so that an operator can correct the data before a retry. */
 export function setVariables(
   step: Step,
   { tokenId, callId = 0, variables }: StimulusOf<'setVariables'>,
@@ -354,11 +354,11 @@ export function setVariables(
   const payload = auditVariables(step, scope, audited, variables);
   step.historyIn(scope, 'variablesSet', null, { names: Object.keys(variables).join(', ') }, payload);
   assignAll(scope, variables);
-  // A failed instance takes nothing up by itself: what its conditions say now is asked when it is retried.
+  // A failed instance does not continue by itself. Its conditions are evaluated with the new values when it is retried.
   return before.status === 'failed' ? step.finish() : run(step);
 }
 
-/** Lets every failed token take up its element again, with the phase that failed. */
+/** Runs every failed token again at its element, starting with the phase that failed. */
 export function retry(step: Step): AdvanceResult {
   const { before } = step;
   if (before.status !== 'failed') {
@@ -373,18 +373,18 @@ export function retry(step: Step): AdvanceResult {
   }
   step.failures.length = 0;
   const failed = [...step.tokens.values()].filter(({ state }) => state === 'failed');
-  // Joins that are stuck and conditions have no failed token: they are only asked again.
+  // A stuck join or a failed conditional event has no failed token. A retry only evaluates it again.
   if (failed.length === 0) step.history('retried', before.failure?.elementId ?? null);
   for (const token of failed) {
     step.historyIn(token.scope, 'retried', token.elementId);
     step.enqueue(token, token.phase);
   }
-  // A step that was stopped never asked its joins.
+  // A turn that was stopped early has not checked its joins, so the joins of all scopes are checked.
   for (const scope of step.scopes.values()) step.changedScopes.add(scope);
   return run(step, true);
 }
 
-/** Ends the instance wherever it is. */
+/** Terminates the instance and removes all its tokens. */
 export function cancel(step: Step, { reason, lastWork }: StimulusOf<'cancel'>): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -403,7 +403,7 @@ export function endedRefusal({ instanceId, status }: Snapshot): AdvanceResult {
   return refusal('SUTRA.CORE.INSTANCE_ENDED', `instance ${instanceId} is ${status}`);
 }
 
-/** @throws NeedsParts */
+/** Refuses a command for a called instance that has ended. @throws NeedsParts if not all parts of the instance are loaded */
 export function calledInstanceGone(step: Step, callId: number): AdvanceResult {
   step.requireParts();
   const id = calledInstanceId(step.before.instanceId, callId);

@@ -20,7 +20,7 @@ import type { Stimulus } from './state/stimulus.ts';
 export const SUSPENDED = 'SUTRA.CORE.SUSPENDED' satisfies CoreCode;
 export const BLOCKED = 'SUTRA.CORE.BLOCKED' satisfies CoreCode;
 
-/** These are refused as by any failed instance, so that a timer, signal or buffered message is held and not dropped. */
+/** A blocked instance refuses these stimuli as any failed instance does, so a timer, signal or buffered message is not dropped. */
 const HELD_KINDS: ReadonlySet<Stimulus['kind']> = new Set(['message', 'timer', 'signal', 'callFailed']);
 
 /** Refuses or keeps a stimulus for a failed instance. Returns null if the stimulus is to be applied as usual. */
@@ -58,13 +58,13 @@ export function resumeCall(step: Step, { key, channel }: StimulusOf<'callResumed
   return release(step, channel === undefined ? wait : { ...wait, requestChannel: channel });
 }
 
-/** Stores the wait without its suspension. The instance runs on if that was its last failure. */
+/** Clears the suspension of a call's wait. The instance continues if it has no other failure. */
 function release(step: Step, { isSuspended: wasSuspended, ...wait }: WaitOf<'call'>): AdvanceResult {
   step.replaceWait(wait);
   if (wasSuspended !== true) return step.finish();
   step.requireParts();
   step.history('resumed', wait.elementId);
-  // The suspensions that remain are found again, behind the failed tokens.
+  // `keepOtherFailures` adds the remaining suspensions back to the list, after the failed tokens.
   const others = step.failures.filter(({ code }) => code !== SUSPENDED);
   step.failures.splice(0, step.failures.length, ...others);
   if (keepOtherFailures(step) || others.length > 0) return step.finish();
@@ -87,8 +87,8 @@ export function blockInstance(step: Step, { reason, actor }: StimulusOf<'block'>
 }
 
 /**
- * A snapshot stores only the first failure. When that one is gone, the others must not look repaired.
- * @returns whether there are any
+ * Adds a failure for each token that is still failed or suspended, because a snapshot stores only the first failure.
+ * @returns whether there is such a token
  */
 export function keepOtherFailures(step: Step): boolean {
   const known = new Set(step.failures.map(({ tokenId }) => tokenId));

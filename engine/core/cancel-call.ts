@@ -1,4 +1,4 @@
-/** Cancels one called instance. Its caller takes no results and does not go on behind the call activity. */
+/** Cancels one called instance. Its caller takes no results and does not continue after the call activity. */
 import { calledInstanceGone, cancel, endedRefusal, isEnded, run, type StimulusOf } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
 import { interruptActivity } from './semantics/interrupt.ts';
@@ -8,7 +8,7 @@ import { isRun, removeJoining, type LiveToken } from './state/live-state.ts';
 import { activeRunCount } from './state/loop-facts.ts';
 import type { Step } from './state/step.ts';
 
-/** @throws NeedsParts */
+/** @throws NeedsParts if not all parts of the instance are loaded */
 export function cancelCall(step: Step, { callId, reason }: StimulusOf<'cancelCall'>): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -21,7 +21,7 @@ export function cancelCall(step: Step, { callId, reason }: StimulusOf<'cancelCal
   return run(step, before.status === 'failed' && !keepOtherFailures(step));
 }
 
-/** Nothing goes on behind it. */
+/** Interrupts the token's activity and removes the token, without taking any outgoing flow. */
 export function cancelToken(step: Step, token: LiveToken): void {
   interruptActivity(step, token);
   if (token.state === 'joining') removeJoining(token);
@@ -35,7 +35,7 @@ export function isOnlyOne(token: LiveToken): boolean {
   return tokens.size === 1 && !(isRun(token) && owner !== null && activeRunCount(owner) > 1);
 }
 
-/** The token of the largest activity that would be left empty without this one. Null: the root would be. */
+/** Returns the token of the outermost activity that would be empty without `token`, or null if the whole process would be. */
 function outermostWithOnly(token: LiveToken): LiveToken | null {
   if (!isOnlyOne(token)) return token;
   return token.scope.owner && outermostWithOnly(token.scope.owner);

@@ -1,4 +1,4 @@
-/** The table from kind to behaviour: a kind without a row does not compile. */
+/** Maps each kind of flow node to its behaviour. A kind without a row is a compile error. */
 import type { FlowNode, FlowNodeKind } from '../../../definitions/model/model.ts';
 import type { Behaviour } from './behaviour.ts';
 import { boundaryEvent } from './boundary-event.ts';
@@ -51,7 +51,7 @@ const behaviours = {
   complexGateway,
 } satisfies { readonly [Kind in FlowNodeKind]: Behaviour<NodeOfKind<Kind>> };
 
-/** The behaviour of a node, to be called with that very node. */
+/** Returns the behaviour for the node's kind. Its methods must be called with the same node. */
 export function behaviourOf(node: FlowNode): Behaviour {
   return behaviours[node.kind];
 }

@@ -5,8 +5,8 @@ import type { Behaviour } from './behaviour.ts';
 import { serviceTask } from './service-task.ts';
 
 /**
- * Makes a decision at once, or is as a service task. What is decided is taken as an answer is, but for
- * null without an output variable: then nothing was decided. BPMN 2.0.2 §13.3.3, Business Rule Task.
+ * Evaluates a decision at once, or else behaves like a service task. The decision's result is stored like a call's response,
+ * except that null is ignored if there is no output variable. BPMN 2.0.2 §13.3.3, Business Rule Task.
  */
 export const businessRuleTask: Behaviour<ServiceTask> = {
   ...serviceTask,
@@ -20,7 +20,7 @@ export const businessRuleTask: Behaviour<ServiceTask> = {
       call === undefined
         ? { decision, deploymentId: token.scope.deploymentId }
         : calledDecision(step, token, call, decision);
-    // Rows have no place but a variable: without one Camunda 7 keeps nothing.
+    // Camunda 7 discards a decision's result rows if the task has no result variable.
     const isKept = node.outputVariable !== null;
     const result = decide(step, token, node, made, isKept ? form : null);
     if (isKept || (result !== null && form === null)) takeAnswer(step, token, node, result);

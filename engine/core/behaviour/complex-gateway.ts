@@ -5,9 +5,8 @@ import { addJoining, keepTaken, takeJoining, type LiveToken } from '../state/liv
 import type { Behaviour } from './behaviour.ts';
 
 /**
- * Fires when its activation condition holds over what has arrived, takes one token of each flow that has any,
- * and every outgoing flow whose condition holds. Until it is reset (`joins.ts`) it fires no more.
- * BPMN 2.0.2 §13.4.5.
+ * A complex gateway fires when its activation condition holds. It consumes one token from each incoming flow that has any, and
+ * takes every outgoing flow whose condition holds. It cannot fire again until `joins.ts` resets it. BPMN 2.0.2 §13.4.5.
  */
 export const complexGateway: Behaviour<ComplexGateway> = {
   enter(step, token, node) {
@@ -21,7 +20,7 @@ export const complexGateway: Behaviour<ComplexGateway> = {
     const flowIds = new Set(scope.joining?.get(node.id)?.keys());
     const taken = takeJoining(scope, node.id);
     if (flowIds.size < node.incoming.length) keepTaken(scope, node.id, flowIds);
-    // The oldest token of this one's flow may be another one: then that goes, and this one stays for the next round.
+    // If an older token waits on the same flow, the gateway consumes the older token, and the new token stays for the next round.
     const onward = taken.includes(token) ? token : taken[0];
     for (const other of taken) if (other !== onward) step.removeToken(other);
     if (onward === token || onward === undefined) return 'done';

@@ -12,7 +12,7 @@ import { isRun, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import type { Behaviour } from './behaviour.ts';
 
-/** Consumes the token, and does its results on the way. BPMN 2.0.2 §13.5.6. */
+/** An end event throws its results, such as a message or an error, and consumes the token. BPMN 2.0.2 §13.5.6. */
 export const endEvent: Behaviour<EndEvent> = {
   enter: (step, token, node) => undo(step, token, node.results),
 
@@ -49,7 +49,7 @@ export const endEvent: Behaviour<EndEvent> = {
   },
 };
 
-/** The transaction has been undone: its cancel boundary event leads on. BPMN 2.0.2 §13.3.4, §10.7.2. */
+/** Triggers the cancel boundary event of a transaction that has been compensated. BPMN 2.0.2 §13.3.4, §10.7.2. */
 function cancelTransaction(step: Step, token: LiveToken): void {
   const inside = token.scope.owner;
   // The boundary events of a looping transaction belong to the activity as a whole.

@@ -3,7 +3,7 @@ import type { EventBasedGateway } from '../../../definitions/model/model.ts';
 import { waitForEvent, waitForMessage } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
-/** Waits for the first of the events behind it; the others are then no longer waited for. §13.4.4. */
+/** Waits for the first of the events that follow the gateway, and then stops waiting for the others. BPMN 2.0.2 §13.4.4. */
 export const eventBasedGateway: Behaviour<EventBasedGateway> = {
   enter(step, token, node) {
     const { graph } = token.scope;

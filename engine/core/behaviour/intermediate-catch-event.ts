@@ -3,7 +3,7 @@ import type { IntermediateCatchEvent } from '../../../definitions/model/model.ts
 import { waitForEvent } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
-/** Waits for its trigger. A link event is reached by those that throw to it. BPMN 2.0.2 §13.5.2. */
+/** A catch event waits for its trigger. A link catch event is reached only from a link throw event. BPMN 2.0.2 §13.5.2. */
 export const intermediateCatchEvent: Behaviour<IntermediateCatchEvent> = {
   enter(step, token, node) {
     if (node.triggers.some(({ kind }) => kind === 'link')) {

@@ -4,7 +4,7 @@ import { throwResults, undo } from '../semantics/throw-results.ts';
 import type { Behaviour } from './behaviour.ts';
 import { defaultLeave } from './leave.ts';
 
-/** Throws and goes on; with compensation, when the handlers are done. BPMN 2.0.2 §13.5.2. */
+/** A throw event throws its results and continues. For compensation it first waits for the handlers. BPMN 2.0.2 §13.5.2. */
 export const intermediateThrowEvent: Behaviour<IntermediateThrowEvent> = {
   enter: (step, token, node) => undo(step, token, node.results),
 

@@ -1,4 +1,4 @@
-/** The way out of a node that says nothing else: every outgoing flow whose condition holds. */
+/** Leaves a node over every outgoing flow whose condition holds. It is used if the node's behaviour has no `leave`. */
 import { flowsThatHold } from '../semantics/flow-choice.ts';
 import { takeFlows } from '../semantics/token-flow.ts';
 import type { LiveToken } from '../state/live-state.ts';

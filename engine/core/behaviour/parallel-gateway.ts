@@ -15,7 +15,7 @@ export const parallelGateway: Behaviour<ParallelGateway> = {
     addJoining(token);
     if (depthFirstOf(token.scope) !== undefined) return joinByCount(step, token);
     if (token.scope.joining?.get(node.id)?.size !== node.incoming.length) return 'joins';
-    // Only the arrival of a token on a flow that had none can complete the set: so this one is among them.
+    // The arriving token filled the last empty incoming flow, so it is always one of the tokens that the join takes.
     for (const other of takeJoining(token.scope, node.id)) if (other !== token) step.removeToken(other);
     return 'done';
   },

@@ -3,7 +3,7 @@ import { waitForMessage } from '../semantics/event-waits.ts';
 import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
 
-/** Done when its message has come. BPMN 2.0.2 §13.3.3, Receive Task. */
+/** A receive task completes when its message arrives. BPMN 2.0.2 §13.3.3, Receive Task. */
 export const receiveTask: Behaviour<ReceiveTask> = {
   enter(step, token, node) {
     waitForMessage(step, token, node.id, node.source, node.aliases);

@@ -8,8 +8,8 @@ import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**
- * Evaluates FEEL. Without an output variable a context becomes variables, and another result, which has
- * no name to go by, is not kept. BPMN 2.0.2 §13.3.3, Script Task.
+ * A script task evaluates FEEL. Without an output variable, each entry of a context result becomes a variable, and any other
+ * result is discarded. BPMN 2.0.2 §13.3.3, Script Task.
  */
 export const scriptTask: Behaviour<ScriptTask> = {
   enter(step, token, node) {

@@ -18,7 +18,7 @@ export const serviceTask: Behaviour<ServiceTask> = {
     return 'waits';
   },
 
-  /** An answer that is an error to the process gives nothing out of the task. */
+  /** Throws a BPMN error if the response meets a `throws` condition. The task's outputs are then not mapped. */
   collect(step, token, node) {
     const thrown = node.throws.find(({ when }) => holds(step, token, when, node.id));
     if (thrown === undefined) return;

@@ -5,8 +5,8 @@ import { armBoundaryEvents, armEventSubProcesses } from '../semantics/event-wait
 import type { Behaviour } from './behaviour.ts';
 
 /**
- * Where a scope begins. What triggered it has been taken in before. The event sub-processes inside an event
- * sub-process wait from here on, so that a failure of theirs is one of this token. BPMN 2.0.2 §13.5.1, §13.5.4.
+ * A start event begins a scope; its trigger has already been handled. In an event sub-process it opens the waits of nested event
+ * sub-processes, so that a failure to open them fails this token. BPMN 2.0.2 §13.5.1, §13.5.4.
  */
 export const startEvent: Behaviour<StartEvent> = {
   enter(step, token, node) {
@@ -23,7 +23,7 @@ export const startEvent: Behaviour<StartEvent> = {
     }
     return 'done';
   },
-  // See `armNewScope`.
+  // In Camunda 8, a scope's event sub-processes begin to wait only when its start event completes (see `armNewScope`).
   complete(step, { scope }) {
     if (!hasCamunda8Variables(scope)) return;
     // An attempt that failed may have opened some of the waits.

@@ -7,13 +7,13 @@ import type { Step } from '../state/step.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**
- * Opens a scope and begins what begins by itself; done when no token is left in it. An ad hoc sub-process
- * waits to be told what to begin, and when it is done. BPMN 2.0.2 §13.3.4, §13.3.5.
+ * A sub-process opens a scope, puts tokens on its start elements, and completes when no token is left inside. An ad hoc
+ * sub-process waits for commands that launch its activities or complete it. BPMN 2.0.2 §13.3.4, §13.3.5.
  */
 export const subProcess: Behaviour<SubProcess> = {
   enter(step, token, node) {
     const position = step.placement?.takeInside(token);
-    // Nothing inside that could run.
+    // A sub-process with no element to start completes at once.
     if (node.start.length === 0 && node.variant.kind !== 'adHoc' && position === undefined) return 'done';
     const start = position === undefined ? startOf(step, token, node) : [];
     const { declared } = token.scope.graph.scopeFacts(node.id);

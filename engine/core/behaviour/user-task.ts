@@ -5,7 +5,7 @@ import { sendReply } from '../semantics/send.ts';
 import { createWithListeners } from '../semantics/task-changes.ts';
 import type { Behaviour } from './behaviour.ts';
 
-/** Done when a person completes it, or when a message of its `q:source` comes. BPMN 2.0.2 §13.3.3. */
+/** A user task ends when a person completes it, or when a message for its `q:source` arrives. BPMN 2.0.2 §13.3.3. */
 export const userTask: Behaviour<UserTask> = {
   enter(step, token, node) {
     waitForPerson(step, token, 'user-task', userTaskFacts(step, token, node));

@@ -1,11 +1,10 @@
 /**
- * What can be compensated: kept when an activity completes, in order of completion.
+ * Keeps a compensation record for each completed activity that can be undone, in order of completion.
  *
- * K1 A record says in which scope the activity can be compensated; it goes when that scope ends.
- * K2 What completed inside a sub-process is kept inside the sub-process's record, with the variables of that
- *    moment, and only if there is anything to undo. A handler on the sub-process itself takes its place.
- * K3 The runs of a loop can be compensated only when the activity as a whole is done.
- * BPMN 2.0.2 §10.7.1, §13.5.5.
+ * K1 A record names the scope in which the activity can be compensated. It is removed when that scope ends.
+ * K2 A sub-process's record holds the records of its inner activities, and its variables at completion. It exists only if there
+ *    is something to undo. A handler on the sub-process itself replaces the inner records.
+ * K3 The runs of a loop can be compensated only when the whole activity is done. BPMN 2.0.2 §10.7.1, §13.5.5.
  */
 import { mergeContext } from '../../../definitions/data/values/value.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
@@ -19,12 +18,12 @@ import { hasFrames } from '../state/loop-facts.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 
-/** The event sub-process that compensates the scope's inside, or undefined. */
+/** Finds the event sub-process with a compensation start event among a scope's handlers. */
 export function compensationHandlerIn(handlers: readonly EventHandler[]): EventHandler | undefined {
   return handlers.find(({ start }) => start.triggers.some(({ kind }) => kind === 'compensation'));
 }
 
-/** The inside of a sub-process has come to its end; its token is about to complete. */
+/** Wraps the compensation records and variables of a finished sub-process scope in one record, before its token completes. */
 export function keepInside(step: Step, scope: LiveScope): void {
   const { owner } = scope;
   const inside = step.compensations.inScope(scope.id);
@@ -48,7 +47,7 @@ export function keepInside(step: Step, scope: LiveScope): void {
   });
 }
 
-/** An activity has completed. Of a loop or an activity with data of its own: as a whole. */
+/** Records a completed activity for compensation. For a loop or an activity with local data, call it once, after all runs. */
 export function keepActivity(step: Step, token: LiveToken, node: Activity): void {
   const { compensationHandlerId } = token.scope.graph.facts(node.id);
   if (compensationHandlerId === null && step.compensations.isEmpty) return;
@@ -89,7 +88,7 @@ export function handlerRecord(
   return { variables, ...record };
 }
 
-/** A run has completed; it waits for the activity as a whole. To be called before its frame goes. */
+/** Records a completed run for compensation, pending until the whole activity completes. Call it before the run's frame is removed. */
 export function keepRun(step: Step, run: LiveToken, owner: LiveToken): void {
   const handlerId = run.scope.graph.facts(run.elementId).compensationHandlerId;
   const inside = step.compensations.takePending(run.id);
@@ -100,7 +99,7 @@ export function keepRun(step: Step, run: LiveToken, owner: LiveToken): void {
   step.compensations.add({ id: step.allocate(), ...common, handlerId, variables: ownContext(run.scope) });
 }
 
-/** All runs are done: together they are one activity that can be compensated. */
+/** Makes the pending compensation records of an activity's runs available, once all runs are done. A loop gets one record for all. */
 export function keepRuns(step: Step, owner: LiveToken, node: Activity): void {
   const { id: elementId, loop } = node;
   const runs = step.compensations.takePending(owner.id);
@@ -122,8 +121,8 @@ export function keepRuns(step: Step, owner: LiveToken, node: Activity): void {
 }
 
 /**
- * Takes the records out that a throwing event compensates: all of the scope, or those of one activity. What
- * an event sub-process throws is for the scope that it stands in too. In order of completion.
+ * Removes and returns the records that a throw event compensates, in order of completion: all of the scope, or those of one
+ * activity. A throw inside an event sub-process also covers the scope around that sub-process.
  */
 export function takeRecords(
   step: Step,
@@ -143,7 +142,7 @@ function isEventSubProcess({ kind, graph, elementId }: LiveScope): boolean {
   return node?.kind === 'subProcess' && node.variant.kind === 'event';
 }
 
-/** The record, no longer waiting for its activity to complete. */
+/** Returns a copy of the compensation record that is no longer marked as waiting for its activity to complete. */
 export function activated(record: CompensationRecord): CompensationRecord {
   const { pendingTokenId: _, ...rest } = record;
   return rest;

@@ -1,13 +1,12 @@
 /**
- * Throwing compensation, and running the handlers.
+ * Throws compensation and runs the handlers.
  *
- * H1 Handlers run in reverse order of completion, each when the one before is done; those of a handler on a
- *    parallel multi-instance activity, one for each of its instances, run together. BPMN 2.0.2 §10.7.1, §13.5.5.
- * H2 The token that threw waits for them all, or, when it does not want to, another one in its place.
- * H3 The inside of a completed sub-process is opened again, with its variables as they were, for as long as
- *    its handlers run; it is a `restored` scope.
- * H4 No handler starts while the report of an interrupted call is awaited. An incident about such a call holds up only
- *    the handlers of what had completed before the call began, because the call may depend on that work.
+ * H1 Handlers run one at a time, in reverse order of completion. The handler of a parallel multi-instance activity runs for all
+ *    its instances together. BPMN 2.0.2 §10.7.1, §13.5.5.
+ * H2 The throwing token waits for all handlers. If the event does not wait for completion, a new token waits instead.
+ * H3 The scope of a completed sub-process is reopened with its saved variables while its handlers run. Its kind is `restored`.
+ * H4 No handler starts while the report of an interrupted call is awaited. An incident about such a call holds up only the
+ *    handlers of activities that completed before the call began, because the call may depend on their work.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext } from '../../../definitions/data/values/value.ts';
@@ -24,7 +23,7 @@ import type { Step } from '../state/step.ts';
 import { compensationHandlerIn, takeRecords } from './compensation-records.ts';
 import { takeNested } from './nested-compensation.ts';
 
-/** @returns `done` when the token need not wait */
+/** Starts the compensation handlers for a throw event. Returns `done` if the token need not wait for them. */
 export function throwCompensation(
   step: Step,
   token: LiveToken,
@@ -46,7 +45,7 @@ export function throwCompensation(
   return waitsForCompletion ? 'waits' : 'done';
 }
 
-/** The handlers of a record, the first to run first. */
+/** Lists the handlers of a compensation record in running order. The handlers of one group run at the same time. */
 function groupsOf(
   step: Step,
   runner: LiveToken,
@@ -56,7 +55,7 @@ function groupsOf(
   const { elementId, handlerId, records, isParallel } = record;
   if (handlerId !== null) return [[{ record, scopeId }]];
   if (record.variables === undefined) {
-    // The runs of a loop.
+    // A record with neither a handler nor variables holds the records of a loop's runs.
     const runs = [...(records ?? [])].reverse();
     const isSimple =
       isParallel === true &&
@@ -93,8 +92,8 @@ function startHandler(step: Step, runner: LiveToken, { record, scopeId }: Compen
 }
 
 /**
- * The next handlers run, or the token that threw goes on. To be called whenever a handler has come to its end.
- * A token that only ran them ends with them (`execute.ts`).
+ * Starts the next compensation handlers, or lets the throwing token continue if none is left. Call it whenever a handler ends. A
+ * token that was created only to run the handlers ends with them (`execute.ts`).
  */
 export function continueCompensation(step: Step, runner: LiveToken): void {
   const { compensating } = runner;
@@ -130,7 +129,7 @@ export function interruptedCallsOf(step: Step, { compensating }: LiveToken): rea
   return compensating?.groups.flatMap((group) => callOf(step, group) ?? []) ?? [];
 }
 
-/** An interrupted call is alone in its group. */
+/** Returns the interrupted call that a group of handlers undoes, if any. Such a call is always alone in its group. */
 function callOf(step: Step, [run]: CompensationGroup): InterruptedCall | undefined {
   return run && step.interruptedCalls?.of(run.record);
 }
@@ -157,7 +156,7 @@ function chooseGroup(step: Step, runner: LiveToken, groups: CompensationGroup[])
   );
 }
 
-/** Closes the restored scopes that no handler is still to run in (H3). One may be inside another: inner ones first. */
+/** Closes the reopened sub-process scopes in which no compensation handler has yet to run, inner scopes first (H3). */
 function closeRestored(step: Step, runner: LiveToken, groups: readonly CompensationGroup[]): void {
   if (runner.childScopes === null || runner.childScopes.size === 0) return;
   const wantedIds = new Set<number>();

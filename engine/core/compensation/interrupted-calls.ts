@@ -67,7 +67,7 @@ export function requestOf({ context }: Step, idempotencyKey: string): RequestSta
   return request;
 }
 
-/** A call that has run into its own timeout has waited long enough for such a service. */
+/** Returns the state of a request that a remote service has accepted. Its response is awaited unless the call has timed out. */
 function acceptedRequest({ context }: Step, { scope, elementId, waits }: LiveToken): RequestState {
   const node = scope.graph.node(elementId);
   const hasTimeLeft = waits.some((wait) => wait.kind === 'timer' && wait.purpose === 'call-timeout');
@@ -80,7 +80,7 @@ interface Undone {
   readonly handlerId: string;
 }
 
-/** Returns null if the handler around the call stands for other work too, which it would then undo twice or too soon. */
+/** Finds the compensation handler on or around a call. Returns null if it covers other work too, which it would undo twice or early. */
 function tokenWithHandler(step: Step, token: LiveToken, interrupted: LiveToken | null): Undone | null {
   const { scope, elementId } = token;
   const handlerId = scope.graph.facts(elementId).compensationHandlerId;
@@ -147,7 +147,7 @@ export function settleCall(
   step.historyIn(scopeOfCall(step, call), EVENTS[state], elementId, { interruptedCallId, idempotencyKey });
 }
 
-/** The outcome is unknown if the model's expressions cannot work with the result. */
+/** Settles an interrupted call with its late result. The outcome is unknown if the model's expressions fail on that result. */
 export function takeLateResult(step: Step, call: InterruptedCall, message: InboundMessage): void {
   try {
     const result = variablesOfResult(step, call, message);

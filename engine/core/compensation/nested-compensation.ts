@@ -1,7 +1,7 @@
 /**
  * Compensation of activities inside sub-processes that have not completed (`q:compensate`, which flows use).
  *
- * BPMN forgets what completed inside a sub-process when that is interrupted. A saga needs the opposite: the error
+ * BPMN forgets the completed activities of an interrupted sub-process. A saga needs the opposite: the error
  * that interrupts the sub-process is the reason to undo its finished steps.
  *
  * N1 In a process that has such a throw event, a completed activity can still be compensated after the sub-process
@@ -36,7 +36,7 @@ export function takeNested(
   ];
 }
 
-/** Keeps the completed activities inside the token's activity (N1). Call it before the inside is removed. */
+/** Saves the compensation records from inside an activity that is being interrupted (N1). Call it before its scopes are removed. */
 export function keepUnfinished(step: Step, token: LiveToken): void {
   if (!token.scope.graph.hasNestedCompensation) return;
   prepareInterruption(step, token);
@@ -53,7 +53,7 @@ function scopeAround(from: LiveScope, activityId: string): LiveScope {
   return scope;
 }
 
-/** The records of one activity (null: of all) in the scope, and in the activities that still run in it. */
+/** Removes and returns the compensation records of one activity (or all, for null) from the scope and its running activities. */
 function takeFromScope(step: Step, scope: LiveScope, activityId: string | null): Records {
   const { taken, left } = partition(step.compensations.take(scope.id, null), activityId);
   for (const record of left) step.compensations.add(record);
@@ -61,7 +61,7 @@ function takeFromScope(step: Step, scope: LiveScope, activityId: string | null):
   return [...taken.toSorted((one, other) => one.id - other.id), ...running];
 }
 
-/** The records inside an activity that has not completed, shaped as if it had (N3). */
+/** Removes the compensation records from inside a running activity, and returns them shaped as if it had completed (N3). */
 function takeFromToken(step: Step, token: LiveToken, activityId: string | null): Records {
   const { elementId, scope } = token;
   const wantedId = activityId === elementId ? null : activityId;
@@ -77,7 +77,7 @@ function takeFromToken(step: Step, token: LiveToken, activityId: string | null):
   return [{ id: step.allocate(), scopeId: scope.id, elementId, handlerId: null, records }];
 }
 
-/** One record for the inside of a sub-process, with the variables that its handlers will see. */
+/** Wraps the compensation records of a sub-process in one record, with the variables that their handlers will see. */
 function wrapped(step: Step, inside: LiveScope, around: LiveScope, records: Records): Records {
   if (records.length === 0) return [];
   const variables = mergeContext(around.kind === 'frame' ? ownContext(around) : {}, ownContext(inside));
@@ -107,14 +107,14 @@ function partition(records: Records, activityId: string | null): { taken: Record
   return { taken, left };
 }
 
-/** Records the work of tokens that are about to be removed, where they have not yet done that themselves. */
+/** Adds the compensation records that are still missing for the work of tokens that are about to be removed. */
 function prepareInterruption(step: Step, token: LiveToken, outermost = token): void {
   keepInterruptedCall(step, token, outermost);
   if (token.compensating !== null) returnUnstarted(step, token);
   const { elementId, scope } = token;
   const { compensationHandlerId: handlerId } = scope.graph.facts(elementId);
   if (handlerId !== null && hasDoneItsWork(token)) {
-    // Its own handler takes the place of the handlers inside.
+    // The sub-process's own compensation handler replaces the handlers inside it, so their records are discarded.
     takeFromToken(step, token, null);
     step.compensations.add(handlerRecord(step, token, handlerId));
     return;

@@ -1,4 +1,4 @@
-/** `q:alias`: the author's correlation keys, as canonical text. */
+/** Evaluates and registers aliases (`q:alias`), the correlation keys by which a message finds its instance. */
 import { numberLiteral } from '../../../definitions/data/values/number-literal.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
@@ -13,7 +13,7 @@ import { evaluate, kindOf, type Site } from './evaluate.ts';
 /** Keeps the alias table's index entries (at most 3 bytes a unit) far below PostgreSQL's limit of 2,704 bytes. */
 export const MAX_ALIAS_LENGTH = 512;
 
-/** How `AdvanceContext.takenAliases` names an alias. */
+/** Returns the string that identifies an alias in `AdvanceContext.takenAliases`. */
 export function aliasKeyText({ name, value }: AliasValue): string {
   return JSON.stringify([name, value]);
 }
@@ -28,8 +28,8 @@ export type AliasText =
   | { readonly kind: 'invalid'; readonly reason: string };
 
 /**
- * The text under which the value of an alias expression is registered and looked for: a string as it is,
- * a number or boolean as JSON writes it. Whoever evaluates aliases over a message must use this too.
+ * Converts an alias value to the string under which it is registered and looked up. Numbers and booleans are written as in JSON.
+ * Code that evaluates aliases over a message must use this function too.
  */
 export function aliasText(value: Value): AliasText {
   if (value === null) return { kind: 'none' };
@@ -43,7 +43,7 @@ export function aliasText(value: Value): AliasText {
   return { kind: 'text', text };
 }
 
-/** A key is a string as it is, a number or boolean as JSON writes it. Null: the value is neither. */
+/** Returns a string unchanged, a number or boolean as JSON writes it, and null for any other value. */
 export function keyText(value: Value): string | null {
   if (typeof value === 'string') return value;
   if (typeof value === 'boolean') return String(value);
@@ -51,9 +51,9 @@ export function keyText(value: Value): string | null {
 }
 
 /**
- * Evaluates the aliases of a node at a token. One that yields null stands for the value that this
- * instance registered last under that name: a wait need not repeat how its key was worked out.
- * @param isRequired null is a failure instead, as for a correlation key in Camunda 8
+ * Evaluates the aliases of a node. An alias that yields null takes the value that the instance last registered under its name, so
+ * a wait need not repeat how its key was computed.
+ * @param isRequired makes null a failure instead, as for a correlation key in Camunda 8
  * @throws ElementFailure for a value that cannot be a key
  */
 export function evaluateAliases(
@@ -88,8 +88,8 @@ function registeredLast(step: Step, name: string): AliasValue | undefined {
 }
 
 /**
- * Registers what `evaluateAliases` gave, for the process of the scope: each name and value once an instance.
- * @throws ElementFailure for a unique value that the context knows to be another instance's
+ * Registers evaluated aliases for the scope's deployment. An instance registers each pair of name and value only once.
+ * @throws ElementFailure if the alias is unique and another instance is known to have its value
  */
 export function registerAliases(
   step: Step,
@@ -115,7 +115,7 @@ export function registerAliases(
   }
 }
 
-/** For an instance that does not pass a start event which would register it. */
+/** Registers the business key as an alias, for an instance that skips the start event which would otherwise do so. */
 export function registerBusinessKey(step: Step): void {
   const key = aliasText(ownProperty(step.root.variables, BUSINESS_KEY) ?? null);
   if (key.kind !== 'text') return;

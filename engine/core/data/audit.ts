@@ -1,13 +1,12 @@
 /**
- * What the history may know of data: payloads of audited elements (`q:audit`), never what is sensitive.
+ * Decides which data the history may show: the payloads of audited elements (`q:audit`), without sensitive values.
  *
- * A1 Names decide (definitions/package/sensitive-names.ts): a property of a sensitive name is withheld wherever it is, and a
- *    payload as a whole when it goes to a sensitive variable or comes from an expression that mentions one. In a called
- *    process the names of its callers count too.
- * A2 Values decide as well: what stands under a sensitive name, in the payload or in a variable that can be seen
- *    from the element, is not shown under another name.
- * A3 In doubt the payload is withheld as a whole, and the history says because of which variable.
- * A4 An element that is not audited pays nothing; the turn pays for one that is.
+ * A1 A property with a sensitive name (definitions/package/sensitive-names.ts) is withheld at any depth. A whole payload is
+ *    withheld if it goes to a sensitive variable or comes from an expression that mentions one. In a called process, the
+ *    sensitive names of its callers count too.
+ * A2 A value that has a sensitive name, in the payload or in a variable that the element sees, is not shown under another name.
+ * A3 In case of doubt the whole payload is withheld, and the history names the variable that caused this.
+ * A4 An element that is not audited costs nothing. Auditing an element is charged to the turn's budget.
  */
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
@@ -29,15 +28,15 @@ import { sourceOf } from './correlation.ts';
 import { lookUp } from './scope-variables.ts';
 import { sizeOf } from './value-size.ts';
 
-/** Shorter ones are in every other text: they give nothing away. A guess. */
+/** Shorter sensitive values are not searched for, because they occur in many strings by chance. The number is a guess. */
 const MIN_SECRET_CHARACTERS = 4;
-/** Guesses, far above what is audited: beyond these it is not looked for values, and withheld. */
+/** Above these limits a payload is withheld without a search for sensitive values. Both are guesses, far above normal use. */
 const MAX_SECRETS = 100;
 const MAX_SEARCHED_SIZE = 1024 * 1024;
 /** Searching this much data (value-size.ts) costs one unit of the turn's budget, as sending it does. */
 const SIZE_PER_UNIT = 4;
 
-/** A message, or the answer of a call, that has come to the node. */
+/** Returns a received message or response as the history may show it, or undefined if the node is not audited. */
 export function auditMessage(
   step: Step,
   scope: LiveScope,
@@ -49,7 +48,7 @@ export function auditMessage(
   return shown(step, scope, payload, (names) => receiverIn(names, node, sourceOf(node, trigger), payload));
 }
 
-/** The body of a message that leaves the node; `body`: what it was worked out by, null: all visible variables. */
+/** Returns a sent body as the history may show it. `body` is its expression, or null if all visible variables were sent. */
 export function auditSend(
   step: Step,
   scope: LiveScope,
@@ -61,7 +60,7 @@ export function auditSend(
   return shown(step, scope, value, (names) => (body === null ? null : mentionedIn(names, body)));
 }
 
-/** The request of a call: each parameter is judged by itself; without any it is all visible variables. */
+/** Returns a call's request as the history may show it. A parameter whose expression mentions a sensitive name is withheld. */
 export function auditRequest(
   step: Step,
   scope: LiveScope,
@@ -78,7 +77,7 @@ export function auditRequest(
   return shown(step, scope, { ...value, ...Object.fromEntries(judged) }, () => null);
 }
 
-/** Variables that somebody has written from outside. */
+/** Returns variables that a client or worker has set, as the history may show them, or undefined if the element is not audited. */
 export function auditVariables(
   step: Step,
   scope: LiveScope,
@@ -89,8 +88,8 @@ export function auditVariables(
 }
 
 /**
- * What somebody outside has said, as it may be shown: it is no payload. Null: not at all.
- * @param variable that it goes to, or null
+ * Returns a string from outside, such as an error message, as the history may show it, or null if it must be withheld.
+ * @param variable the variable that receives the string, or null
  */
 export function auditText(
   step: Step,
@@ -104,7 +103,7 @@ export function auditText(
   return typeof value === 'string' ? value : null;
 }
 
-/** The channel of a message that has come to the node. A name that the model computes may hold a sensitive value. */
+/** Returns a received message's channel name for the history. A computed name is withheld if it holds a sensitive value. */
 export function auditChannel(
   step: Step,
   scope: LiveScope,
@@ -116,10 +115,10 @@ export function auditChannel(
   return auditText(step, scope, channel, null) ?? '[withheld]';
 }
 
-/** Tells what is sensitive among the values of a decision. The variables in sight are searched once, at no cost to the turn. */
+/** Finds the sensitive values among a decision's inputs and outputs. It searches the visible variables once, outside the budget. */
 export class DecisionAudit {
   readonly names: ReadonlySet<string>;
-  /** This is null if any value may be sensitive, or if there is too much data to search. */
+  /** The sensitive values to search for. It is null if any value may be sensitive, or if there is too much data to search. */
   readonly #secrets: Secrets | null;
   readonly #params: readonly ParamDefinition[];
 
@@ -135,7 +134,7 @@ export class DecisionAudit {
     this.#secrets = names.has(ANYTHING) ? null : secretsIn(null, scope, names, null);
   }
 
-  /** The variable because of which all of a named value is withheld. Null: its sensitive properties at most. */
+  /** Returns the sensitive variable that causes the whole value to be withheld, or null if at most some properties must be. */
   wholly(name: string | null, value: Value): string | null {
     if (name !== null && this.names.has(name)) return name;
     const param = this.#params.find((each) => each.name === name);
@@ -146,7 +145,7 @@ export class DecisionAudit {
     return this.#secrets.find(withoutNames(value, this.names));
   }
 
-  /** The variable because of which any of it is withheld, or null. */
+  /** Returns the sensitive variable that causes the value or any part of it to be withheld, or null. */
   foundIn(name: string | null, value: Value): string | null {
     return this.wholly(name, value) ?? nameIn(value, this.names);
   }
@@ -157,7 +156,7 @@ export class DecisionAudit {
   }
 }
 
-/** One of the names that is a property of the value, at any depth. */
+/** Returns the first of `names` that occurs as a property of the value, at any depth, or null. */
 function nameIn(value: Value, names: ReadonlySet<string>): string | null {
   if (!Array.isArray(value) && !isContext(value)) return null;
   for (const [key, inner] of Object.entries(value as Context)) {
@@ -167,7 +166,7 @@ function nameIn(value: Value, names: ReadonlySet<string>): string | null {
   return null;
 }
 
-/** By which key a message was recorded, and which CloudEvent it was. Nothing audited: these are no payload. */
+/** Returns a message's dedup key and CloudEvent id for the history. They are not payload, so they are recorded without `q:audit`. */
 export function messageFacts(
   scope: LiveScope,
   node: FlowNode,
@@ -189,7 +188,7 @@ function keyFacts(
   return { dedupKey: null, isDedupKeyWithheld: true };
 }
 
-/** Also a key that only contains what stands under a sensitive name, however short that is. */
+/** Whether a dedup key must be hidden because it comes from a sensitive variable or contains a sensitive value, however short. */
 function keyWithheld(
   scope: LiveScope,
   { text, expression }: DedupKey,
@@ -204,7 +203,7 @@ function keyWithheld(
   return secrets.isTooMany || secrets.find(text) !== null;
 }
 
-/** The variable that the payload goes to as a whole, if it is sensitive. */
+/** Returns the variable that receives the whole payload if that variable is sensitive, and null otherwise. */
 function receiverIn(
   names: ReadonlySet<string>,
   node: FlowNode,
@@ -229,7 +228,7 @@ function answerVariable({ outputVariable, responseSource }: ServiceTask, payload
 function mentionedIn(names: ReadonlySet<string>, expression: CompiledExpression): string | null {
   if (names.size === 0) return null;
   const [first = ''] = names;
-  // Things that are no variables have a colon in their names.
+  // A sensitive name with a colon is not a variable, so the first sensitive name is reported instead.
   for (const name of mentionsOf(expression)) if (names.has(name)) return name.includes(':') ? first : name;
   return null;
 }
@@ -250,7 +249,7 @@ function withheld(variable: string): Context {
   return { withheld: variable };
 }
 
-/** @param reasonIn the variable because of which nothing of it is shown, or null */
+/** Returns the value with its sensitive parts withheld. If `reasonIn` names a variable, the whole value is withheld. */
 function shown(
   step: Step,
   scope: LiveScope,
@@ -271,7 +270,7 @@ function shown(
   return found === null ? rest : withheld(found);
 }
 
-/** Returns null if there is too much data to search. A given step pays for the search from its budget. */
+/** Collects the sensitive values in the payload and scopes, or returns null if there is too much data. A given step pays for it. */
 function secretsIn(
   step: Step | null,
   from: LiveScope,
@@ -301,7 +300,7 @@ function withoutNames(value: Value, names: ReadonlySet<string>): Value {
   );
 }
 
-/** The texts of what stands under sensitive names, to the name. */
+/** A collection of sensitive values as lower-case strings, each with the name of the variable or property that held it. */
 class Secrets {
   readonly #texts = new Map<string, string>();
   readonly #minCharacters: number;
@@ -310,12 +309,12 @@ class Secrets {
     this.#minCharacters = minCharacters;
   }
 
-  /** Not all of them were collected. */
+  /** Whether there are more sensitive values than the limit, so that some may not have been collected. */
   get isTooMany(): boolean {
     return this.#texts.size > MAX_SECRETS;
   }
 
-  /** Collects what stands under one of the names, at any depth. */
+  /** Collects all scalar values inside properties that have one of the names, at any depth. */
   collectNamed(value: Value, names: ReadonlySet<string>, under: string | null = null): void {
     if (names.size === 0 || this.isTooMany) return;
     if (Array.isArray(value)) {
@@ -329,7 +328,7 @@ class Secrets {
     }
   }
 
-  /** The name of one that the value holds somewhere, also as a key or inside a text; null: none. */
+  /** Returns the name of a sensitive value that occurs anywhere in `value`, even in a key or as a substring, or null. */
   find(value: Value): string | null {
     if (this.#texts.size === 0) return null;
     if (Array.isArray(value)) return this.#findFirst(value as readonly Value[]);

@@ -1,4 +1,4 @@
-/** The version that a call asks for, as the variables at its token make it. */
+/** Evaluates which version of a process or decision a call asks for. */
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -8,10 +8,10 @@ import { evaluate, kindOf } from './evaluate.ts';
 
 type UnknownCode = 'SUTRA.CORE.CALLED_PROCESS_UNKNOWN' | 'SUTRA.CORE.CALLED_DECISION_UNKNOWN';
 
-/** A guess, far above any id or tag. It bounds what a failure's message repeats. */
+/** The longest computed id, version or tag, which a failure's message may quote. It is a guess, far above real lengths. */
 const MAX_LENGTH = 255;
 
-/** @throws ElementFailure */
+/** Evaluates the version or tag in a call's binding. @throws ElementFailure if the value is unusable */
 export function bindingAt(
   step: Step,
   token: LiveToken,
@@ -22,7 +22,7 @@ export function bindingAt(
   return { kind: binding.kind, value: textAt(step, token, binding.value, `the ${binding.kind}`, code) };
 }
 
-/** An id, a version or a tag. @throws ElementFailure when an expression gives neither a string nor a number */
+/** Evaluates the id, version or tag that a call names. @throws ElementFailure when an expression gives neither a string nor a number */
 export function textAt(
   step: Step,
   token: LiveToken,
@@ -41,7 +41,7 @@ export function textAt(
   );
 }
 
-/** Ends the sentence "… calls the process x". */
+/** Returns the end of the failure message "… calls the process x", which says that no such version is deployed. */
 export function whichIsMissing(binding: CallBinding<string>): string {
   if (typeof binding === 'string' || binding.kind === 'deployment') return ', which no active package has';
   return ` with the ${binding.kind} ${binding.value}, which no deployment has`;

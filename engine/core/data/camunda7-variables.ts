@@ -16,7 +16,7 @@ export function isCamunda7({ graph }: LiveScope): boolean {
   return graph.process.isCamunda7 === true;
 }
 
-/** JUEL's `execution`. An instance is its only execution. Other properties get a warning at deployment. */
+/** Builds JUEL's `execution` object, whose id is the instance's. A model that reads other properties gets a warning at deployment. */
 export function executionOf(instanceId: string, elementId: string): Context {
   return { id: instanceId, processInstanceId: instanceId, currentActivityId: elementId };
 }
@@ -25,7 +25,7 @@ export function executionOf(instanceId: string, elementId: string): Context {
 export function returnedVariables(caller: LiveScope, { params }: CallActivity, called: LiveScope): Context {
   const all = ownContext(called);
   if (!isCalledInstance(called) || !isCamunda7(caller)) return all;
-  // Without a key on either side, it is an ordinary variable.
+  // If the caller neither has nor passes a business key, a variable of that name is an ordinary one and is returned.
   if (
     lookUp(caller, BUSINESS_KEY) === undefined &&
     params?.some(({ name }) => name === BUSINESS_KEY) !== true
@@ -34,7 +34,7 @@ export function returnedVariables(caller: LiveScope, { params }: CallActivity, c
   return Object.fromEntries(Object.entries(all).filter(([name]) => name !== BUSINESS_KEY));
 }
 
-/** A worker's result as the process takes it. One that has no local variables finds them in the payload. */
+/** Drops the separate local variables of a worker's result unless the process supports them. They remain in the payload. */
 export function resultIn(scope: LiveScope, message: InboundMessage): InboundMessage {
   if (message.scoped === undefined) return message;
   const { scoped: _, ...merged } = message;
@@ -61,7 +61,7 @@ export function messageWithLocals(local: Context): InboundMessage {
   return { payload: null, headers: {}, event: {}, messageType: null, scoped: { variables: {}, local } };
 }
 
-/** The conditions of the task's outgoing flows do not see them. */
+/** Discards the local variables of a worker's result, so that the conditions of the task's outgoing flows do not see them. */
 export function dropLocals(token: LiveToken): void {
   if (token.message?.scoped !== undefined && isCamunda7(token.scope)) token.message = null;
 }
@@ -70,7 +70,7 @@ function savedName({ elementId, id }: LiveToken): string {
   return `local variables of ${elementId} ${id}`;
 }
 
-/** The counts of the nearest multi-instance loop around the scope, by Camunda's names. Null: there is none. */
+/** Returns `nrOfInstances` and the other counts of the nearest multi-instance loop around the scope, or null if there is none. */
 export function loopCounts(from: LiveScope): Context | null {
   for (let scope: LiveScope | null = from; scope !== null && scope.kind !== 'called'; scope = scope.parent) {
     const loop = scope.kind === 'frame' ? (scope.owner?.loop ?? null) : null;
@@ -84,7 +84,7 @@ export function loopCounts(from: LiveScope): Context | null {
   return null;
 }
 
-/** Translated JUEL calls the counts by BPMN's names, such as `numberOfInstances`. */
+/** Returns a loop count by its BPMN name, such as `numberOfInstances`, which is the name that translated JUEL uses. */
 export function loopCount(scope: LiveScope, name: string): Value | undefined {
   const counts = name.startsWith('numberOf') ? loopCounts(scope) : null;
   return counts === null ? undefined : ownProperty(counts, name.replace('number', 'nr'));

@@ -28,8 +28,8 @@ export function hasCamunda8Variables({ graph }: LiveScope): boolean {
 }
 
 /**
- * The variables that the mappings produce. Null: these rules do not apply, because the process is not one of Camunda 8
- * or a mapping uses a data store.
+ * Evaluates mappings by Camunda 8's rules and returns the resulting variables. Returns null if there are no mappings, the process
+ * is not from Camunda 8, or a mapping uses a data store.
  * @throws ElementFailure
  */
 export function mappedVariables(
@@ -60,7 +60,7 @@ export function mappedVariables(
   return results;
 }
 
-/** A value on the way that is not a context is replaced by one. */
+/** Returns a copy of `base` with `value` at the path. Any value along the path that is not a context is replaced by a context. */
 function withPath(scope: LiveScope, base: Value | undefined, path: readonly string[], value: Value): Value {
   const [key, ...rest] = path;
   if (key === undefined) return value;
@@ -69,14 +69,14 @@ function withPath(scope: LiveScope, base: Value | undefined, path: readonly stri
   return { ...context, [key]: withPath(scope, ownProperty(context, key), rest, value) };
 }
 
-/** Z4. */
+/** Whether the node is a Camunda 8 event with output mappings, whose payload is visible only to those mappings. */
 export function keepsPayload(process: ProcessDefinition, node: FlowNode | null): boolean {
   return (
     process.hasCamunda8Variables === true && node !== null && 'triggers' in node && node.outputs.length > 0
   );
 }
 
-/** Gives the payload to the token's event instead of the variables, if that event keeps it. */
+/** Stores the payload on the token if only the event's output mappings may see it. Returns whether it did. */
 export function holdPayload(token: LiveToken, payload: Value): boolean {
   const { graph } = token.scope;
   if (!isContext(payload) || !keepsPayload(graph.process, graph.node(token.elementId))) return false;

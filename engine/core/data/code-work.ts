@@ -8,10 +8,10 @@ import type { Step } from '../state/step.ts';
 import { evaluateCopy } from './copied-values.ts';
 import { headerText } from './evaluate.ts';
 
-/** This limits all values of one task together, because a program may get the headers in its environment. */
+/** The limit on the total length of the values that describe a task's code, because a program may get headers in its environment. */
 export const MAX_CODE_VALUES_LENGTH = 32_000;
 
-/** The fields that a header can carry, and the whole description for a channel that workers fetch from. */
+/** Builds the headers that describe a task's code: one for each simple field, and a full JSON description if workers fetch the task. */
 export function codeHeaders(
   step: Step,
   token: LiveToken,
@@ -45,7 +45,7 @@ export function codeHeaders(
   return Object.fromEntries(headers);
 }
 
-/** A name may be that of a bean, which only the worker has. So what cannot be evaluated does not fail the task. */
+/** Evaluates an operand of the task's code. An error does not fail the task, as a name may be a bean that only the worker has. */
 function valueOf(
   step: Step,
   token: LiveToken,

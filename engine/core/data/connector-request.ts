@@ -37,14 +37,14 @@ export function computeOver(step: Step, input: Value): Compute {
   return (part) => (typeof part === 'string' ? part : evaluateOver(step, part, find));
 }
 
-/** @param given what the step would send to a plain channel @throws ElementFailure */
+/** @param given the message that the step would send to a channel without a connector @throws ElementFailure */
 export function connectorRequest(
   step: Step,
   connector: Connector,
   given: OutgoingMessage,
   { variables, unresolved }: Pick<ChannelDefinition, 'variables' | 'unresolved'>,
 ): OutgoingMessage {
-  // Its stand-ins would be stored with the request.
+  // A channel with unresolved settings has placeholder values, which must not be stored with the request.
   if (unresolved !== undefined) throw invalid(unresolved);
   const input = given.body;
   const compute = computeOver(step, input);
@@ -55,7 +55,7 @@ export function connectorRequest(
     const value = compute(part);
     return value === null ? [] : [[name, headerValue(name, value)] as const];
   });
-  // The step's own headers win.
+  // The step's own headers override the connector's.
   const all = [...own, ...Object.entries(given.headers)].map(
     ([name, value]) => [name.toLowerCase(), value] as const,
   );
@@ -109,7 +109,7 @@ function segmentOf({ text: expression }: CompiledExpression, value: Value): stri
   );
 }
 
-/** Null is left out, and a list repeats its name. */
+/** Encodes a query string. A null value is left out, and a list gives one parameter for each item. */
 function encodeQuery(fields: readonly (readonly [string, Value])[]): string {
   const pairs = fields.flatMap(([name, value]) =>
     (Array.isArray(value) ? (value as readonly Value[]) : [value]).flatMap((item) => {

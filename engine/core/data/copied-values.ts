@@ -15,7 +15,11 @@ import type { Step } from '../state/step.ts';
 import { evaluate, resolve, type Site } from './evaluate.ts';
 import { sizeOf } from './value-size.ts';
 
-/** A copy of an `Object` is that `Object`, and a list or map inside one is an `Object` too. @throws ElementFailure */
+/**
+ * Evaluates an expression whose result is stored. A copied Camunda 7 `Object`, or a list or map from inside one, stays an
+ * `Object`.
+ * @throws ElementFailure
+ */
 export function evaluateCopy(step: Step, site: Site, expression: CompiledExpression): Value {
   const source = sourceOf(site, expression.tree);
   if (source?.isWhole === true) return source.object;
@@ -23,7 +27,7 @@ export function evaluateCopy(step: Step, site: Site, expression: CompiledExpress
   return source === null ? value : serialised(step, value);
 }
 
-/** For a payload whose entries become variables: an entry that copies an `Object` is that `Object`. */
+/** Evaluates a context whose entries become variables. An entry that copies a Camunda 7 `Object` keeps its Java class. */
 export function evaluateVariables(step: Step, site: Site, expression: CompiledExpression): Value {
   const { tree } = expression;
   const value = evaluate(step, site, expression);
@@ -31,7 +35,7 @@ export function evaluateVariables(step: Step, site: Site, expression: CompiledEx
   let variables = value;
   for (const [index, { key, value: entry }] of tree.entries.entries()) {
     const source = sourceOf(site, entry);
-    // An earlier entry hides the variable of its name.
+    // If an earlier entry of the context has the variable's name, this entry reads that entry and not the variable.
     if (source?.isWhole !== true || tree.entries.slice(0, index).some((one) => one.key.name === source.name))
       continue;
     variables = { ...variables, [key.name]: source.object };
@@ -39,7 +43,7 @@ export function evaluateVariables(step: Step, site: Site, expression: CompiledEx
   return variables;
 }
 
-/** The items that a loop takes from its collection, with the class that the collection names for them. */
+/** Gives a loop's items their Java class, if the collection comes from a Camunda 7 `Object`. */
 export function copiedItems(
   step: Step,
   site: Site,
@@ -65,7 +69,7 @@ interface Source {
   readonly isWhole: boolean;
 }
 
-/** The `Object` that a name or a path leads to or through. Null: there is none. */
+/** Finds the Camunda 7 `Object` that a name or path expression reads, wholly or in part. Returns null if there is none. */
 function sourceOf(site: Site, tree: Expression): Source | null {
   const steps: (string | null)[] = [];
   let root = tree;

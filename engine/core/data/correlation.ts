@@ -1,4 +1,4 @@
-/** Which wait of an instance a message is for. */
+/** Finds the wait of an instance that an incoming message satisfies. */
 import { messageTriggersOf, type FlowNode, type SourceDefinition } from '../../../definitions/model/model.ts';
 import { isQualifiedType } from '../../../definitions/model/qualified-type.ts';
 import type { AliasValue, Wait, WaitOf } from '../state/snapshot.ts';
@@ -8,7 +8,7 @@ import type { ProcessChoice, Stimulus } from '../state/stimulus.ts';
 type MessageStimulus = Extract<Stimulus, { readonly kind: 'message' }>;
 export type MessageWait = Extract<Wait, { readonly kind: 'message' | 'call' }>;
 
-/** Whether a message of that type (null: it names none) is one that the source takes. */
+/** Whether the source accepts a message of this type. The type is null for a message that names none. */
 export function takesMessageType(source: SourceDefinition, messageType: string | null): boolean {
   const wanted = source.messageType;
   switch (wanted.kind) {
@@ -28,7 +28,7 @@ export function takesQualifiedType(source: SourceDefinition, name: string): bool
   return isQualifiedType(source.messageType) && takesMessageType(source, name);
 }
 
-/** `*` stands for any text, also none. Linear in the text for each part: no pattern can make it hang. */
+/** Matches a pattern in which `*` stands for zero or more characters. It does not backtrack, so no pattern can make it hang. */
 export function matchesPattern(pattern: string, text: string): boolean {
   const parts = pattern.split('*');
   const [head = '', ...rest] = parts;
@@ -45,12 +45,12 @@ export function matchesPattern(pattern: string, text: string): boolean {
   return true;
 }
 
-/** The `q:source` that a wait at the node is for; null when the answer of a call needs none. */
+/** Returns the `q:source` of the node's message trigger, or null if it has none, as a call often does. */
 export function sourceOf(node: FlowNode, trigger = 0): SourceDefinition | null {
   return messageTriggersOf(node).find((candidate) => candidate.trigger === trigger)?.source ?? null;
 }
 
-/** The call that waits under exactly this key: the key belongs to one attempt, so it fits no other. */
+/** Finds the call that waits under this idempotency key. Each attempt has its own key, so at most one call matches. */
 export function findCall(step: Step, key: string): WaitOf<'call'> | undefined {
   for (const wait of step.waits.values()) {
     if (wait.kind === 'call' && wait.idempotencyKey === key) return wait;
@@ -59,10 +59,10 @@ export function findCall(step: Step, key: string): WaitOf<'call'> | undefined {
 }
 
 /**
- * The wait that the message satisfies, or undefined. A call that waits under exactly this key comes first,
- * and needs no message type. Otherwise the oldest wait on the channel that the type fits and that one of the
- * aliases, or the implicit key of one of this instance's sends, belongs to; any wait for a message, when it is addressed.
- * @throws NeedsParts when that one may be in a part that the turn was not given
+ * Finds the wait that the message satisfies. A call that waits under the message's key comes first, whatever the message type.
+ * Otherwise it is the oldest wait with the right channel and type that shares an alias with the message. A message wait needs no
+ * alias if the message is addressed to the instance, or has the key of one of its sends.
+ * @throws NeedsParts if the wait may be in a part that is not loaded
  */
 export function findWait(
   step: Step,
@@ -102,8 +102,8 @@ export function shareAlias(left: readonly AliasValue[], right: readonly AliasVal
 }
 
 /**
- * Whether the message can be found by nothing but the key of a call of this instance that waits no more. It fits nothing
- * later either: each request has a key of its own.
+ * Whether the message has no alias, and its key belongs to a call of this instance that no longer waits. Such a message can never
+ * match later, because each request has its own key.
  */
 export function isSpentKey(step: Step, { key, aliases }: MessageStimulus): boolean {
   if (key === null || aliases.length > 0) return false;

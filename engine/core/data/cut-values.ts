@@ -1,18 +1,18 @@
 /**
- * Finds what is left of a value where a text was shortened. A worker, or the engine, cuts an error text long before a view
- * looks for sensitive values in it, and most of a card's number tells as much as all of it.
+ * Finds fragments of sensitive values in a truncated string. A worker or the engine truncates an error message long before a view
+ * searches it, and most of a card number reveals as much as the whole number.
  */
 
 /** This matches the marks that `quoteText` and `boundedText` leave where they cut a string. */
 const CUT_MARK = /…| \[\d+ more characters (?:were )?cut\]/g;
-/** Some cuts leave no mark, but none of those leaves a text that is shorter. */
+/** A string of at least this length may have been truncated without a mark. No unmarked truncation leaves a shorter string. */
 const MIN_UNMARKED_LENGTH = 200;
 /** Only so much of a long value is compared, which keeps the search linear. */
 const MAX_COMPARED = 64;
 
 export type Span = readonly [from: number, to: number];
 
-/** The beginnings of values before a cut, and their ends at the start of a long text, of at least `minLength` characters. */
+/** Finds fragments of `minLength` or more characters: a value's beginning before a cut, or its end at the start of a long string. */
 export function cutValuesIn(text: string, values: readonly string[], minLength: number): readonly Span[] {
   const isLong = text.length >= MIN_UNMARKED_LENGTH;
   const cuts = [...text.matchAll(CUT_MARK)].map(({ index }) => index);

@@ -19,14 +19,14 @@ import { evaluateCopy } from './copied-values.ts';
 import { assignPath, define, definePath, forget } from './scope-variables.ts';
 
 /**
- * What an activity takes in. Names of its own data hide those outside only once they are filled, so that a data
- * input can have the name of the variable that it is filled from.
+ * Runs an activity's input mappings. A local variable hides an outer one only once it is filled, so a data input can have the
+ * name of the variable that it is filled from.
  * @throws ElementFailure
  */
 export function takeInputs(step: Step, token: LiveToken, { data, loop }: Activity): void {
   const { scope } = token;
   const { locals, inputs } = data;
-  // Begun anew after a failure, it reads what is outside again. The variables of its loop have no other source.
+  // A retry must read the outer variables again, so the locals are cleared. The loop's item and counter stay, as nothing refills them.
   if (locals.length > 0)
     forget(scope, loop === null ? locals : locals.filter((name) => !isOfLoop(loop, name)));
   if (inputs.length > 0) {
@@ -46,7 +46,7 @@ export function takeInputs(step: Step, token: LiveToken, { data, loop }: Activit
 }
 
 /**
- * What an activity gives out: from its own data to what is outside, whatever the names.
+ * Runs an activity's output mappings. They write to the outer scopes, even if a local variable has the target's name.
  * @throws ElementFailure
  */
 export function giveOutputs(step: Step, token: LiveToken, { data, loop }: Activity): void {
@@ -55,7 +55,7 @@ export function giveOutputs(step: Step, token: LiveToken, { data, loop }: Activi
   const isOwn = data.locals.length > 0 || data.isClosed;
   const outer = isOwn && scope.parent !== null ? scope.parent : scope;
   const item = loop?.kind === 'multiInstance' ? loop.outputItemVariable : null;
-  // In Camunda 8 the outputs of a loop's instance stop at the variables of that instance.
+  // In Camunda 8, an output of a loop's run is written to that run's own variable if it has one of that name.
   const startsInside = loop !== null && hasCamunda8Variables(scope);
   runMappings(step, token, data.outputs, 'output', (path, value) => {
     const [name = ''] = path;
@@ -64,7 +64,7 @@ export function giveOutputs(step: Step, token: LiveToken, { data, loop }: Activi
   });
 }
 
-/** Gives the outputs of an interrupted element. One that reads a result which never came is left unset. */
+/** Runs the output mappings of an interrupted element. A mapping that fails, as on a result that never came, is skipped. */
 export function giveFinalOutputs(step: Step, token: LiveToken): void {
   const { graph } = token.scope;
   const node = graph.node(token.elementId);

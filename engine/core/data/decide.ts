@@ -1,4 +1,4 @@
-/** Decisions, found and made at a token. */
+/** Finds and evaluates the decision of a business rule task. */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import type { Decision, DecisionProblem, DecisionResult } from '../../../definitions/dmn/decisions.ts';
@@ -22,9 +22,9 @@ import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 type FoundDecision = Pick<MadeDecision, 'decision' | 'deploymentId'>;
 
 /**
- * The decision that a `q:call` reaches now.
- * @param own that of the task's package, which serves where no deployments are known
- * @throws ElementFailure when there is none
+ * Finds the deployed decision that a `q:call` currently refers to.
+ * @param own the decision in the task's own package, which is the fallback if the call names no version
+ * @throws ElementFailure if there is no such decision
  */
 export function calledDecision(
   step: Step,
@@ -43,8 +43,8 @@ export function calledDecision(
 }
 
 /**
- * What is decided. Each input is the parameter of its name, else the variable of its name that is visible at the token.
- * @throws ElementFailure when the decision has no result, and for what an expression fails for
+ * Evaluates a decision and records it in the history. Each input is the parameter of its name, or else the visible variable.
+ * @throws ElementFailure if the decision has no result, or an expression fails
  */
 export function decide(
   step: Step,
@@ -69,7 +69,10 @@ export function decide(
   }
 }
 
-/** @param steps gets the first steps of the evaluation @throws ElementFailure */
+/**
+ * Evaluates a decision and converts its result to a variable's value. The first steps of the evaluation are added to `steps`.
+ * @throws ElementFailure
+ */
 export function decisionResult(
   budget: TurnBudget,
   decision: Decision,
@@ -112,7 +115,7 @@ function formed({ name, shape }: Decision, value: FeelValue, form: ResultForm): 
   );
 }
 
-/** Warnings are of those who write the model: a value of it is null, and it can live with that. */
+/** Returns the problems that fail a decision. A warning does not: it only tells the author that some value was null. */
 function errorsOf({ problems }: DecisionResult): readonly DecisionProblem[] {
   return problems.filter(({ severity }) => severity === 'error');
 }
@@ -126,7 +129,7 @@ function noResult({ name }: Decision, problem: DecisionProblem, moreCount: numbe
   );
 }
 
-/** `rules/loan.dmn:12:7 (rule-2)` */
+/** Formats a place in a decision file, as in `rules/loan.dmn:12:7 (rule-2)`. */
 function inWords({ file, line, column, elementId }: DecisionProblem['place']): string {
   const position = [file, line, column].filter((part) => part !== undefined).join(':');
   return elementId === undefined ? position : `${position} (${elementId})`;

@@ -17,13 +17,13 @@ import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { DecisionAudit } from './audit.ts';
 
-/** A loop may decide thousands of times in one turn. A guess at more than anybody reads. */
+/** A loop may evaluate thousands of decisions in one turn, and only this many are recorded. The number is a guess. */
 const MAX_RECORDS_PER_TURN = 100;
-/** About the characters of one value, so that a large input does not crowd out the rules. A guess. */
+/** The largest recorded value, roughly in characters, so that a large input does not crowd out the rules. It is a guess. */
 const MAX_VALUE_SIZE = 1_000;
 const NODE_SIZE = 8;
 
-/** Functions that reach the properties of a value without naming them (N3 of sensitive-names.ts). */
+/** Matches calls of the FEEL functions that read a value's properties without naming them (see sensitive-names.ts). */
 const DISSOLVES = /string\(|getentries\(|getvalue\(|tojson\(/;
 
 export interface MadeDecision {
@@ -34,7 +34,7 @@ export interface MadeDecision {
   /** The names that the evaluation has looked up. */
   readonly readNames: ReadonlySet<string>;
   readonly steps: readonly DecisionStep[];
-  /** Undefined: the decision has failed. */
+  /** The decision's result, or undefined if the evaluation failed. */
   readonly result: Value | undefined;
 }
 
@@ -70,7 +70,7 @@ function keepsValues({ context }: Step, { scope }: LiveToken): boolean {
   return hasBehaviour(scope.graph.process, 'decision-values') || context.keepsOldDecisionValues === true;
 }
 
-/** The sensitive variable that the decision may have read or given. Null: none. */
+/** Returns a sensitive variable that the decision may have read or produced, or null if there is none. */
 function reasonToWithhold(
   audit: DecisionAudit,
   { outputVariable }: ServiceTask,

@@ -1,4 +1,4 @@
-/** Expressions of a model, evaluated at a token. */
+/** Evaluates a model's expressions with the variables that a token sees. */
 import { toText } from '../../../definitions/data/values/number-text.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { ownProperty, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
@@ -21,7 +21,7 @@ import { executionOf, isCamunda7, isUsersCounter, loopCount } from './camunda7-v
 import { lookUp, visibleContext } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
-/** Values of headers in which no transport may see a line break or another control character. */
+/** Matches line breaks and other control characters, which must not reach a transport in a header value. */
 // oxlint-disable-next-line no-control-regex -- control characters are what it looks for
 const CONTROL_CHARACTER = /[\u0000-\u001f\u007f]/;
 
@@ -35,7 +35,7 @@ export interface Site {
   readonly message: LiveToken['message'];
 }
 
-/** The scope itself, for the events of its event sub-processes. */
+/** Returns a place to evaluate expressions in a scope without a token, as the start events of event sub-processes need. */
 export function siteOf(scope: LiveScope, elementId: string): Site {
   return { scope, elementId, message: null };
 }
@@ -60,7 +60,7 @@ export function resolve(site: Site, name: string): Value | undefined {
   return value === undefined && message !== null && name === 'payload' ? message.payload : value;
 }
 
-/** A model of Camunda 7 knows nothing of `header` and `event`, so its own variables come first. */
+/** Looks up a variable in a Camunda 7 process, a worker's local variables first. These variables hide `header` and `event`. */
 function camunda7Variable({ scope, message }: Site, name: string): Value | undefined {
   const local = message?.scoped === undefined ? undefined : ownProperty(message.scoped.local, name);
   if (local !== undefined) return local;
@@ -69,7 +69,7 @@ function camunda7Variable({ scope, message }: Site, name: string): Value | undef
   return value;
 }
 
-/** A name that a translated expression reads. Beside the variables there are only the counts of a loop, as `nrOfInstances`. */
+/** Looks up a name for translated JUEL, which sees only variables and loop counts such as `nrOfInstances`. */
 function variableOnly(site: Site, name: string, names: Context | undefined): Value | undefined {
   const count = name.startsWith('nrOf') ? name.replace('nr', 'number') : null;
   const counted =
@@ -78,8 +78,8 @@ function variableOnly(site: Site, name: string, names: Context | undefined): Val
 }
 
 /**
- * @param names more names, visible to this expression alone
- * @throws ElementFailure for whatever the expression cannot do with the variables
+ * @param names additional variables that only this expression sees
+ * @throws ElementFailure if the evaluation fails or its result is too large
  */
 export function evaluate(
   step: Step,
@@ -100,8 +100,8 @@ export function evaluate(
 }
 
 /**
- * As `evaluate`, over nothing but what `find` finds.
- * @throws ElementFailure for whatever the expression cannot do with it
+ * Evaluates an expression that sees only the variables that `find` returns.
+ * @throws ElementFailure if the evaluation fails or its result is too large
  */
 export function evaluateOver(
   step: Step,
@@ -127,8 +127,8 @@ export function evaluateOver(
 }
 
 /**
- * A name or code that an expression gives.
- * @param what for the failure, as `signal name`
+ * Evaluates an expression that must give a name or code: a short, printable string.
+ * @param what describes the value in the failure's message, for example `signal name`
  * @throws ElementFailure
  */
 export function evaluateName(step: Step, site: Site, expression: CompiledExpression, what: string): string {
@@ -163,7 +163,7 @@ export function decides(
 
 /**
  * Whether a condition is true; null counts as false.
- * @param ownerId whose condition it is, for the failure
+ * @param ownerId the element that has the condition, which a failure's message names
  */
 export function holds(
   step: Step,
@@ -175,7 +175,7 @@ export function holds(
   return asBoolean(evaluateCondition(step, site, condition, names) ?? false, condition, ownerId);
 }
 
-/** Evaluates a condition that an event waits for. Its variables may well be missing so far. */
+/** Evaluates a condition that an event waits for. Missing variables are not reported, because they may be set later. */
 export function holdsYet(step: Step, site: Site, condition: CompiledExpression, ownerId: string): boolean {
   return asBoolean(evaluate(step, site, condition) ?? false, condition, ownerId);
 }
@@ -217,7 +217,7 @@ export function evaluateHeaders(
   return Object.fromEntries(entries);
 }
 
-/** @throws ElementFailure */
+/** Converts a value to a header's string. @throws ElementFailure for null, a list, a context or a control character */
 export function headerValue(name: string, value: Value): string {
   const text = headerText(value);
   if (text !== null && !CONTROL_CHARACTER.test(text)) return text;

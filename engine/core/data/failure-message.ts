@@ -4,7 +4,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { Failure } from '../state/snapshot.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 
-/** Only declared names count, as in the operator's views. Derived names would hide most of the message. */
+/** Redacts the values of variables declared as sensitive, as the operator's views do. Derived names would hide most of the message. */
 export function withoutSensitiveValues(failure: Failure, scopes: readonly LiveScope[]): Failure {
   const processes = [...new Set(scopes.map(({ graph }) => graph.process))];
   const names = new Set(

@@ -15,8 +15,8 @@ export function fairnessKeyFrom(value: Value): string | null {
 }
 
 /**
- * Null: the channel has none.
- * @throws ElementFailure also for null. A misspelt name would otherwise put all tasks under one key, unnoticed.
+ * Evaluates a task's fairness or concurrency key. Returns null if the channel defines none.
+ * @throws ElementFailure unless it is a string or number. If null passed, a misspelt name would put all tasks under one key.
  */
 export function taskFairnessKey(
   step: Step,

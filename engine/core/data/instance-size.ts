@@ -20,7 +20,7 @@ export function instanceSize(snapshot: Snapshot): number {
   );
 }
 
-/** `partsBytes` after a turn that was given the parts of `before` and left `parts`. Null: there is none to keep. */
+/** Returns the total size of all the instance's parts after a turn has changed the loaded ones, or null if no size is tracked. */
 export function partsBytesAfter(
   before: Snapshot,
   tokens: readonly Token[],

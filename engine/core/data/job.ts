@@ -10,7 +10,7 @@ import { evaluate, evaluateName } from './evaluate.ts';
 /** The largest number that the column of retries holds. */
 const MAX_RETRIES = 2_147_483_647;
 
-/** @throws ElementFailure */
+/** Evaluates a computed job type. @throws ElementFailure if it cannot name a channel that workers fetch from */
 export function jobType(
   step: Step,
   token: LiveToken,

@@ -25,7 +25,7 @@ import { headerText, headerValue, kindOf } from './evaluate.ts';
 
 type Content = Pick<OutgoingMessage, 'contentType' | 'body'>;
 
-/** @param given its content type is null unless the step names one @throws ElementFailure */
+/** @param given the message as the step built it. Its content type is null unless the step names one @throws ElementFailure */
 export function outgoingMessage(
   step: Step,
   scope: LiveScope,
@@ -45,7 +45,7 @@ export function outgoingMessage(
   return content === message ? message : { ...message, ...content };
 }
 
-/** Keeps a text from being sent as a JSON string. A channel with a format of its own names the content type. */
+/** Keeps a string body from being sent as a quoted JSON string. A channel with its own format supplies the content type. */
 export function verbatimOn(channel: ChannelDefinition | undefined, { contentType, body }: Content): Content {
   return verbatim({
     contentType: contentType ?? (channel === undefined ? null : contentTypeOf(channel, body)),
@@ -53,13 +53,13 @@ export function verbatimOn(channel: ChannelDefinition | undefined, { contentType
   });
 }
 
-/** A reply is written as the channel of its request writes, if it names the format. @throws ElementFailure */
+/** Serialises a reply that names a content type, with the charset and CSV options of the channel that received the request. @throws ElementFailure */
 export function replyContent({ before, context }: Step, scope: LiveScope, given: Content): Content {
   if (given.contentType === null) return given;
   const channel =
     before.replyTo === null ? undefined : context.channels?.outgoingOf?.(before.replyTo.channel);
   const csv = channel?.csv;
-  // The columns are those of the request. A reply with others is another table.
+  // The channel's CSV columns describe the request. A reply with other fields gets its own columns and header row.
   const isOfRequest = (row: Value): boolean =>
     isContext(row) && Object.keys(row).every((name) => csv?.columns?.names.includes(name));
   const isSameTable = Array.isArray(given.body) ? given.body.every(isOfRequest) : isOfRequest(given.body);
@@ -83,7 +83,7 @@ function ownCharset(body: Value): string | null {
   return typeof body === 'string' ? (xmlEncodingOf(body)?.toLowerCase() ?? null) : null;
 }
 
-/** @throws ElementFailure */
+/** Serialises the body for its content type. @throws ElementFailure if the body cannot be written in that format */
 function written(
   { graph }: LiveScope,
   given: Content,
@@ -99,7 +99,7 @@ function written(
   try {
     const body = writeBody(contentType, given.body, csv);
     const charset = namedCharset(contentType);
-    // Elsewhere such text leaves as UTF-8, and says so. A file cannot say so, and a channel's reader expects its charset.
+    // Text that its charset cannot hold is usually sent as UTF-8. That is wrong for a file, or if the channel or XML fixes the charset.
     const isFixed =
       channel?.charset !== undefined ||
       declared !== null ||
@@ -120,7 +120,7 @@ function written(
   }
 }
 
-/** @throws ElementFailure */
+/** Evaluates a channel's computed destination over the body. @throws ElementFailure if it is not a valid destination */
 function targetOf(step: Step, { expression, faultOf }: ComputedTarget, body: Value): string {
   const value = computeOver(step, body)(expression);
   const text = headerText(value);
@@ -132,7 +132,7 @@ function targetOf(step: Step, { expression, faultOf }: ComputedTarget, body: Val
   );
 }
 
-/** The step's own `ce-*` headers win. */
+/** Adds the channel's CloudEvent attributes as `ce-*` headers. A header that the step sets itself takes precedence. */
 function eventHeaders(
   step: Step,
   { attributes }: CloudEventDefinition,

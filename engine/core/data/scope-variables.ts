@@ -1,12 +1,11 @@
 /**
- * Reading and writing variables over the chain of scopes.
+ * Reads and writes variables along the chain of scopes.
  *
- * V1 A name is looked up in the token's own scope first, then outwards as far as the process that runs there:
- *    a called process sees nothing of its caller.
- * V2 A write goes to the nearest scope that has the variable, else to the process's own: what a sub-process
- *    works out is there after it. A scope's own variables are those that it was created with. The frame of an
- *    activity with `q:local` keeps what no inner scope has.
- * V3 A context that was handed out is never written to: the first write after that copies it.
+ * V1 A name is looked up in the token's scope first, then outwards as far as its process. A called process sees nothing of its
+ *    caller.
+ * V2 A write goes to the nearest scope that has the variable, or else to the process, so a sub-process's results outlive it. A
+ *    scope's own variables are those that it was created with. No write passes beyond the frame of an activity with `q:local`.
+ * V3 A context that was handed out is never changed. The next write copies it first.
  */
 import { contentOf, isCamundaObject, TYPE_TAG } from '../../../definitions/data/values/camunda-object.ts';
 import {
@@ -30,12 +29,12 @@ export function lookUp(from: LiveScope, name: string): Value | undefined {
   return undefined;
 }
 
-/** Units for a property that is copied; one of many takes 1 µs. */
+/** The budget units charged for copying one property. In a context with many properties, each takes about 1 µs. */
 const PROPERTY_UNITS = 1;
 const MANY_PROPERTIES = 64;
 const PROPERTY_OF_MANY_UNITS = 40;
 
-/** Writes down that a context is copied, so that the turn pays for it. */
+/** Charges the copying of a context to the turn's budget. */
 export function countCopy({ writes }: Pick<LiveScope, 'writes'>, context: Context): void {
   const { length } = Object.keys(context);
   writes.copyUnits += length * (length < MANY_PROPERTIES ? PROPERTY_UNITS : PROPERTY_OF_MANY_UNITS);
@@ -50,7 +49,7 @@ export function visibleContext(scope: LiveScope): Context {
   return merged;
 }
 
-/** The variables of the scope alone. */
+/** Returns the scope's own variables, without those of outer scopes. The next write to the scope copies them first. */
 export function ownContext(scope: LiveScope): Context {
   scope.areVariablesOwned = false;
   return scope.variables;
@@ -81,7 +80,7 @@ function setsLoopCount(from: LiveScope, name: string, value: Value): boolean {
   return false;
 }
 
-/** Writes a variable of this very scope, whether it has had it or not. */
+/** Creates or overwrites a variable in exactly this scope. */
 export function define(scope: LiveScope, name: string, value: Value): void {
   scope.writes.count += 1;
   if ((scope.graph.process.depthFirst?.conditions.size ?? 0) > 0 && !name.endsWith(TYPE_TAG)) {
@@ -96,7 +95,7 @@ export function define(scope: LiveScope, name: string, value: Value): void {
   setProperty(scope.variables, name, value);
 }
 
-/** Forgets variables of this very scope: those further out are visible again. */
+/** Removes variables from exactly this scope, so that outer variables of the same names are visible again. */
 export function forget(scope: LiveScope, names: readonly string[]): void {
   countCopy(scope, scope.variables);
   scope.variables = Object.fromEntries(
@@ -105,7 +104,7 @@ export function forget(scope: LiveScope, names: readonly string[]): void {
   scope.areVariablesOwned = true;
 }
 
-/** Every property of `values` as a variable of its own. */
+/** Assigns each property of `values` to the variable of the same name. */
 export function assignAll(from: LiveScope, values: Context): void {
   for (const name of Object.keys(values)) assign(from, name, values[name] ?? null);
 }
@@ -148,11 +147,11 @@ function withProperty(
   const context = base ?? {};
   countCopy(scope, context);
   const inner = withProperty(scope, ownProperty(context, key) ?? null, path, depth + 1, value);
-  // A computed key defines a property, whatever its name is.
+  // A computed key always defines an own property, even if it is `__proto__`.
   return { ...context, [key]: inner };
 }
 
-/** The frame of an activity that keeps what its work gives (`q:local`). */
+/** Whether the scope belongs to an activity with `q:local`, whose writes do not reach outer scopes. */
 function isClosed({ kind, graph, elementId }: LiveScope): boolean {
   if (kind !== 'frame') return false;
   const node = graph.node(elementId);
@@ -168,7 +167,7 @@ function scopeFor(from: LiveScope, name: string): LiveScope {
   return scope;
 }
 
-/** The root scope, or that of the called process: an instance of its own in other engines. */
+/** Returns the scope of the enclosing process: the nearest called process, or else the root. */
 export function processScopeOf(from: LiveScope): LiveScope {
   let scope = from;
   while (scope.kind !== 'called' && scope.parent !== null) scope = scope.parent;

@@ -1,6 +1,6 @@
 /**
  * Finds the values of an instance's sensitive variables in other data, and takes them out. It applies the rule of the
- * history (audit.ts) to what is stored in full, such as a task's body or a worker's error message.
+ * history (audit.ts) to data that is stored in full, such as a task's body or a worker's error message.
  */
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, Temporal, type Value } from '../../../definitions/data/values/value.ts';
@@ -8,19 +8,19 @@ import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import { REDACTED, Redactions } from '../messages/redactions.ts';
 import { cutValuesIn } from './cut-values.ts';
 
-/** A shorter value is a part of too many unrelated texts. */
+/** A shorter sensitive value is not searched for, because it would match too many unrelated strings. */
 const MIN_CHARACTERS = 4;
-/** Bounds the search inside strings. With more values, only an equal string is found in data, and no text is shown. */
+/** With more sensitive values than this, data is checked only for exact matches, and free text is withheld completely. */
 export const MAX_SEARCHED = 100;
 
 const WITHHELD_TEXT = '[withheld]';
 
 export class SensitiveValues {
-  /** From the value as text in lower case to the name of its variable. */
+  /** Maps each sensitive value, as a lower-case string, to the name of its variable. */
   readonly #names = new Map<string, string>();
   readonly #redactions = new Redactions();
 
-  /** Collects what stands under one of the names, at any depth. */
+  /** Collects all scalar values inside properties that have one of the names, at any depth. */
   collect(value: Value, names: ReadonlySet<string>, under: string | null = null): void {
     if (Array.isArray(value)) {
       for (const item of value as readonly Value[]) this.collect(item, names, under);
@@ -35,9 +35,9 @@ export class SensitiveValues {
   }
 
   /**
-   * Replaces by `{withheld: <variable>}` each property with one of the names, and each part that holds a sensitive value.
-   * What a redactor hides becomes `[REDACTED]`. Returns the value itself if there is none.
-   * @param name of the variable that has the value
+   * Replaces each property with one of the names, and each part that holds a sensitive value, by `{withheld: <variable>}`. A
+   * field that a redactor hides becomes `[REDACTED]`. Returns the same object if nothing is masked.
+   * @param name the variable that holds the value
    */
   mask(value: Value, names: ReadonlySet<string>, name?: string): Value {
     return this.#masked(this.#redactions.applied(value, name), names);
@@ -59,7 +59,7 @@ export class SensitiveValues {
     return entries.some(([key, inner]) => inner !== value[key]) ? Object.fromEntries(entries) : value;
   }
 
-  /** The text with `[withheld]` in the place of each sensitive value, and of what a cut has left of one. */
+  /** Replaces each sensitive value in the string with `[withheld]`, including fragments that truncation has left. */
   redact(text: string): string {
     if (this.#names.size > MAX_SEARCHED) return WITHHELD_TEXT;
     const lower = text.toLowerCase();
@@ -70,7 +70,7 @@ export class SensitiveValues {
     const found = secrets.filter((secret) => lower.includes(secret));
     const cut = cutValuesIn(lower, secrets, MIN_CHARACTERS);
     if (found.length + cut.length === 0) return text;
-    // A few letters change their length with their case, and then the positions are not those of the text.
+    // Lower-casing changes the length of a few letters. The match positions would then be wrong, so everything is withheld.
     if (lower.length !== text.length) return WITHHELD_TEXT;
     const isHidden = new Uint8Array(text.length);
     for (const [from, to] of cut) isHidden.fill(1, from, to);
@@ -102,7 +102,7 @@ export class SensitiveValues {
   }
 }
 
-/** Empty for a value that tells nothing apart, such as a boolean. */
+/** Returns a scalar as a lower-case string for comparison, or an empty string if the value is not distinctive, such as a boolean. */
 function textOf(value: Value): string {
   if (typeof value === 'string') return value.toLowerCase();
   if (value instanceof Temporal) return value.text.toLowerCase();

@@ -1,10 +1,10 @@
-/** Checks what is sent to a pull channel against `task: input` of the channel. */
+/** Validates a request to a pull channel against the channel's `task: input` schema. */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { ChannelDirectory } from '../state/stimulus.ts';
 
-/** @throws ElementFailure */
+/** @throws ElementFailure if the body does not match the channel's input schema */
 export function checkTaskInput(
   { elementId }: LiveToken,
   channels: ChannelDirectory | undefined,

@@ -1,9 +1,8 @@
 /**
- * The priority of what is sent to a channel on which workers take tasks: `task: priority` of channels.yaml, evaluated
- * as the message is made, over its `payload` and `header` alone.
+ * Evaluates a task's priority (`task: priority` in channels.yaml). The expression sees only the request's `payload` and `header`.
  *
- * P1 What gives no whole number of 32 bits fails the element, null included: a task that goes behind all others, or
- *    before them, because of a slip is not noticed by anybody.
+ * Any result but a 32-bit integer fails the element, even null. Otherwise a typing error could silently put a task before or
+ * after all others.
  */
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import {
@@ -17,7 +16,7 @@ import type { Step } from '../state/step.ts';
 import type { ChannelDirectory } from '../state/stimulus.ts';
 import { evaluateOver } from './evaluate.ts';
 
-/** @throws ElementFailure for whatever the expression cannot do, or a value that is no priority */
+/** @throws ElementFailure if the expression fails, or its result is not a valid priority */
 export function taskPriority(
   step: Step,
   { elementId }: LiveToken,

@@ -1,4 +1,4 @@
-/** When a timer of an instance is first due. */
+/** Computes when a timer of an instance is first due. */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { Temporal } from '../../../definitions/data/values/value.ts';
 import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../../definitions/model/time/local-time.ts';
@@ -13,8 +13,8 @@ import { evaluate, kindOf, type Site } from './evaluate.ts';
 const CALENDAR_UNITS = 1_000;
 
 /**
- * A cycle whose times have all passed is due at once, as a date in the past is: the token would wait for ever otherwise.
- * @param isRepeated the event does not interrupt, so it fires at each time of a cycle
+ * Computes a timer's first due time. A cycle whose times have all passed is due at once, or the token would wait for ever.
+ * @param isRepeated whether the event is non-interrupting, so that it fires at each time of a cycle
  * @throws ElementFailure
  */
 export function timerTimes(step: Step, site: Site, timer: TimerDefinition, isRepeated: boolean): TimerTimes {

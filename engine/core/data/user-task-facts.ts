@@ -7,7 +7,7 @@ import type { Step } from '../state/step.ts';
 import { evaluate, kindOf, type Site } from './evaluate.ts';
 
 /**
- * @param isLenient a setting that fails is left out
+ * @param isLenient whether a setting that cannot be evaluated is left out, instead of failing the task
  * @throws ElementFailure
  */
 export function userTaskFacts(
@@ -38,7 +38,7 @@ export function userTaskFacts(
   return facts;
 }
 
-/** Gives its settings to a user task that release 0.1.0 created. Any other wait is returned as it is. */
+/** Evaluates the missing settings of a user task that release 0.1.0 created. Any other wait is returned unchanged. */
 export function withUserTaskFacts(step: Step, wait: Wait): Wait {
   if (wait.kind !== 'user-task' || wait.task !== undefined) return wait;
   const token = step.tokens.get(wait.tokenId ?? -1);

@@ -1,4 +1,4 @@
-/** Equality of values, as deep as they are. */
+/** Compares two values for deep equality. */
 import { equals, isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, ownProperty, Temporal, type Value } from '../../../definitions/data/values/value.ts';
 

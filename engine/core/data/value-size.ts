@@ -1,27 +1,28 @@
-/** How large a value is, so that a model that lets one grow without end fails instead of filling the memory. */
+/** Measures values, so that a model whose data grows without end fails instead of filling the memory. */
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 
 /**
- * The default cap of payloads, in bytes: what came in as a message can be given on. As JSON its values take
- * `NODE_SIZE` bytes or more, with the names of properties, unless it is a list of little but digits.
+ * The largest value that an expression may give. It equals the default payload limit in bytes, so a received message can be
+ * passed on: in JSON a value and its name take at least `NODE_SIZE` bytes, except in a list of single digits.
  */
 export const MAX_VALUE_SIZE = 10 * 1024 * 1024;
 /**
- * Of each value, besides the characters of a string and the digits of a long number: its quotes and a comma. Names of properties are not counted: they
- * are as long as their author wrote them. To make, look at and encode 2 million values took 0.15 s.
+ * The size counted for each value's quotes and comma, in addition to a string's characters or a long number's digits. Property
+ * names are not counted, because the model's author fixes their length. Creating, measuring and encoding 2 million values took
+ * 0.15 s.
  */
 const NODE_SIZE = 3;
 
 const largeSizes = new LargeValueMemo<number>();
 
-/** Stops looking as soon as the value is too large. What is in it twice counts twice, as it does when stored. */
+/** Whether the value exceeds `MAX_VALUE_SIZE`; measuring stops there. A part that occurs twice counts twice, as it does in storage. */
 export function isTooLarge(value: Value): boolean {
   return sizeLeft(value, MAX_VALUE_SIZE) < 0;
 }
 
-/** The size of the value, or the largest when it is larger. */
+/** Returns the size of the value, but at most `MAX_VALUE_SIZE`. */
 export function sizeOf(value: Value): number {
   return MAX_VALUE_SIZE - Math.max(0, sizeLeft(value, MAX_VALUE_SIZE));
 }

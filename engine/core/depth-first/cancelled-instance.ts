@@ -12,7 +12,10 @@ import type { LastWork } from '../state/stimulus.ts';
 import { endListenersOfScope, hasBegun } from './elements.ts';
 import { endListenersAt } from './unwinding.ts';
 
-/** Call it before the scope's tokens are removed. @throws NeedsParts */
+/**
+ * Runs the end listeners and output mappings of a cancelled scope. Call it before the scope's tokens are removed.
+ * @throws NeedsParts
+ */
 export function runLastWork(step: Step, scope: LiveScope, wanted: LastWork): void {
   const tokens = [...scope.tokens].filter(({ ending }) => ending === null);
   for (const token of tokens) {

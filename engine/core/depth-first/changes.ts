@@ -11,7 +11,10 @@ import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { depthFirstOf, workingToken } from './elements.ts';
 
-/** Evaluates the conditions for the changes since the last call, outer scopes first. @returns whether there were any */
+/**
+ * Evaluates the conditional events for each change of a variable since the last call, outer scopes first.
+ * @returns whether any variable had changed
+ */
 export function announceChanges(step: Step): boolean {
   const { writes } = step.root;
   const { changes } = writes;

@@ -7,8 +7,8 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 
 /**
- * All handlers begin before any is waited for. Tasks begin at once, the latest activity's first. Handlers with an inside
- * follow in the opposite order. The agenda is a stack, so the result lists the first to run last.
+ * Merges compensation handlers into one group, so that all start before any is awaited. Tasks start first, the latest activity's
+ * first; other handlers follow in the opposite order. The agenda is a stack, so the result lists the first to run last.
  */
 export function allTogether({ graph }: LiveScope, groups: readonly CompensationGroup[]): CompensationGroup {
   const isTask = ({ record: { handlerId } }: CompensationRun): boolean =>

@@ -8,7 +8,7 @@ import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 
-/** Undefined for a process that follows the ordinary rules. */
+/** Returns the data for Camunda 7's depth-first execution, or undefined if the scope's process follows the ordinary rules. */
 export function depthFirstOf({ graph }: LiveScope): DepthFirstModel | undefined {
   return graph.process.depthFirst;
 }
@@ -17,7 +17,7 @@ export function isWrapper(scope: LiveScope): boolean {
   return scope.kind === undefined && depthFirstOf(scope)?.wrappedIds.has(scope.elementId) === true;
 }
 
-/** The token that has the element's boundary events and outgoing flows. In a loop, it is the token of the one run. */
+/** Returns the element's outermost token, which has its boundary events and outgoing flows. In a loop it stops at the current run. */
 export function outermost(token: LiveToken): LiveToken {
   const { scope } = token;
   const isInner = isRun(token) ? scope.index === undefined : isWrapper(scope);
@@ -47,7 +47,7 @@ export function hasBegun(step: Step, token: LiveToken): boolean {
   return step.arriving !== token && step.agenda?.itemOf(token.id)?.action !== 'entering';
 }
 
-/** The tasks for the end listeners of a process or an event sub-process. No flow leads to them. */
+/** Lists the ids of the tasks that run the end listeners of a process or event sub-process. No sequence flow leads to them. */
 export function endListenersOfScope(scope: LiveScope): readonly string[] {
   const { graph, kind, parent } = scope;
   if (kind !== undefined && kind !== 'called') return [];

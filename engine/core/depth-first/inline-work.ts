@@ -1,11 +1,11 @@
-/** Work that a worker does in place of the engine's own thread, and what arrives meanwhile (G1 and G4 in state/agenda.ts). */
+/** Holds other tokens and inputs back while a worker runs code that Camunda 7 would run inline (G1 and G4 in state/agenda.ts). */
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { depthFirstOf } from './elements.ts';
 
-/** @param token the token that the result or message has made ready */
+/** Writes the variables of a result or message. While a worker runs inline code, they are kept until the token runs. */
 export function assignOnArrival({ agenda }: Step, token: LiveToken, variables: Context): void {
   const item = agenda?.itemOf(token.id);
   if (item === undefined || agenda?.postpone() !== true) {
@@ -16,7 +16,7 @@ export function assignOnArrival({ agenda }: Step, token: LiveToken, variables: C
   agenda.add({ variables, ...(local && { local }), ...item });
 }
 
-/** The positions that an operator has named are known only in this turn, so no token may be held back in it. */
+/** Pauses other tokens while a worker runs this token's inline code, except while an operator places tokens, which must take one turn. */
 export function holdForInlineWork(step: Step, token: LiveToken): void {
   if (
     (step.placement === null || token.ending !== null) &&

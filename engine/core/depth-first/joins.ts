@@ -22,7 +22,7 @@ export function waitsOnlyForJoins({ graph, tokens }: LiveScope, joinId: string):
   return [...tokens].every(({ state, elementId }) => state === 'joining' || !upstream.has(elementId));
 }
 
-/** @param token a token that has just been added to those at its join */
+/** Fires a depth-first join if the token that has just arrived completes it, and consumes all other tokens that wait there. */
 export function joinByCount(step: Step, token: LiveToken): 'done' | 'joins' {
   const { scope, elementId } = token;
   if (!isJoinComplete(scope, elementId)) return 'joins';
