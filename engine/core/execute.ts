@@ -1,13 +1,13 @@
 /**
- * Runs tokens until none can move by itself: the quiescent point.
+ * Runs tokens until none can move by itself, which is the quiescent point.
  *
- * E1 Tokens run in the order in which they became ready; nothing else decides the order, so equal input
- *    gives equal output. A depth-first process has its agenda instead (state/agenda.ts).
- * E2 A failure stops its own token only. What was done before stays, and the other tokens run on.
- * E3 A step ends: after `stepLimit` flow nodes, and when the turn's budget is spent, the rest is kept as failed, to be
- *    retried or cancelled.
- * E4 Conditions are looked at, and joins that wait for what can still come are asked, only at rest. A depth-first
- *    process does both as its tokens move (depth-first/phases.ts).
+ * E1 Tokens run in the order in which they became ready, so equal input gives equal output. A depth-first process follows its
+ *    agenda instead (state/agenda.ts).
+ * E2 A failure stops only its own token. Earlier work stays done, and the other tokens continue.
+ * E3 Every turn ends. After `stepLimit` flow nodes, or when the budget is spent, the tokens that are still ready are marked as
+ *    failed, to be retried or cancelled.
+ * E4 Conditional events and inclusive joins are evaluated only when no token can move. A depth-first process evaluates both as
+ *    its tokens move (depth-first/phases.ts).
  */
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
@@ -45,11 +45,11 @@ import { hasFrames } from './state/loop-facts.ts';
 import type { Failure } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 
-/** Flow nodes that a turn may execute. A guess: far above a sensible model, and some tens of milliseconds. */
+/** The most flow nodes that a turn may execute. It is a guess, far above a sensible model, and takes some tens of milliseconds. */
 export const STEP_LIMIT = 10_000;
-/** And as many more for each instance of a parallel multi-instance activity that the turn has begun. */
+/** The turn may execute this many more flow nodes for each parallel multi-instance run that it has begun. */
 const LIMIT_PER_INSTANCE = 10;
-/** But no more than this: a loop without a wait may lead around such an activity. */
+/** The absolute limit on flow nodes in a turn, because an endless loop may keep starting multi-instance activities. */
 export const WIDEST_STEP_LIMIT = 60_000;
 /** Units of the turn's budget for executing a node. */
 const NODE_UNITS = 70;
@@ -58,7 +58,7 @@ function stepLimit({ begunInstanceCount }: Step): number {
   return Math.min(STEP_LIMIT + begunInstanceCount * LIMIT_PER_INSTANCE, WIDEST_STEP_LIMIT);
 }
 
-/** @param isFresh all conditions are looked at, and not only those that something has changed for */
+/** Runs tokens until all of them wait. With `isFresh`, all conditional events are evaluated even if no variable has changed. */
 export function runToQuiescence(step: Step, isFresh = false): void {
   const conditions = new ConditionWatch(step, isFresh);
   let executedCount = 0;
@@ -90,7 +90,7 @@ export function runToQuiescence(step: Step, isFresh = false): void {
   failStuckJoins(step);
 }
 
-/** Does something at a token that its data may not allow: then the token has failed, and nothing else. */
+/** Runs `work` for a token. If it throws ElementFailure, only that token fails, and the turn continues. */
 export function attempt(step: Step, token: LiveToken, work: () => void): void {
   try {
     work();
@@ -128,12 +128,12 @@ function runToken(step: Step, token: LiveToken): void {
   });
 }
 
-/** Its node has thrown something that another event caught: it is gone, or ready there. */
+/** Whether the token has stopped running at its node, for example because a catching event removed it or took it over. */
 function hasMovedOn({ state }: LiveToken): boolean {
   return state !== 'running';
 }
 
-/** The token may no longer be running, because its event may have come already or may have removed it. */
+/** Marks a running token as waiting. The token is left alone if its event has already occurred or has removed it. */
 function rest(token: LiveToken, state: 'waiting' | 'joining'): void {
   if (token.state === 'running') token.state = state;
 }
@@ -154,7 +154,7 @@ function enter(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviou
   return entered;
 }
 
-/** A conditional event may take the token away at each stage. */
+/** Enters a node of a depth-first process, where a conditional event may interrupt the token at each stage. */
 function enterDepthFirst(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): Entered {
   beforeEntering(step, token);
   if (hasMovedOn(token)) return 'waits';
@@ -171,7 +171,7 @@ function enterDepthFirst(step: Step, token: LiveToken, node: FlowNode, behaviour
   return opensFrames ? beginRuns(step, token, node) : behaviour.enter(step, token, node);
 }
 
-/** An activity that runs in frames has done its work in them. */
+/** Completes a node: collects its result and maps its outputs. A loop, or an activity with local data, does that in each run. */
 function complete(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): void {
   const isDepthFirst = depthFirstOf(token.scope) !== undefined;
   // An error that nothing caught has ended the work, so there is no result to collect and nothing to compensate.
@@ -204,7 +204,7 @@ function leave(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviou
   else defaultLeave(step, token);
 }
 
-/** Gateways leave the flows that were taken; the only run of an activity is the activity itself. */
+/** Records that a node was entered or completed. Gateways are skipped, and so is the inner run of an activity that does not loop. */
 function recordHistory(step: Step, token: LiveToken, node: FlowNode, event: 'entered' | 'completed'): void {
   if (node.kind.endsWith('Gateway')) return;
   if (!isRun(token)) step.historyIn(token.scope, event, node.id);
@@ -215,11 +215,11 @@ function recordHistory(step: Step, token: LiveToken, node: FlowNode, event: 'ent
 function failToken(step: Step, token: LiveToken, code: Failure['code'], message: string): void {
   saveLocals(token);
   step.withdrawWaits(token);
-  // An activity that could not begin begins anew.
+  // An activity that failed while starting is emptied, so that a retry starts it from the beginning.
   if (token.phase === 'entering') removeInside(step, token);
   savePayload(token);
   token.state = 'failed';
-  // The scope of an end listener is about to be removed, and the failure would vanish with it.
+  // A failed end listener blocks the agenda. Otherwise its scope would be removed next, and the failure would vanish with it.
   if (token.ending !== null) step.openAgenda().addUrgent({ id: token.id, action: 'holding' });
   else step.agenda?.remove(token.id);
   step.failures.push({
@@ -231,7 +231,7 @@ function failToken(step: Step, token: LiveToken, code: Failure['code'], message:
   });
 }
 
-/** Keeps everything that was still to run as failed, each token with the phase that it was about to do. */
+/** Fails every token that is still ready when the turn reaches a limit. A retry resumes each token at its next phase. */
 function stopAtLimit(step: Step, first: LiveToken, code: CoreCode, message: string): void {
   step.history('failed', first.elementId, { code });
   failToken(step, first, code, message);
@@ -241,13 +241,13 @@ function stopAtLimit(step: Step, first: LiveToken, code: CoreCode, message: stri
   } while (abortTransaction(step));
 }
 
-/** No token of the open transaction is ready: a join in it fires, or it has failed. False: none is open. */
+/** When no token of the open transaction is ready, fires a join in it or else rolls it back. Returns false if none is open. */
 function settleTransaction(step: Step): boolean {
   const scope = step.records?.transaction?.scope;
   return scope !== undefined && (fireJoin(step, scope) || abortTransaction(step));
 }
 
-/** Rolls the open transaction back. It fails as a whole, so that a retry reads its records again. False: none is open. */
+/** Rolls back the open transaction and fails it as a whole, so that a retry rereads its records. Returns false if none is open. */
 function abortTransaction(step: Step): boolean {
   const scope = step.records?.transaction?.scope;
   const owner = scope?.owner ?? null;
@@ -255,7 +255,7 @@ function abortTransaction(step: Step): boolean {
   const failure = step.failures.find(({ tokenId }) =>
     isWithin(step.tokens.get(tokenId ?? 0)?.scope ?? step.root, scope),
   );
-  // The sensitive variables of the transaction are about to go.
+  // The message is redacted now, because the rollback removes the transaction's sensitive variables.
   const cause = failure && withoutSensitiveValues(failure, [...step.scopes.values()]);
   const code = cause?.code ?? 'SUTRA.CORE.JOIN_STUCK';
   const why =
@@ -266,10 +266,7 @@ function abortTransaction(step: Step): boolean {
   return true;
 }
 
-/**
- * An instance whose every token is at a join, with nothing to wait for, would stay so for ever without
- * a sign: say it.
- */
+/** Fails an instance whose tokens are stuck at joins with nothing else to wait for. It would otherwise hang without any sign. */
 function failStuckJoins(step: Step): void {
   if (step.waits.size > 0 || step.tokens.size === 0 || step.hasAbsentParts()) return;
   let stuck: LiveToken | undefined;

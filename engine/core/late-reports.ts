@@ -18,7 +18,7 @@ import { lacksOutcome, type InterruptedCall } from './state/interrupted-call.ts'
 import type { Step } from './state/step.ts';
 import type { Stimulus } from './state/stimulus.ts';
 
-/** Returns null if the stimulus concerns no interrupted call. */
+/** Applies a stimulus that reports the outcome of an interrupted call. Returns null if it concerns no such call. */
 export function takeLateReport(step: Step, stimulus: Stimulus): AdvanceResult | null {
   const call = step.interruptedCalls?.all.find(
     (each) => lacksOutcome(each) && concerns(step, stimulus, each),
@@ -62,7 +62,7 @@ function checkRequest(step: Step, call: InterruptedCall, hasFailed: boolean): vo
   else awaitReport(step, call, busyUntilMs);
 }
 
-/** Takes the outcome that an operator has found at the target of the call. */
+/** Settles an interrupted call with the outcome that an operator has looked up in the called system. */
 export function resolveCall(
   step: Step,
   { interruptedCallId, undo }: StimulusOf<'resolveCall'>,

@@ -1,7 +1,7 @@
 /**
  * An operator cancels activities of one process and starts others, at any depth. `move.ts` keeps a token in its scope.
  *
- * M1 All instructions or none. New tokens run only after the last instruction.
+ * M1 Either all instructions apply or none does. New tokens run only after the last instruction.
  * M2 A new token begins in the innermost sub-process around its element that is open when its instruction comes.
  * M3 An activity that a cancellation leaves empty is cancelled too. So is the process, if it is empty at the end.
  */
@@ -26,17 +26,17 @@ import { isRun, type LiveScope, type LiveToken } from './state/live-state.ts';
 import type { Step } from './state/step.ts';
 import type { Modification } from './state/stimulus.ts';
 
-/** The elements to begin at, by the scope that gets their tokens. */
+/** Maps each scope to the ids of the elements at which it gets new tokens. */
 type Starts = Map<LiveScope, string[]>;
 
-/** @throws NeedsParts */
+/** @throws NeedsParts if not all parts of the instance are loaded */
 export function modify(step: Step, { callId, instructions, variables }: StimulusOf<'modify'>): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
   step.requireParts();
   const process = step.scopes.get(callId);
   if (process === undefined) return calledInstanceGone(step, callId);
-  // Joins that were stuck may not be any more.
+  // Failures without a token, such as stuck joins, are cleared, because the modification may resolve them.
   step.failures.splice(0, Infinity, ...step.failures.filter(({ tokenId }) => tokenId !== null));
   const names = Object.keys(variables).join(', ');
   if (names !== '') {
@@ -69,7 +69,7 @@ export function modify(step: Step, { callId, instructions, variables }: Stimulus
       : cancelCall(step, { kind: 'cancelCall', callId, reason });
   const result = run(step, before.status === 'failed' && !keepOtherFailures(step));
   if (step.placement?.isPending !== true) return result;
-  // A retry would enter it at its start event.
+  // A token has not reached its element. That is refused, because a retry would enter the sub-process at its start event.
   return refusal(
     'SUTRA.CORE.POSITION_INVALID',
     `a sub-process around the elements cannot be entered: ${step.failures.at(-1)?.code ?? 'it was interrupted'}`,
@@ -106,7 +106,7 @@ function cancelAt(
   }
 }
 
-/** M2 */
+/** Finds the scope for a new token: the innermost open sub-process around its element, unless the instruction names one. */
 function scopeFor(step: Step, process: LiveScope, { elementId, tokenId }: Modification): LiveScope {
   if (tokenId === 0) return process;
   const { nodes, flows } = process.graph.process;

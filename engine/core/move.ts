@@ -1,10 +1,10 @@
 /**
- * An operator puts tokens somewhere else: what a model does not foresee, or what has failed and cannot go on there.
+ * Moves tokens on an operator's command, for cases that the model does not foresee, or to get past a failed element.
  *
- * V1 All moves or none: each is checked against the instance as it was before any of them.
- * V2 What the token did ends as by an interrupting event; what has completed and can be compensated stays.
+ * V1 Either all moves apply or none does. Each is checked against the instance as it was before the first move.
+ * V2 The token's activity ends as if an event had interrupted it. Completed activities can still be compensated.
  * V3 A token stays in its scope, and begins at the target as if it had come over a sequence flow.
- * V4 The instance is failed afterwards if and only if something in it still is.
+ * V4 The instance is failed afterwards if and only if one of its failures remains.
  */
 import type { FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
@@ -30,14 +30,14 @@ interface Obstacle {
   readonly message: string;
 }
 
-/** @throws NeedsParts */
+/** @throws NeedsParts if not all parts of the instance are loaded */
 export function moveTokens(
   step: Step,
   { moves, variables }: Extract<Stimulus, { readonly kind: 'move' }>,
 ): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
-  // A token may be in any part, and so may another one at the same element.
+  // All parts must be loaded, because the token, or a second token at the same element, may be in any of them.
   step.requireParts();
   const planned: Planned[] = [];
   for (const move of moves) {
@@ -45,7 +45,7 @@ export function moveTokens(
     if ('code' in plan) return refusal(plan.code, plan.message);
     planned.push(plan);
   }
-  // Joins that were stuck may not be any more: that is found out again when the step has come to rest.
+  // Failures without a token, such as stuck joins, are cleared. Joins are checked again when all tokens wait.
   const open = step.failures.filter(({ tokenId }) => tokenId !== null);
   step.failures.splice(0, step.failures.length, ...open);
   const names = Object.keys(variables);
@@ -74,10 +74,7 @@ function moveOne(step: Step, { token, target }: Planned): void {
   step.moveToken(token, target.id, arrivalFlow(token, target), phase);
 }
 
-/**
- * A join counts tokens by the sequence flow over which they came. The token takes the place of one that the join still
- * wants: of the flows on which there is none, first one that it could have come over.
- */
+/** Chooses the flow over which a moved token arrives. At a join it fills an empty incoming flow, preferably one it could reach. */
 function arrivalFlow({ scope, elementId }: LiveToken, target: FlowNode): string | null {
   const { incoming } = target;
   const reached = scope.graph.reachOf(target.id).get(elementId) ?? new Set<string>();
@@ -87,7 +84,7 @@ function arrivalFlow({ scope, elementId }: LiveToken, target: FlowNode): string 
   return empty.find((id) => reached.has(id)) ?? empty[0] ?? incoming[0] ?? null;
 }
 
-// --- what a move needs -----------------------------------------------------------------------------
+// --- checking a move ---
 
 function planOf(step: Step, move: Move, planned: readonly Planned[]): Planned | Obstacle {
   const token = tokenOf(step, move);
@@ -110,7 +107,7 @@ function tokenOf(step: Step, { from, tokenId }: Move): LiveToken | Obstacle {
     const message = `token ${tokenId} at ${from} stands for ${token.ending === null ? 'compensation' : 'the end of an element'} that is under way, and not for a place in the flow`;
     return { code: 'SUTRA.CORE.MOVE_TOKEN_COMPENSATES', message };
   }
-  // The runs of an activity stand for themselves only when they are named.
+  // Without a token id, the move applies to the whole activity and never to one of its runs.
   const candidates = there.filter((token) => isMovable(token) && !isRun(token));
   const [token] = candidates;
   if (token === undefined)
@@ -125,7 +122,7 @@ function missing(message: string): Obstacle {
   return { code: 'SUTRA.CORE.MOVE_TOKEN_MISSING', message };
 }
 
-/** Tokens that run handlers beside the flow, and those at the handlers, have no way on. */
+/** Whether an operator may move the token. Tokens that only run compensation or end listeners are outside the sequence flow. */
 export function isMovable({ scope, compensating, ending }: LiveToken): boolean {
   if (ending !== null) return false;
   return compensating?.isDetached !== true && scope.kind !== 'handler' && scope.kind !== 'restored';
@@ -159,7 +156,7 @@ function targetOf(step: Step, token: LiveToken, to: string): Planned | Obstacle 
   return { code: 'SUTRA.CORE.MOVE_SCOPE_DIFFERS', message };
 }
 
-/** Where the tokens of the scope can be. */
+/** Lists the ids of the flow nodes at which a token of this scope can be. */
 function childrenOf({ kind, parent, elementId, graph }: LiveScope): readonly string[] {
   if (kind === 'frame') return [elementId];
   if (kind === 'called' || parent === null) return graph.process.children;

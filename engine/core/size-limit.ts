@@ -13,7 +13,7 @@ import type { Stimulus } from './state/stimulus.ts';
 /** One turn may add this much to an instance that is over the limit already (Z3). */
 export const GROWTH_OVER_LIMIT_BYTES = 65_536;
 
-/** Says why the turn's result is too large. Null: it is not. */
+/** Returns a message if the turn's result exceeds the size limit, and null otherwise. */
 export function sizeError(
   before: Snapshot | null,
   { snapshot, effects }: Extract<AdvanceResult, { kind: 'advanced' }>,
@@ -32,7 +32,7 @@ function exceeds(what: string, size: number, maxBytes: number): string {
   return `${what} would take ${size} bytes of memory; the limit is ${maxBytes} for this heap`;
 }
 
-/** Z2 */
+/** Whether the stimulus must be accepted even if it makes the instance too large, because a refusal would lose it (Z2). */
 export function mustBeTaken(stimulus: Stimulus): boolean {
   if (stimulus.kind === 'message') return stimulus.key !== null;
   return ['timer', 'signal', 'callError', 'callFailed', 'callResumed', 'cancel'].includes(stimulus.kind);

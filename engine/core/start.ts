@@ -55,7 +55,7 @@ export function startInstance(
   try {
     begin(step, process, node, stimulus);
   } catch (error) {
-    // Correlation comes before running: it refuses the message and leaves nothing behind.
+    // No token has run yet, so a failure, as in evaluating an alias, refuses the start and creates no instance.
     if (error instanceof ElementFailure) return refusal(error.code, error.message);
     throw error;
   }
@@ -63,7 +63,7 @@ export function startInstance(
   return stimulus.position === undefined ? result : (misplaced(step, result) ?? result);
 }
 
-/** A retry would not know the position, so an instance that fails in this turn is not kept. Null: all is well. */
+/** Refuses a start at given elements if it fails, as a retry would not know them, or names a timer that was not armed. Else null. */
 function misplaced(step: Step, result: AdvanceResult): AdvanceResult | null {
   const code = 'SUTRA.CORE.POSITION_INVALID';
   const failure = result.kind === 'advanced' ? result.snapshot.failure : null;
@@ -78,7 +78,7 @@ function misplaced(step: Step, result: AdvanceResult): AdvanceResult | null {
   return refusal(code, `${JSON.stringify(timerId)} is not a timer event that waits at these elements`);
 }
 
-/** The instance gets the aliases of its usual start event, so that messages find it as they find the others. */
+/** Starts an instance at the given elements. It gets the aliases of its usual start event, so that messages can still find it. */
 function beginAtPosition(step: Step, process: ProcessDefinition, position: Position): void {
   const { root } = step;
   const starts = process.children
@@ -126,7 +126,7 @@ function begin(
   const token = beginAt(step, process, node);
   const { message } = stimulus;
   if (message !== null) {
-    // Measured first, a large payload is walked once by the steps of this turn, too (large-value-memo.ts).
+    // Measuring the payload first caches its size, so the rest of the turn need not walk a large one again (large-value-memo.ts).
     memorySize(message.payload);
     const { messageType } = message;
     const channel = sourceOf(node, trigger)?.channel ?? null;
@@ -147,7 +147,7 @@ function begin(
   armNewScope(step, step.root, [node.id]);
 }
 
-/** The token that has what the instance was started by. */
+/** Creates the first token, at the event or receive task whose trigger started the instance. */
 function beginAt(step: Step, process: ProcessDefinition, node: FlowNode): LiveToken {
   if (node.parentId === process.id) {
     if (node.kind === 'startEvent') return step.newToken(step.root, node.id, 'entering', null);
@@ -162,7 +162,7 @@ function beginAt(step: Step, process: ProcessDefinition, node: FlowNode): LiveTo
   throw new InvariantError(`${node.id} starts no instance of the process ${process.id}`);
 }
 
-/** A token at a node that waited, as it were, before the instance was there. */
+/** Creates a token that completes a catching node at once, because the node's event is the one that started the instance. */
 function enteredAt(step: Step, nodeId: string): LiveToken {
   step.history('entered', nodeId);
   return step.newToken(step.root, nodeId, 'completing', null);
@@ -179,7 +179,7 @@ function instantiatingGateway(
   return null;
 }
 
-/** Behind a parallel gateway the instance waits for all the other events too. BPMN 2.0.2 §10.6.6. */
+/** After a parallel event-based gateway has started the instance, its other events are awaited too. BPMN 2.0.2 §10.6.6. */
 function waitForTheOthers(
   step: Step,
   process: ProcessDefinition,
@@ -209,7 +209,7 @@ function triggerOf(node: FlowNode, trigger: number): CatchDefinition | undefined
   return 'triggers' in node ? node.triggers[trigger] : undefined;
 }
 
-/** The declared ones, null until something writes them; those that are given; those of the message. */
+/** Builds an instance's initial variables: declared ones as null, overridden by the given ones, and then by the message's payload. */
 function firstVariables(
   process: ProcessDefinition,
   node: FlowNode | null,
@@ -226,7 +226,7 @@ function firstVariables(
   return variables;
 }
 
-/** The state just before the first token. */
+/** Builds the snapshot of a new instance, with its root scope and variables but no token yet. */
 function unstarted(
   process: ProcessDefinition,
   node: FlowNode | null,

@@ -35,7 +35,7 @@ export function completeUserTask(step: Step, command: StimulusOf<'completeUserTa
   return run(step);
 }
 
-/** Moves no token, so it also works while the instance has failed. */
+/** Assigns a user task. This moves no token, so it also works on a failed instance unless a listener must run. */
 export function assignUserTask(step: Step, command: StimulusOf<'assignUserTask'>): AdvanceResult {
   const wait = openTask(step, command);
   if (wait.kind !== 'user-task') return wait;
@@ -46,7 +46,7 @@ export function assignUserTask(step: Step, command: StimulusOf<'assignUserTask'>
   return changeSettings(step, token, wait, { event: 'assigning', index: 0, task, user });
 }
 
-/** Changes a task's settings. As an assignment, it also works while the instance has failed. */
+/** Changes a user task's settings. This also works on a failed instance unless a listener must run. */
 export function updateUserTask(step: Step, command: StimulusOf<'updateUserTask'>): AdvanceResult {
   const wait = openTask(step, command);
   if (wait.kind !== 'user-task') return wait;
@@ -73,7 +73,7 @@ function changeSettings(step: Step, token: LiveToken, wait: TaskWait, change: Ta
   return step.finish();
 }
 
-/** Refused if there is nothing to do, which is the usual case. @throws NeedsParts */
+/** Fills in the settings of user tasks that release 0.1.0 created, or refuses if there are none, as usual. @throws NeedsParts */
 export function describeUserTasks(step: Step): AdvanceResult {
   step.requireParts();
   let isChanged = false;
@@ -86,13 +86,13 @@ export function describeUserTasks(step: Step): AdvanceResult {
   return isChanged ? step.finish() : refusal('SUTRA.CORE.WAIT_GONE', 'no user task lacks its settings');
 }
 
-/** A task of release 0.1.0 has them only in its row, which the commit writes anew from these. */
+/** Returns a user task's settings. They are evaluated now if release 0.1.0 created the task, because the commit rewrites its row. */
 function settingsOf(step: Step, wait: TaskWait): UserTaskFacts {
   const described = withUserTaskFacts(step, wait);
   return (described.kind === 'user-task' ? described.task : undefined) ?? {};
 }
 
-/** The wait, or the refusal. */
+/** Returns the wait of the user task that a command names, or a refusal if the task is gone, busy or assigned to somebody else. */
 function openTask(
   step: Step,
   { tokenId, unlessOtherThan, listedAssignee }: UserTaskCommand,

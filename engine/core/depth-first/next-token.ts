@@ -11,7 +11,10 @@ import type { AgendaItem } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { depthFirstOf } from './elements.ts';
 
-/** The ordinary queue comes first, because a depth-first process may call one that is not. @throws NeedsParts */
+/**
+ * Returns the next token to run. The ordinary queue precedes the agenda, as a depth-first process may call an ordinary one.
+ * @throws NeedsParts
+ */
 export function nextToken(step: Step): LiveToken | undefined {
   for (;;) {
     const queued = step.dequeue();
@@ -24,7 +27,7 @@ export function nextToken(step: Step): LiveToken | undefined {
   }
 }
 
-/** @returns the item's token, if that has a phase to run */
+/** Carries out one agenda item. Returns its token if that token now has a phase to run. */
 function carryOut(step: Step, agenda: Agenda, item: AgendaItem): LiveToken | undefined {
   const { id, action } = item;
   const token = step.tokens.get(id);
@@ -55,7 +58,7 @@ function takePostponed(agenda: Agenda, token: LiveToken, { variables, local }: A
   if (local !== undefined) token.message = messageWithLocals(local);
 }
 
-/** The positions that an operator has named are known only in this turn, so no token may yield in it. */
+/** Whether the token enters an asynchronous element, so that other work goes first. Never true while an operator places tokens. */
 function isAsync(step: Step, token: LiveToken): boolean {
   const id = isRun(token) && token.scope.index !== undefined ? token.elementId : token.arrivedByFlowId;
   return step.placement === null && id !== null && depthFirstOf(token.scope)?.asyncIds.has(id) === true;

@@ -1,6 +1,6 @@
 /**
- * What a depth-first process adds to the phases of a token. An element takes its inputs, runs its start listeners, does its
- * work, chooses its outgoing flows, runs its end listeners, and only then gives its outputs.
+ * Adds Camunda 7's depth-first rules to the phases of a token. An element maps its inputs, runs its start listeners, does its
+ * work, chooses its outgoing flows, runs its end listeners, and only then maps its outputs.
  */
 import { isActivity, type FlowNode } from '../../../definitions/model/model.ts';
 import { define } from '../data/scope-variables.ts';
@@ -13,7 +13,7 @@ import type { Step } from '../state/step.ts';
 import { announceChanges, evaluateConditionsOf } from './changes.ts';
 import { depthFirstOf, isShell, isWrapper, outermost } from './elements.ts';
 
-/** A conditional event may interrupt the token on its way to a node, but not between the listeners of an interrupted one. */
+/** Evaluates conditional events before a token enters a node, unless the token only runs the end listeners of an element. */
 export function beforeEntering(step: Step, token: LiveToken): void {
   if (token.ending !== null) return;
   step.arriving = token;
@@ -25,7 +25,7 @@ export function beforeEntering(step: Step, token: LiveToken): void {
 export function beforeWork(step: Step, token: LiveToken, node: FlowNode): void {
   if (token.ending !== null) return;
   if (!isRun(token)) armBoundaryEvents(step, token);
-  // An activity's own inputs are no change to it, since its conditions are evaluated for the first time here.
+  // The activity's input mappings do not count as variable changes, because its conditions are first evaluated here.
   step.root.writes.changes = null;
   if (!isShell(token, node)) evaluateConditionsOf(step, outermost(token));
 }
@@ -66,13 +66,13 @@ function chooseFlows(step: Step, token: LiveToken, node: FlowNode): void {
   outer.chosenFlowIds = flowsThatHold(step, token, defaultFlowId, outgoing).map(({ id }) => id);
 }
 
-/** The task for the next end listener of the same element, or null. */
+/** Returns the id of the end listener's task that directly follows the node, or null. */
 function listenerAfter({ scope }: LiveToken, nodeId: string): string | null {
   const [flow] = scope.graph.facts(nodeId).outgoing;
   return flow && depthFirstOf(scope)?.listeners.get(flow.targetId)?.event === 'end' ? flow.targetId : null;
 }
 
-/** @returns false if the token takes the usual way out of its node */
+/** Ends a listener's token, or takes the flows that were chosen earlier. Returns false if the token must leave in the usual way. */
 export function leaveAsPlanned(step: Step, token: LiveToken): boolean {
   const { scope, elementId, ending, chosenFlowIds } = token;
   if (ending !== null) {

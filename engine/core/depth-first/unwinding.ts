@@ -12,8 +12,8 @@ import type { Step } from '../state/step.ts';
 import { depthFirstOf, endListenersOfScope, hasBegun } from './elements.ts';
 
 /**
- * Puts the ends of the tokens on the agenda.
- * @returns false, having changed nothing, if none of them has anything left to run
+ * Interrupts tokens of a depth-first process by scheduling their end listeners, output mappings and removal.
+ * @returns false, having changed nothing, if no token has such a listener or mapping to run
  * @throws NeedsParts
  */
 export function unwind(step: Step, scope: LiveScope, tokens: Iterable<LiveToken>): boolean {
@@ -24,7 +24,7 @@ export function unwind(step: Step, scope: LiveScope, tokens: Iterable<LiveToken>
   return true;
 }
 
-/** Applies `unwind` to the other tokens in the scope of an event that ends them. */
+/** Schedules the interruption of all other tokens in this token's scope. Returns false if `unwind` finds nothing to run. */
 export function unwindOthers(step: Step, token: LiveToken): boolean {
   const { scope } = token;
   return unwind(

@@ -11,7 +11,7 @@ export function withoutNullResult({ scope, elementId }: LiveToken, variables: Co
   return Object.fromEntries(Object.entries(variables).filter(([key]) => key !== name));
 }
 
-/** The variables of a boundary event are set from inside its activity. This sets the activity's inputs, and returns the rest. */
+/** Writes the entries of a boundary event's payload that match the activity's input variables, and returns the other entries. */
 export function afterSettingInputs(holder: LiveToken | LiveScope, payload: Value): Value {
   if ('tokens' in holder || depthFirstOf(holder.scope) === undefined || !isContext(payload)) return payload;
   const [frame] = holder.childScopes ?? [];

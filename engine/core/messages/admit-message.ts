@@ -31,7 +31,7 @@ export type Admission =
 
 const PLAIN: Admission = { kind: 'admitted', variables: {} };
 
-/** It changes nothing: the caller assigns the variables. */
+/** Validates a message, and returns a refusal or the variables that describe the message. The caller must assign them. */
 export function admitMessage(
   budget: TurnBudget,
   scope: LiveScope,
@@ -104,7 +104,7 @@ function contentIssues(
   });
 }
 
-/** The output of a rule may quote the payload, and refusals are logged and kept. So only its code is told. */
+/** Builds the refusal of an invalid message. It names only a rule's code: its output may quote the payload, and refusals are logged. */
 function refused(
   rules: MessageRules | undefined,
   first: Issue,

@@ -1,6 +1,6 @@
 /**
- * The parts of a message that its redactors hide. They are kept in a sensitive variable, each as `{name: value}`. So their
- * copies are hidden like those of any sensitive value, and a value too short to be searched for is still known by its name.
+ * Tracks the fields of a message that its redactors hide. Each is kept as `{name: value}` in a sensitive variable. So its copies
+ * are hidden like any sensitive value, and a value too short to search for is still recognised by its name.
  */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
@@ -15,7 +15,7 @@ import { partOf } from '../../../definitions/notations/templates/functions.ts';
 
 export const REDACTED = '[REDACTED]';
 
-/** A redactor that fails, or gives a line that is no JSON Pointer, hides the whole payload. */
+/** Lists the fields that the redactors hide. A redactor that fails, or gives a line that is not a JSON Pointer, hides all fields. */
 export function redactionsOf(
   budget: TurnBudget,
   redactors: readonly CompiledExpression[],
@@ -54,11 +54,11 @@ function pointersOf(budget: TurnBudget, redactor: CompiledExpression, payload: V
   }
 }
 
-/** The marks of an instance, ready to be applied. */
+/** The fields that redactors have hidden in an instance, as pairs of name and value that can be masked in other data. */
 export class Redactions {
   readonly #keys = new Set<string>();
 
-  /** @param marks the value of the variable that `redactionsOf` gave */
+  /** Adds the hidden fields that `redactionsOf` returned. */
   add(marks: Value): void {
     mapLeaves(marks, '', (name, leaf) => {
       this.#keys.add(keyOf(name, leaf));
@@ -66,7 +66,7 @@ export class Redactions {
     });
   }
 
-  /** The value itself if nothing in it is marked. @param name under which the value stands */
+  /** Replaces hidden fields with `[REDACTED]`, or returns the same object if there are none. `name` is the value's own name. */
   applied(value: Value, name = 'payload'): Value {
     if (this.#keys.size === 0) return value;
     return mapLeaves(value, name, (own, leaf) =>
@@ -79,7 +79,7 @@ function keyOf(name: string, leaf: Value): string {
   return toPlainJson([name, leaf]);
 }
 
-/** An item of a list has the name of the list. What does not change stays the same object. */
+/** Applies `change` to each scalar with its property name; list items use the list's name. Unchanged objects are not copied. */
 function mapLeaves(value: Value, name: string, change: (name: string, leaf: Value) => Value): Value {
   if (Array.isArray(value)) {
     const items = value as readonly Value[];

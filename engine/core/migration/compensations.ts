@@ -1,7 +1,4 @@
-/**
- * What has completed and can be compensated, and what is being compensated: each record must have its handler in the
- * new model too.
- */
+/** Checks for a migration that every compensation record, including those being undone, has its handler in the new model too. */
 import { compensationHandlerIn } from '../compensation/compensation-records.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { isWaitedFor, lacksOutcome, type InterruptedCall } from '../state/interrupted-call.ts';
@@ -33,7 +30,7 @@ export function checkCompensations(step: Step, pairs: ProcessPairs, reasons: Mig
       const scope = step.scopes.get(scopeId);
       const pair = scope === undefined ? null : pairs.of(scope);
       if (scope === undefined || pair === null) continue;
-      // Without a handler it is the event sub-process in its scope that undoes.
+      // A record without a handler is undone by the compensation event sub-process of its scope.
       if (record.handlerId === null) checkUndoing(pair, scope, reasons);
       else checkRecord(pair, record, reasons);
     }
@@ -57,7 +54,7 @@ function checkRecord(pair: ProcessPair, record: CompensationRecord, reasons: Mig
     reasons.add(elementId, null, message);
     return;
   }
-  // The inside of a sub-process. Without variables the record stands for the runs of a loop.
+  // A record without variables holds a loop's runs and needs no further check. One with variables is a sub-process's.
   if (variables === undefined) return;
   const undoes = (graph: ProcessPair['from'], id: string): boolean =>
     compensationHandlerIn(graph.scopeFacts(id).handlers) !== undefined;
@@ -85,7 +82,7 @@ export function migratedRecord(pair: ProcessPair, record: CompensationRecord): C
   };
 }
 
-/** Where the scopes of the records are not migrated, they stay as they are. */
+/** Maps compensation records to the new model's ids. Records of scopes that are not migrated stay unchanged. */
 export function migratedRecords(
   step: Step,
   pairs: ProcessPairs,

@@ -1,12 +1,12 @@
 /**
- * The events that a token or a scope waits for beside what its own node is: boundary events, what is behind an
- * event-based gateway, event sub-processes, the message of a user task.
+ * Plans the migration of waits for boundary events, events after an event-based gateway, event sub-processes and the messages of
+ * user tasks.
  *
- * N1 A trigger is the same in both models when its event is and it is of the same kind: on the same channel, of the
- *    same signal. Its wait is kept as it is: a timer keeps its time, a condition what it last was.
- * N2 What only the old model has is no longer waited for; what only the new one has is waited for from now on, by those
- *    that wait for such events at all. A trigger that both have is not armed again: it may have occurred.
- * N3 A parallel multiple event begins anew unless all of its triggers are the same.
+ * N1 Two triggers match if they belong to the same event and have the same kind, and the same channel or signal name. The wait is
+ *    then kept unchanged: a timer keeps its time, and a condition its last value.
+ * N2 A trigger that only the old model has is withdrawn. A trigger that only the new model has gets a wait, if its token or scope
+ *    still waits for events. A trigger that both have is not armed again, because it may have occurred.
+ * N3 A parallel multiple event starts again unless all its triggers match.
  */
 import { isActivity, type CatchDefinition, type FlowNode } from '../../../definitions/model/model.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
@@ -18,17 +18,17 @@ import type { Step } from '../state/step.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 import type { MigrationReasons } from './reasons.ts';
 
-/** An event as far as it is waited for. */
+/** The properties of an event that determine which waits it has. */
 interface AwaitedEvent {
   readonly id: string;
   readonly triggers: readonly CatchDefinition[];
   readonly isParallelMultiple: boolean;
 }
 
-/** One trigger of an event of the new model. */
+/** An event trigger that only the new model has, and for which the migration must open a wait. */
 export interface AddedTrigger {
   readonly holder: { readonly tokenId: number } | { readonly scopeId: number };
-  /** The holder is at this element of the old model. */
+  /** The element of the old model at which the waiting token or scope is. */
   readonly at: string;
   readonly eventId: string;
   readonly trigger: CatchDefinition;
@@ -36,13 +36,13 @@ export interface AddedTrigger {
 }
 
 export interface EventPlan {
-  /** By the id of a wait that is kept: where the new model has it. */
+  /** Maps the id of each wait that survives the migration to its event and trigger index in the new model. */
   readonly kept: Map<number, { readonly eventId: string; readonly index: number }>;
   readonly withdrawnIds: Set<number>;
   readonly added: AddedTrigger[];
 }
 
-/** Call this only when every token and every scope has its place in the new model. */
+/** Plans which event waits a migration keeps, withdraws and adds. All tokens and scopes must already be known to fit the new model. */
 export function planEvents(step: Step, pairs: ProcessPairs, reasons: MigrationReasons): EventPlan {
   const plan: EventPlan = { kept: new Map(), withdrawnIds: new Set(), added: [] };
   for (const token of step.tokens.values()) {
@@ -79,7 +79,7 @@ function eventsAt(graph: Graph, nodeId: string, token: LiveToken): readonly Awai
     return outgoing.flatMap(({ targetId }) => awaited(graph.node(targetId)));
   }
   if (!isActivity(node)) return [];
-  // If an activity runs in frames, a person works on the token of a run.
+  // In a user task with a loop or local data, the task's wait belongs to the token of a run, not to the outer token.
   const isWorkedOn = token.waits.some(({ kind }) => kind === 'user-task');
   return [...(isRun(token) ? [] : boundaries), ...(isWorkedOn ? awaited(node) : [])];
 }
@@ -91,7 +91,7 @@ function awaited(node: FlowNode): readonly AwaitedEvent[] {
   return [{ id, triggers: [{ kind: 'message', source, aliases }], isParallelMultiple: false }];
 }
 
-/** The insides of processes and sub-processes; what is opened again to be undone waits for nothing. */
+/** Whether event sub-processes can wait in the scope. That is so in a process or sub-process, unless reopened for compensation. */
 function hasEventSubProcesses({ kind }: LiveScope): boolean {
   return kind === undefined || kind === 'called';
 }
@@ -111,8 +111,8 @@ function planScope(pair: ProcessPair, scope: LiveScope, plan: EventPlan, reasons
 }
 
 /**
- * Whether event sub-processes of the scope can still begin: not when one has interrupted it, when nothing but them is
- * left, or when its transaction is being cancelled; nor inside one whose start event, which arms them, has failed.
+ * Whether the scope's event sub-processes can still start. They cannot if one has interrupted the scope, if nothing else runs in
+ * it, if its transaction is being cancelled, or if the start event that should have armed them has failed.
  */
 function mayBegin(scope: LiveScope): boolean {
   const { graph, tokens } = scope;
@@ -138,7 +138,7 @@ function interrupts(graph: Graph, startEventId: string): boolean {
   return start.kind === 'startEvent' && start.isInterrupting;
 }
 
-// --- which trigger is which --------------------------------------------------------------------------
+// --- matching the triggers of the two models ---
 
 /** Tells whether the trigger has a wait. The others are looked up when their event is thrown. */
 function isAwaited({ kind }: CatchDefinition): boolean {
@@ -151,7 +151,7 @@ function isSame(one: CatchDefinition, other: CatchDefinition): boolean {
   return one.kind === other.kind;
 }
 
-/** By the index of a trigger in the old model: that in the new one, or null. */
+/** Returns, for each trigger of the old event, the index of the matching trigger of the new event, or null. */
 function sameTriggers(from: AwaitedEvent, to: AwaitedEvent): readonly (number | null)[] {
   const free = new Set(to.triggers.keys());
   const found = from.triggers.map((trigger) => {
@@ -168,12 +168,12 @@ function sameTriggers(from: AwaitedEvent, to: AwaitedEvent): readonly (number | 
   return isWhole || (!from.isParallelMultiple && !to.isParallelMultiple) ? found : found.map(() => null);
 }
 
-/** The events that one holder waits for in both models. */
+/** Matches the events that one token or scope waits for in the old model with those in the new model. */
 class Matching {
   readonly events: readonly AwaitedEvent[];
-  /** Events of the old model that are the same one in the new. */
+  /** Pairs of events of the old model that map to the same event of the new model. */
   readonly ambiguous: { readonly one: string; readonly other: string; readonly eventId: string }[] = [];
-  /** By the id of an event of the old model. */
+  /** Maps the id of an old event to the matching new event and the new indexes of its triggers. */
   readonly #found = new Map<
     string,
     { readonly to: AwaitedEvent; readonly indexes: readonly (number | null)[] }
@@ -193,7 +193,7 @@ class Matching {
     }
   }
 
-  /** Whether the wait is for one of these events, and not for what its token's own node is. */
+  /** Whether the wait is for one of the old model's events being matched, and not for the work of the token's own node. */
   isFor(wait: Wait): boolean {
     return this.#fromIds.has(wait.elementId) && wait.kind !== 'user-task';
   }

@@ -1,16 +1,14 @@
 /**
- * An operator lets an instance go on with the same process of another deployment.
+ * Migrates an instance to the process with the same id in another deployment.
  *
- * M1 All or nothing: either every token, scope, wait and record of the instance has its place in the new model, or
- *    nothing is changed and everything that is in the way is named.
- * M2 A token stays in its scope, at a node of the same kind that does the same work. What it waits for there is kept as
- *    it is: a timer its time, a call its key, a message its aliases.
- * M3 Of the events around it, those that both models have are kept, those that are gone are withdrawn, and new ones are
- *    armed now (N1 to N3 in events.ts).
- * M4 Numbers, variables and aliases stay. To a model with the same elements, nothing changes but the deployment.
- * M5 Called processes of the same deployment go along; those of others stay as they are.
- * M6 A failed instance stays failed, with its failure: what it can do in the new model is found out when it is retried.
- *    Any other goes on at once: joins and conditions are asked what they say now.
+ * M1 Either every token, scope, wait and record fits the new model, or nothing changes and the refusal lists the obstacles.
+ * M2 A token stays in its scope, at a node of the same kind that does the same work. Its waits are kept: a timer keeps its time,
+ *    a call its key, and a message wait its aliases.
+ * M3 Surrounding events that both models have are kept, removed ones are withdrawn, and new ones are armed (events.ts).
+ * M4 Numeric ids, variables and aliases stay. If the new model has the same elements, only the deployment changes.
+ * M5 Called processes of the same deployment are migrated too. Those of other deployments stay as they are.
+ * M6 A failed instance keeps its failure until it is retried. Any other instance continues at once, and its joins and conditions
+ *    are evaluated by the new model.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
@@ -31,10 +29,10 @@ import { MigrationReasons } from './reasons.ts';
 import { migratedSnapshot } from './snapshot.ts';
 import { checkScopes, checkTokens } from './tokens.ts';
 
-/** Entries of the journal for tokens whose element has another id. A guess: the instance is what is read of it. */
+/** A migration writes at most this many history entries for tokens whose element id changes. The number is a guess. */
 const MAX_ELEMENT_ENTRIES = 100;
 
-/** @throws NeedsParts */
+/** @throws NeedsParts if not all parts of the instance are loaded */
 export function migrate(
   step: Step,
   { deploymentId, elements }: Extract<Stimulus, { readonly kind: 'migrate' }>,
@@ -67,12 +65,12 @@ export function migrate(
 
 function goOn(step: Step, next: Step): AdvanceResult {
   if (next.before.status === 'failed') return next.finish();
-  // A join may wait for less than in the old model.
+  // All joins are checked again, because a join may need fewer tokens than in the old model.
   for (const scope of next.scopes.values()) next.changedScopes.add(scope);
   return run(next, hasOtherConditions(step, next));
 }
 
-/** A condition that is waited for is new, or says something else than in the old model. */
+/** Whether the migration has added a conditional wait, or changed the condition of an existing one. */
 function hasOtherConditions(step: Step, next: Step): boolean {
   for (const wait of next.waits.values()) {
     if (wait.kind !== 'condition') continue;
@@ -96,7 +94,7 @@ function refused({ before }: Step, deploymentId: string, reasons: MigrationReaso
 }
 
 function contextIn(context: AdvanceContext, deploymentId: string): AdvanceContext {
-  // The time by its name: it may be a getter, which a spread leaves behind.
+  // `nowMs` is copied explicitly, because it may be an inherited getter, which a spread does not copy.
   return {
     ...context,
     nowMs: context.nowMs,
@@ -125,7 +123,7 @@ function tell(step: Step, next: Step, pairs: ProcessPairs): void {
   }
 }
 
-/** Whether its element has another id or not: what is sent for it must name the new model. */
+/** Emits `callMigrated` for a waiting call even if its element keeps its id, because its request must name the new deployment. */
 function tellCall(step: Step, next: Step, pairs: ProcessPairs, wait: WaitOf<'call'>): void {
   const token = next.holderOf(wait);
   const before = step.holderOf(wait);

@@ -1,4 +1,4 @@
-/** Which element of the old model is which of the new one: of the instance's process, and of those that it calls. */
+/** Maps the elements of the old model to those of the new model, for the instance's process and the processes that it calls. */
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { graphOf, type Graph } from '../state/graph.ts';
 import type { LiveScope } from '../state/live-state.ts';
@@ -8,7 +8,7 @@ import type { MigrationReasons } from './reasons.ts';
 
 type Elements = Extract<Stimulus, { readonly kind: 'migrate' }>['elements'];
 
-/** One process in both models. */
+/** The old and the new version of one process in a migration. */
 export class ProcessPair {
   readonly from: Graph;
   readonly to: Graph;
@@ -26,7 +26,7 @@ export class ProcessPair {
     return other !== undefined && this.hasNodes(id, other) ? other : id;
   }
 
-  /** Undefined: the new model does not have it. */
+  /** Returns the new model's node for an id of the old model, or undefined if there is none. */
   node(id: string): FlowNode | undefined {
     return this.to.process.nodes.get(this.nodeId(id));
   }
@@ -51,7 +51,7 @@ export class ProcessPair {
   }
 }
 
-/** The processes that go along, by their ids. */
+/** The old and new versions of all processes that a migration covers, by process id. */
 export class ProcessPairs {
   /** This deployment has the new model. */
   readonly deploymentId: string;
@@ -88,7 +88,7 @@ export class ProcessPairs {
     return this.isOfOld(scope) ? (this.#pairs.get(scope.graph.process.id) ?? null) : null;
   }
 
-  /** An entry may be about any of the processes. */
+  /** Checks that each entry of the operator's element mapping names existing elements in at least one migrated process. */
   checkEntries(elements: Elements, reasons: MigrationReasons): void {
     const pairs = [...this.#pairs.values()];
     for (const [id, other] of Object.entries(elements)) {
@@ -103,7 +103,7 @@ export class ProcessPairs {
   }
 }
 
-/** The processes that its call activities name; what an expression gives is not known before it is called. */
+/** Lists the ids of the processes that a process calls. Ids that an expression computes are unknown and left out. */
 function calledIds({ nodes }: ProcessDefinition): readonly string[] {
   return [...nodes.values()].flatMap((node) => {
     if (node.kind !== 'callActivity' || node.called.kind === 'expression') return [];

@@ -1,7 +1,7 @@
 /** Collects every obstacle to a migration, so that an operator can remove them all at once. */
 import type { RefusalReason } from '../state/effect.ts';
 
-/** A guess: more than anyone reads, and little to store and to send. */
+/** A refused migration lists at most this many reasons. It is a guess: more than anyone reads, yet cheap to store and send. */
 export const MAX_REASONS = 100;
 
 export class MigrationReasons {
@@ -11,19 +11,19 @@ export class MigrationReasons {
     return this.#reasons.length === 0;
   }
 
-  /** The first of them, and how many others there are. */
+  /** The message of the first reason, followed by the number of other reasons. */
   get summary(): string {
     const [first] = this.#reasons;
     const others = this.#reasons.length - 1;
     return `${first?.message ?? ''}${others > 0 ? `, and ${others} more reasons` : ''}`;
   }
 
-  /** @param elementId of the old model; null: none in particular */
+  /** Adds a reason to refuse the migration. `elementId` is from the old model, or null if no single element is concerned. */
   add(elementId: string | null, tokenId: number | null, message: string): void {
     this.#reasons.push({ elementId, tokenId, message });
   }
 
-  /** At most `MAX_REASONS`; where there are more, the last one says how many it stands for. */
+  /** Returns at most `MAX_REASONS` reasons. If there are more, the last entry says how many were left out. */
   get capped(): readonly RefusalReason[] {
     const reasons = this.#reasons;
     if (reasons.length <= MAX_REASONS) return reasons;

@@ -1,4 +1,4 @@
-/** The snapshot as the new model has it: the same tokens, scopes and waits with the same numbers, by their new ids. */
+/** Rewrites a snapshot for the new model. Tokens, scopes and waits keep their numeric ids, and get the new element ids. */
 import { withUserTaskFacts } from '../data/user-task-facts.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure, Part, Scope, Snapshot, Token, Wait } from '../state/snapshot.ts';
@@ -9,7 +9,7 @@ import type { ProcessPair, ProcessPairs } from './processes.ts';
 
 type Contents = Pick<Snapshot, 'scopes' | 'tokens' | 'waits'>;
 
-/** @param events what is withdrawn is still in it, as it was: the step that goes on withdraws it */
+/** Returns the snapshot with the new model's ids. Waits that `events` withdraws stay unchanged; the caller removes them afterwards. */
 export function migratedSnapshot(
   step: Step,
   pairs: ProcessPairs,
@@ -42,7 +42,7 @@ function migratedScope(step: Step, pairs: ProcessPairs, deploymentId: string, st
   const scope = step.scopes.get(stored.id);
   if (scope === undefined) return stored;
   const pair = pairs.of(scope);
-  // The id of a called scope is one of the caller's process.
+  // A called scope's element is its call activity, so its id is mapped by the caller's process.
   const pairOfId = scope.kind === 'called' && scope.parent !== null ? pairs.of(scope.parent) : pair;
   const { called, complexGateways } = stored;
   return {
@@ -80,7 +80,7 @@ function migratedToken(step: Step, pairs: ProcessPairs, stored: Token): Token {
   return {
     ...moved,
     elementId: pair.nodeId(stored.elementId),
-    // A flow that the new model does not have counts for nothing: only joins ask, and these have theirs.
+    // A flow that the new model lacks becomes null. Only joins read this field, and their flows have been checked.
     arrivedByFlowId: arrivedByFlowId === null ? null : pair.flowId(arrivedByFlowId),
   };
 }
@@ -95,7 +95,7 @@ function migratedWait(step: Step, pairs: ProcessPairs, { kept, withdrawnIds }: E
     return index === 0 ? { ...rest, elementId } : { ...rest, elementId, trigger: index };
   }
   const pair = pairs.of(step.scopeOf(wait));
-  // Only a user task with settings gets its row updated.
+  // A user task's missing settings are filled in, because the commit updates its row only if it has settings.
   return pair === null ? wait : { ...withUserTaskFacts(step, wait), elementId: pair.nodeId(wait.elementId) };
 }
 

@@ -1,8 +1,8 @@
 /**
- * Whether each token has its place in the new model.
+ * Checks that each token fits the new model.
  *
- * A run of a loop stands where the token of the activity does, and is not asked separately. A token that failed when it
- * entered its node begins there anew: for it the node must only be of the same kind.
+ * A loop's run is at the same node as the activity's own token, so it is not checked separately. A token that has not begun its
+ * node, or failed while entering it, starts there again, so its node need only be of the same kind.
  */
 import type { FlowNode } from '../../../definitions/model/model.ts';
 import { hasBegun } from '../depth-first/elements.ts';
@@ -32,8 +32,8 @@ function checkToken(
 }
 
 /**
- * The node in the new model, which is of the same kind there and has the traits.
- * @returns null when there is none: the reasons say why
+ * Finds a node's counterpart in the new model, and checks that its kind, its parent and the given traits are the same.
+ * @returns the new node, or null after adding the differences to `reasons`
  */
 export function checkNode(
   pair: ProcessPair,
@@ -62,7 +62,7 @@ export function checkNode(
   return breaches.length === 0 ? target : null;
 }
 
-/** Over which flow a token came counts only where it joins others. */
+/** Checks that the flow over which a token reached a join also leads to that join in the new model. */
 function checkArrival(
   pair: ProcessPair,
   token: LiveToken,
@@ -102,7 +102,7 @@ export function checkScopes(step: Step, pairs: ProcessPairs, reasons: MigrationR
   }
 }
 
-/** They have fired, and wait for the tokens of their other flows. */
+/** Checks that the complex gateways which have fired, and wait to be reset, fit the new model. */
 function checkComplexGateways(pair: ProcessPair, scope: LiveScope, reasons: MigrationReasons): void {
   const seen = new Map<string, string>();
   for (const [gatewayId, flowIds] of scope.complexGateways ?? []) {

@@ -8,7 +8,7 @@ import {
 } from '../../../definitions/model/model.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 
-/** Empty: there is nothing to say of such a node. */
+/** Describes one aspect of a node as the end of a sentence. It returns an empty string if the aspect does not apply. */
 export type Trait = (node: FlowNode) => string;
 
 const kinds = {
@@ -34,7 +34,7 @@ const kinds = {
   complexGateway: 'a complex gateway',
 } as const satisfies Readonly<Record<FlowNodeKind, string>>;
 
-/** Its kind, and how a token comes there: by a sequence flow, or else. */
+/** Describes the node's kind. Compensation handlers, event sub-processes and link events are set apart, as no flow leads to them. */
 export function kindTrait(node: FlowNode): string {
   if (isActivity(node) && node.isForCompensation)
     return `is ${kinds[node.kind]} that undoes another activity`;
@@ -95,7 +95,7 @@ function implementationText(implementation: Implementation, answersOn: string | 
   }
 }
 
-/** Data of its own is kept in a frame, which a token that has begun there has or has not. */
+/** Describes whether an activity loops or has local data. That decides its scopes, so it cannot change once the activity has begun. */
 function runTrait(node: FlowNode): string {
   if (!isActivity(node)) return '';
   const { loop } = node;

@@ -1,4 +1,4 @@
-/** Ad hoc sub-processes: what runs inside is launched from outside. BPMN 2.0.2 §10.3.5, §13.3.5. */
+/** Runs ad hoc sub-processes, whose activities are launched by commands or by an expression. BPMN 2.0.2 §10.3.5, §13.3.5. */
 import type { AdHocVariant } from '../../../definitions/model/model.ts';
 import { decides, evaluate, siteOf } from '../data/evaluate.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -8,7 +8,7 @@ import { removeTokensOf } from './interrupt.ts';
 import { MAX_RUNS } from './loops.ts';
 import { endScope, isAdHoc } from './token-flow.ts';
 
-/** The variant of the ad hoc sub-process at which the token waits, and its inside; or null. */
+/** Returns the settings and the scope of the ad hoc sub-process at which the token waits, or null if it is not at one. */
 export function adHocAt(
   token: LiveToken,
 ): { readonly variant: AdHocVariant; readonly scope: LiveScope } | null {
@@ -32,9 +32,9 @@ export function activeElements(step: Step, token: LiveToken, variant: AdHocVaria
 }
 
 /**
- * An activity inside has completed: asks the completion condition before the activity is left. When it holds,
- * nothing more is begun, and what still runs is ended, or waited for, as the model says.
- * @returns whether the token was taken care of
+ * Evaluates an ad hoc sub-process's completion condition after one of its activities has completed. If it holds, the token ends,
+ * and the other running activities are cancelled or awaited, as the model says.
+ * @returns whether the token has ended
  * @throws ElementFailure
  */
 export function leavesAdHoc(step: Step, token: LiveToken): boolean {

@@ -1,4 +1,4 @@
-/** Throwing BPMN errors and escalations: to the nearest event that catches the code. */
+/** Throws BPMN errors and escalations to the nearest event that catches their code. */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
@@ -17,19 +17,19 @@ export interface BpmnError {
   readonly code: string;
   /** This is null if the error has only a code. */
   readonly message: string | null;
-  /** The instance's failure code when nobody catches it. */
+  /** The code with which the instance fails if nothing catches the error. */
   readonly uncaughtAs: CoreCode;
-  /** The message is what a worker has said: it is shown beside its variable, unless it may say what is sensitive. */
+  /** Set if the message comes from a worker or an expression. It says whether the history may show it or must withhold it. */
   readonly reported?: 'shown' | 'withheld';
 }
 
-/** An error message is a line or two, in the history. */
+/** The history keeps this many characters of a BPMN error's message. */
 const MAX_HISTORY_CHARACTERS = 500;
 
 /**
- * Throws a BPMN error at the token: its own activity is asked first, then each enclosing one. The catcher
+ * Throws a BPMN error at the token: its own activity may catch it first, then each enclosing one. The catcher
  * always interrupts. BPMN 2.0.2 §10.5.6, §13.5.3.
- * @param payload variables that go to the catching event; to the thrower when there is none
+ * @param payload variables that go to the catching event, or to the throwing token's scope if there is none
  * @throws ElementFailure when nobody catches it
  */
 export function throwBpmnError(
@@ -58,7 +58,7 @@ export function throwBpmnError(
 }
 
 /**
- * In a depth-first process, an error that nothing catches ends its path as an end event would. That of a listener does not.
+ * In a depth-first process, an error that nothing catches ends its path as an end event would. A listener's error does not.
  * Source: Camunda 7 manual, "Unhandled BPMN Error".
  */
 function abandon(step: Step, thrower: LiveToken): boolean {
@@ -102,7 +102,7 @@ function shownMessage(
   return auditText(step, scope, message, variable);
 }
 
-/** Half of a surrogate pair at the cut would be no JSON. */
+/** Redacts and shortens a message for the history. It replaces a surrogate pair that was cut in half, which cannot be stored. */
 function cut(text: string): string {
   return redactSecrets(text).slice(0, MAX_HISTORY_CHARACTERS).toWellFormed();
 }

@@ -1,13 +1,11 @@
 /**
- * The attempts of a call under `q:retry`: what becomes of one that has failed, and how the next is made.
+ * Handles the failed attempts of a call with `q:retry`, and schedules the next attempt.
  *
- * R1 A failed attempt leaves nothing that could still act: its request is withdrawn and its timeout cleared, in the
- *    commit in which it fails.
- * R2 What waits for the next attempt is a timer of the instance: `min(initialDelay * coefficient^(n-1), maxDelay)` after
- *    the n-th has failed.
- * R3 Each attempt is a request of its own, evaluated anew, with a timeout of its own and a key that is read as that
- *    attempt's: `<key of the first>.<attempt>`. So an answer to an earlier one never satisfies a later one.
- * R4 What an answer says is no failure, and neither is a BPMN error of whoever did the work.
+ * R1 The commit in which an attempt fails also withdraws its request and clears its timeout.
+ * R2 A timer starts the next attempt, `min(initialDelay * coefficient^(n-1), maxDelay)` after attempt n has failed.
+ * R3 Each attempt is a newly evaluated request with its own timeout and its own key, `<key of the first>.<attempt>`. So a
+ *    response to an earlier attempt never satisfies a later one.
+ * R4 Neither a response, whatever its content, nor a worker's BPMN error counts as a failed attempt.
  */
 import { growingDelayMs } from '../../../base/backoff.ts';
 import type { RetryDefinition, ServiceTask } from '../../../definitions/model/model.ts';
@@ -20,24 +18,24 @@ import { throwBpmnError } from './bpmn-error.ts';
 
 /** Why an attempt has failed. */
 export interface AttemptFailure {
-  /** Also the BPMN error that is thrown when there is no other attempt. */
+  /** The failure's code. It is thrown as a BPMN error if no attempt is left. */
   readonly code: string;
   readonly message: string;
-  /** The instance's failure code when nobody catches that. */
+  /** The code with which the instance fails if nothing catches the BPMN error. */
   readonly uncaughtAs: CoreCode;
-  /** The turn settles the request, whose failure it is; else the request is withdrawn. */
+  /** Whether the request itself has failed, so that this turn already settles it. If false, the request must be withdrawn. */
   readonly isSettled: boolean;
 }
 
 const ATTEMPT_OF_KEY = /\.([1-9]\d*)$/;
 
-/** The key of an attempt of the call whose first has this key, or any later one has. */
+/** Returns the idempotency key of the given attempt, from the key of any attempt of the same call. */
 export function keyOfAttempt(key: string, attempt: number): string {
   const first = key.replace(ATTEMPT_OF_KEY, '');
   return attempt === 1 ? first : `${first}.${attempt}`;
 }
 
-/** Whether `key` is of an attempt before the one that waits, or of the last one that has failed. */
+/** Whether `key` belongs to a failed attempt of a call whose later attempt is running or scheduled. */
 export function isOfDeadAttempt(step: Step, key: string): boolean {
   const attempt = Number(ATTEMPT_OF_KEY.exec(key)?.[1] ?? 1);
   for (const wait of step.waits.values()) {
@@ -47,15 +45,15 @@ export function isOfDeadAttempt(step: Step, key: string): boolean {
   return false;
 }
 
-/** The attempt that waits for its answer, or for its time. */
+/** Returns the attempt that a call wait is running or a retry timer will start, or null for any other wait. */
 function attemptOf(wait: Wait): CallAttempt | null {
   if (wait.kind === 'call') return { attempt: wait.attempt, key: wait.idempotencyKey };
   return wait.kind === 'timer' ? (wait.retry ?? null) : null;
 }
 
 /**
- * The attempt that the token waits for has failed: there will be another one, or its failure is thrown as a BPMN error.
- * @throws ElementFailure when nobody catches that
+ * Fails a call's current attempt, and either schedules another attempt or throws the failure as a BPMN error.
+ * @throws ElementFailure if nothing catches that error
  */
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
   const call = token.waits.find((wait): wait is WaitOf<'call'> => wait.kind === 'call');
@@ -88,7 +86,7 @@ function isOfAttempt(wait: Wait): wait is WaitOf<'call'> | WaitOf<'timer'> {
   return wait.kind === 'call' || (wait.kind === 'timer' && wait.purpose === 'call-timeout');
 }
 
-/** An author who catches exactly this at the call has said where it goes on. */
+/** Whether a boundary event on the token's activity catches exactly this error code. Such a handler takes precedence over retries. */
 export function catchesExactly({ scope, elementId }: LiveToken, code: string): boolean {
   return scope.graph
     .facts(elementId)

@@ -1,7 +1,7 @@
 /**
  * Call activities: another process runs as a scope of this instance. BPMN 2.0.2 §10.3.6, §13.3.5.
  *
- * The called process sees only what it is given, and what it works out comes back only as the call says.
+ * The called process sees only the variables that the call passes, and returns only the results that the call maps.
  */
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import {
@@ -26,10 +26,10 @@ import { armNewScope } from './event-waits.ts';
 import { mergeUnfitCall } from './parts.ts';
 import { beginProcessAt } from './place-tokens.ts';
 
-/** Calls inside calls. A guess, far above a sensible model: what comes near it calls itself. */
+/** The deepest nesting of call activities. It is a guess, so high that only a recursive process comes near it. */
 export const MAX_CALL_DEPTH = 50;
 
-/** @throws ElementFailure */
+/** @throws ElementFailure if the process cannot be found or started, or a parameter cannot be evaluated */
 export function startCalledProcess(step: Step, token: LiveToken, node: CallActivity): 'done' | 'waits' {
   const processId = calledProcessId(step, token, node);
   if (processId === null) return 'done';
@@ -72,14 +72,14 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
 
 type Entry = readonly [name: string, value: Value];
 
-/** @param under how many of the named values `all` overrides. Undefined: there are only the named ones. */
+/** Merges named values with `all()`, which overrides the first `under` of them. If `under` is undefined, `all` is not used. */
 function withAll(named: readonly (Entry | null)[], under: number | undefined, all: () => Context): Context {
   const entries =
     under === undefined ? named : [...named.slice(0, under), ...Object.entries(all()), ...named.slice(under)];
   return Object.fromEntries(entries.filter((entry) => entry !== null));
 }
 
-/** A call must name the key: one that only comes along with all variables is the caller's. A sensitive key is not listed. */
+/** Returns the business key that a call passes by name. It is null if the key is sensitive, or only copied with all variables. */
 function givenBusinessKey(
   token: LiveToken,
   { params, paramsUnderAll, data }: CallActivity,
@@ -94,10 +94,10 @@ function givenBusinessKey(
   return key.kind === 'text' && key.text !== '' && !isSensitive ? key.text : null;
 }
 
-/** Takes the results over and lets the called process go. @throws ElementFailure */
+/** Copies the results of a finished called process to its caller, and removes its scope. @throws ElementFailure */
 export function takeResults(step: Step, token: LiveToken, node: CallActivity): void {
   const [called] = token.childScopes ?? [];
-  // A dispatch that matched nothing has called nothing.
+  // There is no called scope if the activity chooses its process by cases and no case matched.
   if (called === undefined) return;
   const values = (node.results ?? []).map((result) => resultOf(step, node, called, result));
   assignResults(token, node, called, values);
@@ -173,7 +173,7 @@ function resolve(
   const { id } = node;
   const binding = bindingAt(step, token, node.binding, 'SUTRA.CORE.CALLED_PROCESS_UNKNOWN');
   const { deploymentId, graph } = token.scope;
-  // Without a directory there is still the process itself: it may call itself.
+  // Without a directory of deployed processes, a process can still call itself.
   const found =
     step.context.calls === undefined && graph.process.id === processId
       ? { deploymentId, process: graph.process }

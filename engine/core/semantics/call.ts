@@ -1,5 +1,5 @@
 /**
- * Channel calls: a request goes out under a key of its own, and the task waits for what comes home under it.
+ * Channel calls: a task sends a request with a new idempotency key, and waits for the response to that key.
  *
  * A `registered:` function is the same call on an internal channel, so that there is one way to wait for work.
  */
@@ -29,7 +29,7 @@ import { errorCatcher, throwBpmnError } from './bpmn-error.ts';
 import { catchesExactly, failAttempt } from './call-attempts.ts';
 import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
 
-/** A call throws this BPMN error when its task turns terminal. */
+/** A call throws this BPMN error when its task is out of attempts. */
 const TASK_TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 
 export interface CallTarget {
@@ -37,7 +37,7 @@ export interface CallTarget {
   readonly registeredName: string | null;
 }
 
-/** Where the work of a service task is done, or null for what the engine does itself. */
+/** Returns the channel that a service task calls, or null if the engine does the work itself. */
 export function callTarget(node: ServiceTask): CallTarget | null {
   const { implementation } = node;
   if (implementation.kind !== 'channel' && implementation.kind !== 'registered') return null;
@@ -45,7 +45,7 @@ export function callTarget(node: ServiceTask): CallTarget | null {
   return { channel: `registered:${implementation.name}`, registeredName: implementation.name };
 }
 
-/** The next attempt of a call, at the time that `call-attempts.ts` has set for it. */
+/** Starts the next attempt of a call, when its retry timer has fired. */
 export function startAttempt(step: Step, token: LiveToken, node: ServiceTask, next: CallAttempt): void {
   const target = callTarget(node);
   if (target === null) throw new InvariantError(`${node.id} makes no call`);
@@ -54,8 +54,9 @@ export function startAttempt(step: Step, token: LiveToken, node: ServiceTask, ne
 }
 
 /**
- * Sends a request and lets the token wait for the answer. All that can fail comes before the send.
- * @param next null: the first attempt @param more variables for the worker alone
+ * Sends a request and lets the token wait for the response. Everything that can fail happens before the send.
+ * @param next the attempt to make, or null for the first
+ * @param more additional variables that only the worker gets
  */
 export function startCall(
   step: Step,
@@ -118,13 +119,13 @@ export function startCall(
 }
 
 interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'contentType' | 'body' | 'priority'> {
-  /** The body, before the channel has given it its form. */
+  /** The request's body before it is converted to the channel's format. */
   readonly input: Context;
   readonly retries: number | null;
   readonly fairnessKey: string | null;
 }
 
-/** @throws ElementFailure */
+/** Evaluates a call's channel, headers, body and task settings. @throws ElementFailure if any of them is invalid */
 function requestOf(
   step: Step,
   token: LiveToken,
@@ -140,7 +141,7 @@ function requestOf(
   const headers = job === undefined ? evaluated : { ...evaluated, ...job.headers, ...ofCode };
   const body =
     more === undefined ? requestBody(step, token, node) : { ...requestBody(step, token, node), ...more };
-  // A computed type has the priority of the channel that stands for all of them.
+  // A task with a computed job type takes its priority from the model's placeholder channel, not from the computed channel.
   const priority = taskPriority(step, token, channels, { channel: target.channel, body, headers });
   const channel = job?.type ? jobType(step, token, channels, job.type) : target.channel;
   checkTaskInput(token, channels, channel, body);
@@ -182,8 +183,9 @@ function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
 }
 
 /**
- * A terminal task waits for a person, unless a handler names its code. The handler must be on the call itself. For a call with
- * a retry policy of its own it may also enclose the call, as a flow's `try` does; for older models that would be a change.
+ * Returns the wait to fire when the call's task is out of attempts, or null if no handler names that error, so that the task
+ * waits for a person. The handler must be on the call itself. If the call has its own retry policy, the handler may also enclose
+ * it, as a flow's `try` does; allowing that for other calls would change older models.
  */
 export function terminalWaitOf(token: LiveToken, waitId: number): SendEffect['terminalWait'] {
   const node = token.scope.graph.process.nodes.get(token.elementId);
@@ -194,7 +196,7 @@ export function terminalWaitOf(token: LiveToken, waitId: number): SendEffect['te
   return isCaught ? { waitId, partId: token.scope.partId } : null;
 }
 
-/** The task of the call is terminal: its worker budget is spent, and nobody works on it any more. */
+/** Throws a BPMN error at a call whose task is out of attempts. */
 export function failTerminalCall(step: Step, token: LiveToken): void {
   keepInterruptedCall(step, token, null);
   step.withdrawWaits(token);
@@ -205,7 +207,7 @@ export function failTerminalCall(step: Step, token: LiveToken): void {
   });
 }
 
-/** No answer came in time: the attempt has failed. The last one throws a BPMN error that the author can catch. */
+/** Fails a call's attempt because no response came in time. The last attempt throws a BPMN error that the model can catch. */
 export function timeOutCall(step: Step, token: LiveToken, node: ServiceTask): void {
   failAttempt(step, token, node, {
     code: 'SUTRA.CALL.TIMEOUT',

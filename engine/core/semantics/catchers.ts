@@ -1,7 +1,6 @@
 /**
- * Who catches what a token throws: the event sub-processes of its scope, then the boundary events of the
- * activity whose inside that is, and so on outwards, through call activities too.
- * BPMN 2.0.2 §10.5.6 (the innermost enclosing scope), §13.5.3, §13.5.4.
+ * Finds the event that catches an error or escalation. The search tries the token's boundary events, then the event sub-processes
+ * of its scope, and so on outwards, through call activities too. BPMN 2.0.2 §10.5.6, §13.5.3, §13.5.4.
  */
 import type { BoundaryEvent, CatchDefinition } from '../../../definitions/model/model.ts';
 import { depthFirstOf } from '../depth-first/elements.ts';
@@ -16,10 +15,10 @@ export type Catcher = { readonly trigger: CatchDefinition } & (
   | { readonly kind: 'eventSubProcess'; readonly scope: LiveScope; readonly handler: EventHandler }
 );
 
-/** How well a trigger fits what is thrown: the very code before any code. */
+/** How a trigger matches a thrown code: by naming it (`exact`), by catching every code (`any`), or not at all (null). */
 export type Fit = 'exact' | 'any' | null;
 
-/** The innermost catcher. Where several are equally near, one for the very code wins over one for all. */
+/** Finds the innermost event that catches a throw. Among equally near events, an exact code wins over a catch-all. */
 export function findCatcher(thrower: LiveToken, fitOf: (trigger: CatchDefinition) => Fit): Catcher | null {
   if (thrower.ending !== null) return null;
   for (let token: LiveToken | null = thrower; token !== null; token = token.scope.owner) {
@@ -29,7 +28,7 @@ export function findCatcher(thrower: LiveToken, fitOf: (trigger: CatchDefinition
   return null;
 }
 
-/** Lets the catcher continue. @returns the token that does */
+/** Triggers the catching boundary event or event sub-process, and returns the token that continues there. */
 export function runCatcher(step: Step, catcher: Catcher): LiveToken {
   return catcher.kind === 'boundary'
     ? triggerBoundaryEvent(step, catcher.token, catcher.boundary)
@@ -39,7 +38,7 @@ export function runCatcher(step: Step, catcher: Catcher): LiveToken {
 /** Boundary events belong to the activity as a whole, so one run of a loop has none. */
 function* boundariesAt(token: LiveToken): Iterable<Catcher> {
   if (isRun(token)) return;
-  // The task of a listener stands beside its element, whose boundary events cover it.
+  // A listener's task may be a sibling of its element. The element's boundary events then catch the listener's errors too.
   const ownerId = depthFirstOf(token.scope)?.listeners.get(token.elementId)?.elementId;
   const isBeside = ownerId !== undefined && ownerId !== token.scope.graph.node(token.elementId).parentId;
   const elementId = isBeside ? ownerId : token.elementId;
@@ -48,7 +47,7 @@ function* boundariesAt(token: LiveToken): Iterable<Catcher> {
   }
 }
 
-/** An event sub-process never catches what it throws itself. Those beside it do so only in a depth-first process. */
+/** Lists the event sub-processes that may catch a throw. None catches its own throw, or a sibling's unless the process is depth-first. */
 function* handlersAround({ scope, elementId }: LiveToken): Iterable<Catcher> {
   const { handlers } = scopeFactsAt(scope);
   const others = handlers.filter(({ subProcess }) => subProcess.id !== elementId);

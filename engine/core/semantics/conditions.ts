@@ -1,7 +1,7 @@
 /**
- * Conditional events: they occur when their condition becomes true. BPMN 2.0.2 §10.5.5, conditional.
+ * Triggers conditional events when their condition becomes true. BPMN 2.0.2 §10.5.5, conditional.
  *
- * Looked at when no token can move by itself, and only when a variable was written or a wait began since.
+ * Conditions are evaluated when no token can move, and only if a variable was written or the wait is new.
  */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import { holdsYet, siteOf } from '../data/evaluate.ts';
@@ -17,10 +17,10 @@ export class ConditionWatch {
   readonly #step: Step;
   #writeCount: number;
   #isFresh: boolean;
-  /** Waits from here on have never been looked at. */
+  /** The conditions of waits with this id or a higher one have not been evaluated yet. */
   #firstUnseenId: number;
 
-  /** @param isFresh look at all conditions, whatever has changed */
+  /** @param isFresh whether to evaluate all conditions, even if no variable has changed */
   constructor(step: Step, isFresh: boolean) {
     this.#step = step;
     this.#isFresh = isFresh;
@@ -50,7 +50,7 @@ export class ConditionWatch {
     return hasFired;
   }
 
-  /** A depth-first process evaluates its conditions as it runs, so only a repair or a placed token leaves any to do here. */
+  /** Whether a condition needs evaluating. A depth-first process does that as it runs, except after a repair or for a placed token. */
   #isDue(wait: WaitOf<'condition'>, hasWrites: boolean, isNew: boolean): boolean {
     if (depthFirstOf(this.#step.scopeOf(wait)) === undefined) return hasWrites || isNew;
     return this.#isFresh || (isNew && this.#step.placement !== null);

@@ -1,6 +1,6 @@
 /**
- * Route coverage. The scope of a process counts how far it has come on each route. The covered routes of a process are one
- * record of a store that belongs to its deployment, so a mark is part of the turn's commit. It is locked only to be changed.
+ * Tracks route coverage. A process's scope counts how many flows of each route it has taken. Its covered routes are one record in
+ * a data store of the deployment, so they are written in the turn's commit. The record is locked only when it changes.
  */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { COVERAGE_VARIABLES, type CoverageTask } from '../../../definitions/model/coverage.ts';
@@ -22,7 +22,10 @@ export function noteFlow(step: Step, from: LiveScope, flowId: string): void {
   }
 }
 
-/** When nothing runs any more, so that no transaction that is cancelled takes a mark with it. @throws NeedsRecord */
+/**
+ * Stores the routes that this turn has completed. It is deferred so that the rollback of a transaction does not undo it.
+ * @throws NeedsRecord
+ */
 export function markCovered(step: Step): void {
   for (const { record, path } of step.covered?.splice(0) ?? []) {
     if (marksIn(step, record).includes(path)) continue;
@@ -31,7 +34,7 @@ export function markCovered(step: Step): void {
   }
 }
 
-/** @throws NeedsRecord */
+/** Reports or resets a process's route coverage. @throws NeedsRecord if the coverage record is not loaded */
 export function runCoverageTask(
   step: Step,
   { scope }: LiveToken,

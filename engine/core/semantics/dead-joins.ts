@@ -1,11 +1,11 @@
-/** Joins that wait in vain while something else of the instance goes on; when nothing does, the instance fails (`execute.ts`). */
+/** Finds joins that can never fire although the instance still has other work. Without other work, `execute.ts` fails the instance. */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { graphOf } from '../state/graph.ts';
 import type { Snapshot, Token } from '../state/snapshot.ts';
 
 /**
- * The parallel joins with a token for which no other one can come over some incoming flow. Of the process itself and its
- * sub-processes, not of called processes; boundary events count as ways even if they are not armed any more.
+ * Lists the parallel joins at which a token waits although some incoming flow can no longer get a token. It covers the process
+ * and its sub-processes, but not called processes. A path over a boundary event counts even if the event is no longer armed.
  */
 export function deadJoins(process: ProcessDefinition, { tokens, parts = [] }: Snapshot): readonly string[] {
   const graph = graphOf(process);
@@ -28,7 +28,7 @@ export function deadJoins(process: ProcessDefinition, { tokens, parts = [] }: Sn
   return [...dead].sort();
 }
 
-/** Over which incoming flows of the join the token has come, or may still. */
+/** Lists the join's incoming flows over which the token has arrived or can still arrive. */
 function flowsTo(
   { elementId, state, arrivedByFlowId }: Token,
   joinId: string,

@@ -1,4 +1,4 @@
-/** Arming what a token or a scope waits for: catch events, tasks, boundary events, event sub-processes. */
+/** Opens the waits of tokens and scopes: for catch events, tasks, boundary events and event sub-processes. */
 import type {
   AliasDefinition,
   BoundaryEvent,
@@ -23,7 +23,7 @@ export type CatchEvent = StartEvent | IntermediateCatchEvent | BoundaryEvent;
 
 type WaitBase = Pick<Wait, 'id' | 'tokenId' | 'scopeId' | 'elementId' | 'trigger'>;
 
-/** The common part of a new wait of the holder. */
+/** Allocates an id and builds the fields that all waits share, for a new wait of a token or scope. */
 function newWait(step: Step, holder: LiveToken | LiveScope, elementId: string, trigger: number): WaitBase {
   const id = step.allocate();
   const base =
@@ -39,7 +39,7 @@ function siteAt(holder: LiveToken | LiveScope, elementId: string): Site {
 
 /**
  * Lets the token, or the scope of an event sub-process, wait for a message.
- * @param elementId the node that continues: the token's own, or an event that is attached to it or behind it
+ * @param elementId the node that continues: the token's own, or an event that is attached to it or follows it
  */
 export function waitForMessage(
   step: Step,
@@ -68,8 +68,8 @@ export function waitForEvent(step: Step, holder: LiveToken | LiveScope, event: C
 }
 
 /**
- * Waits for one trigger of an event. Errors, escalations, compensation and links are not waited for: whoever throws
- * looks for who catches.
+ * Opens the wait for one trigger of an event. Errors, escalations, compensation, cancellation and links need none, because the
+ * throwing event searches for its catcher.
  */
 export function waitForTrigger(
   step: Step,
@@ -132,13 +132,13 @@ export function waitForTime(
   step.addWait(holder, cycle === null ? wait : { ...wait, cycle, ...(schedule && { schedule }) });
 }
 
-/** Whether the event goes on waiting after it has occurred: it does not interrupt what it belongs to. */
+/** Whether the event is non-interrupting, so that it keeps waiting after it has occurred. */
 export function staysOpen(node: FlowNode): boolean {
   if (node.kind === 'boundaryEvent') return !node.isInterrupting;
   return node.kind === 'startEvent' && !node.isInterrupting;
 }
 
-/** Waits until someone does what only a person can decide. */
+/** Lets the token wait for a person's command, at a user task or an ad hoc sub-process. */
 export function waitForPerson(
   step: Step,
   token: LiveToken,
@@ -161,7 +161,7 @@ export function armEventSubProcesses(step: Step, scope: LiveScope): void {
 }
 
 /**
- * As `armEventSubProcesses`, for a scope that begins at these nodes. In a Camunda 8 process a start event does it instead,
+ * Arms the event sub-processes of a scope that begins at these nodes. In a Camunda 8 process a start event does it instead,
  * once its output mappings have set the variables that correlation keys read. Source: Zeebe's StartEventProcessor.
  */
 export function armNewScope(step: Step, scope: LiveScope, firstIds: readonly string[]): void {
@@ -178,6 +178,6 @@ export function scopeFactsAt({
   elementId,
 }: LiveScope): ReturnType<typeof graph.scopeFacts> {
   if (parent === null || kind === 'called') return graph.root;
-  // A frame and a handler bear the id of an activity that may be a sub-process, but are not its inside.
+  // The scope of a loop's run or of a compensation handler may have a sub-process's id, but is not that sub-process's own scope.
   return graph.scopeFacts(kind === 'frame' || kind === 'handler' ? '' : elementId);
 }

@@ -1,4 +1,4 @@
-/** Which outgoing sequence flows a token takes. */
+/** Chooses the outgoing sequence flows that a token takes. */
 import type { SequenceFlow } from '../../../definitions/model/model.ts';
 import { flowHolds } from '../data/evaluate.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -6,9 +6,9 @@ import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 
 /**
- * Every flow whose condition holds, else the default one. The inclusive split, and what leaving any
- * activity means. BPMN 2.0.2 §13.3.1 and §13.4.3.
- * @throws ElementFailure when there are flows and none can be taken
+ * Returns every outgoing flow whose condition holds, or else the default flow. Inclusive gateways and all activities are left
+ * this way. BPMN 2.0.2 §13.3.1 and §13.4.3.
+ * @throws ElementFailure if there are flows and none can be taken
  */
 export function flowsThatHold(
   step: Step,

@@ -1,4 +1,4 @@
-/** Ending what still runs, and letting an event that has occurred take over. */
+/** Interrupts running activities, and continues at the boundary event or event sub-process that was triggered. */
 import type { BoundaryEvent } from '../../../definitions/model/model.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { unwind } from '../depth-first/unwinding.ts';
@@ -10,7 +10,7 @@ import { sendCancelingJobs } from './task-listener-jobs.ts';
 
 /**
  * Lets a boundary event that has been triggered continue. An interrupting one ends the activity and takes
- * its token over; another gets a token of its own, and the activity goes on.
+ * its token over; a non-interrupting one gets a token of its own, and the activity goes on.
  * BPMN 2.0.2 §13.5.3, handling events attached to an activity.
  * @returns the token at the boundary event
  */
@@ -43,7 +43,7 @@ export function triggerEventSubProcess(
   return step.newToken(openEventSubProcess(step, scope, subProcess), start.id, 'entering', null);
 }
 
-/** @returns its scope, still without a token */
+/** Opens the scope of an event sub-process and returns it. The caller adds the first token. */
 export function openEventSubProcess(
   step: Step,
   scope: LiveScope,
@@ -55,7 +55,7 @@ export function openEventSubProcess(
   return step.newScope(owner, Object.fromEntries(declared.map((name) => [name, null])));
 }
 
-/** Ends all that the activity at which the token is still does: its waits, its calls, what is inside it. */
+/** Interrupts the token's activity: withdraws its waits and calls, and removes its inner scopes. The token itself stays. */
 export function interruptActivity(step: Step, token: LiveToken): void {
   const index = isRun(token) ? token.scope.index : undefined;
   step.historyIn(
@@ -70,7 +70,7 @@ export function interruptActivity(step: Step, token: LiveToken): void {
   step.withdrawWaits(token);
 }
 
-/** Removes what is inside the activity at which the token is. @throws NeedsParts */
+/** Removes the inner scopes, the inner tokens and the loop state of the token's activity. @throws NeedsParts */
 export function removeInside(step: Step, token: LiveToken): void {
   if (token.loop?.isParted === true) {
     for (const { id } of step.partsOf(token, collectsOutput(token))) step.parts.delete(id);
@@ -84,7 +84,7 @@ export function removeInside(step: Step, token: LiveToken): void {
   step.compensations.takePending(token.id);
 }
 
-/** Removes all tokens of a scope, and what is inside the activities at which they are. */
+/** Removes all tokens of a scope, together with the scopes nested in their activities. */
 export function removeTokensOf(step: Step, scope: LiveScope): void {
   for (const token of scope.tokens) {
     if (!isRun(token)) step.historyIn(token.scope, 'interrupted', token.elementId);

@@ -1,8 +1,8 @@
 /**
- * When a gateway that joins by what can still come may go on: inclusive gateways, the reset of complex ones, and parallel
- * ones that have become complete without an arrival.
+ * Fires the joins that can become ready without a token arriving: inclusive gateways, the reset of complex gateways, and parallel
+ * gateways after a migration.
  *
- * They are asked only when no token can move by itself: a token in motion may still come.
+ * They are checked only when no token can move, because a moving token may still arrive.
  */
 import { depthFirstOf } from '../depth-first/elements.ts';
 import { isJoinComplete, waitsOnlyForJoins } from '../depth-first/joins.ts';
@@ -38,8 +38,8 @@ function fireReadyJoin(step: Step, scope: LiveScope): boolean {
 }
 
 /**
- * A parallel join fires when the last token arrives (`parallel-gateway.ts`): at rest it is complete only when the
- * instance was migrated to a model in which fewer flows lead to it.
+ * Whether a join can fire. A parallel join normally fires when its last token arrives (`parallel-gateway.ts`), so it is ready
+ * here only after a migration to a model in which fewer flows lead to it.
  */
 function isReady(scope: LiveScope, joinId: string): boolean {
   const { kind, incoming } = scope.graph.node(joinId);
@@ -53,8 +53,8 @@ function isReady(scope: LiveScope, joinId: string): boolean {
 }
 
 /**
- * A complex gateway that has fired waits for the tokens of its other flows, by the rule of the inclusive
- * gateway, and takes them away: what comes after a firing belongs to it. BPMN 2.0.2 §13.4.5, waitingForReset.
+ * Resets a complex gateway that has fired. It waits for the tokens of its other flows, by the rule of the inclusive gateway, and
+ * consumes them without firing again. BPMN 2.0.2 §13.4.5, waitingForReset.
  */
 function resetComplexGateway(step: Step, scope: LiveScope): boolean {
   for (const [gatewayId, taken] of scope.complexGateways ?? []) {
@@ -76,9 +76,9 @@ function resetComplexGateway(step: Step, scope: LiveScope): boolean {
 }
 
 /**
- * BPMN 2.0.2 §13.4.3: at least one incoming flow has a token, and every token elsewhere in the scope that has
- * a path to an incoming flow without one also has a path to an incoming flow with one; paths through the
- * gateway itself, and across the scope's border, do not count.
+ * Whether an inclusive join need wait no longer. That is so if every other token in the scope that can reach an empty incoming
+ * flow can also reach one that has a token. Paths through the gateway itself or out of the scope do not count. BPMN 2.0.2
+ * §13.4.3.
  */
 function isSettled(scope: LiveScope, joinId: string, arrived: ReadonlySet<string>): boolean {
   if (arrived.size === scope.graph.node(joinId).incoming.length) return true;
@@ -96,9 +96,8 @@ function isSettled(scope: LiveScope, joinId: string, arrived: ReadonlySet<string
 }
 
 /**
- * The incoming flows of the join that the token can still come over. At an activity with boundary events
- * only those count that can still be triggered: those it waits for, and those that something thrown inside can
- * trigger.
+ * Lists the join's incoming flows that the token can still reach. A boundary event of its activity counts only if it can still be
+ * triggered: it has a wait, or it catches an error, an escalation or a cancellation.
  */
 function reachableFrom(token: LiveToken, joinId: string): Iterable<string> {
   const { graph } = token.scope;

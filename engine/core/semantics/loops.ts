@@ -1,10 +1,10 @@
 /**
- * Activities that run more than once, or with data of their own.
+ * Runs activities that loop or have local data.
  *
  * The token of such an activity waits while its runs go on. Each run has a frame: a scope with the run's own
- * variables and one token, which stands at the very same activity and does its work.
+ * variables and one token, which stands at the same activity and does its work.
  *
- * O1 `active` counts the frames, `completed` the runs that have ended as they should; they never exceed `started`.
+ * O1 `active` counts the frames, `completed` the runs that have ended normally; they never exceed `started`.
  * O2 Boundary events belong to the activity as a whole: they are armed once, at its own token.
  * O3 A run that fails is retried by itself; the others go on.
  */
@@ -27,7 +27,7 @@ import type { Step } from '../state/step.ts';
 import { removeInside } from './interrupt.ts';
 import { fitsInParts } from './parts.ts';
 
-/** Runs of one activity. A guess: ten times the widest that is measured; above it a turn would take many seconds. */
+/** The most runs of one activity. It is a guess, ten times the largest measured; above it a turn would take many seconds. */
 export const MAX_RUNS = 100_000;
 
 /**
@@ -162,7 +162,7 @@ function cardinalityOf(step: Step, token: LiveToken, node: Activity, loop: Multi
   return value;
 }
 
-/** A depth-first process takes digits in a string for a cardinality, and drops a fraction. */
+/** Converts a loop cardinality as Camunda 7 does: it parses a string of digits, and truncates a fraction. */
 function asWholeNumber(value: Value): Value {
   if (typeof value === 'string') return /^\+?\d+$/.test(value) ? Number(value) : value;
   return isFeelNumber(value) ? Math.trunc(Number(numberLiteral(value))) : value;
@@ -214,7 +214,7 @@ function openFrame(step: Step, token: LiveToken, node: Activity, variables: Cont
 }
 
 /**
- * Ends a run whose work is done, and says what is next: another run, or the way out of the activity.
+ * Ends a finished run of an activity. It then starts the next run or completes the activity, unless other runs remain.
  * @throws ElementFailure before it has changed anything
  */
 export function endRun(step: Step, run: LiveToken): void {
@@ -259,7 +259,7 @@ function endStandardRun(
 ): void {
   const ran = state.completed + 1;
   const mayGoOn = loop.maximum === null || ran < loop.maximum;
-  // Tested before or after, the condition is asked between two runs: over what the run before has written.
+  // Whether the loop tests before or after, the condition is evaluated between two runs and sees the finished run's variables.
   const goesOn = mayGoOn && wantsRun(step, run, node, loop, loop.isTestedBefore ? ran + 1 : ran);
   keepRun(step, run, owner);
   removeRun(step, run);
@@ -323,7 +323,7 @@ function outputOf(
   return outputItemVariable === null ? null : (lookUp(run.scope, outputItemVariable) ?? null);
 }
 
-/** The part of a run that has ended stays only for its output. */
+/** Keeps a finished run's output in its stored part, or deletes the part if the loop collects no output. */
 function keepOutput(step: Step, partId: number, output: Value | null): void {
   const part = step.parts.get(partId);
   if (part === undefined) throw new InvariantError(`there is no part ${partId}`);
@@ -332,7 +332,7 @@ function keepOutput(step: Step, partId: number, output: Value | null): void {
   else step.parts.delete(partId);
 }
 
-/** Whether the activity is done when this run is. The completion condition sees the run's own variables. */
+/** Whether the multi-instance activity completes with this run. The completion condition sees the run's own variables. */
 function isCompleteWith(
   step: Step,
   run: LiveToken,
@@ -355,7 +355,7 @@ function isCompleteWith(
   return decides(step, run, completionCondition, `the loop of ${node.id}`, counters);
 }
 
-/** One value for each instance, in order; null for those that did not complete. */
+/** Lists the outputs of a multi-instance activity's runs in order, with null for each run that did not complete. */
 function outputsOf(step: Step, owner: LiveToken, { total, outputs, isParted }: LiveLoop): readonly Value[] {
   const byRun = isParted
     ? new Map(step.partsOf(owner, true).map(({ index, output }) => [index, output ?? null]))

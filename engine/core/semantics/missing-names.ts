@@ -9,7 +9,7 @@ const MAX_NAME_LENGTH = 100;
 /** A loop may ask the same condition thousands of times in one turn, and one entry is enough. */
 const recorded = new WeakMap<Step, Set<string>>();
 
-/** The entry holds only names from the model, and no data. */
+/** Writes a history entry if missing names made a condition null. The entry holds only names from the model, and no data. */
 export function recordMissingNames(
   step: Step,
   { scope, elementId }: Pick<LiveToken, 'scope' | 'elementId'>,
@@ -19,7 +19,7 @@ export function recordMissingNames(
 ): void {
   if (value !== null && !(value === true && isUntil(condition))) return;
   const missing = warnings.filter(({ code }) => code === 'NAME' || code === 'PROPERTY');
-  // If `a` is missing, so is the `b` of `a.b`.
+  // If `a` is missing, `a.b` also warns about `b`. Only `a` is reported.
   const causes = missing.filter(
     ({ from }) => !missing.some(({ to }) => to + 1 === from && condition.text[to] === '.'),
   );

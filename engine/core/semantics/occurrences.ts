@@ -31,7 +31,7 @@ export function messageOccurs(
     if ('tokens' in holder || (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask')) {
       throw new InvariantError(`a ${node.kind} makes no call`);
     }
-    // Answered by a business key: the request itself is still out, and nobody needs it any more.
+    // If the response was matched by an alias and not by the request's key, the request is still open and must be withdrawn.
     if (wait.idempotencyKey !== key) step.withdrawWait(wait);
     else step.satisfyWait(wait);
     step.complete(holder);
@@ -48,11 +48,11 @@ export function messageOccurs(
   if (token !== null) token.message = message;
 }
 
-/** A timer that no call set has come due. BPMN 2.0.2 §13.5.1, §10.5.5 (timer). */
+/** Triggers a timer event that is due. The timeouts and retries of calls are handled elsewhere. BPMN 2.0.2 §13.5.1, §10.5.5. */
 export function timerOccurs(step: Step, wait: WaitOf<'timer'>): void {
   const holder = step.holderOf(wait);
   const node = nodeOf(holder, wait);
-  // The row of a timer goes when it fires: a cycle goes on under a number of its own.
+  // A timer's row is deleted when it fires, so a cycle continues as a new wait with a new id.
   step.satisfyWait(wait);
   step.firedDueAtMs = wait.dueAtMs;
   const { cycle } = wait;
@@ -71,7 +71,7 @@ export function signalOccurs(step: Step, wait: WaitOf<'signal'>, payload: Value)
   if (trigger?.kind === 'signal') takePayload(token ?? holderScope(holder), trigger, rest);
 }
 
-/** Without a variable to go to, a context becomes variables, and another payload is dropped. */
+/** Stores a signal's payload in the event's variable. Without one, a context's entries become variables, and other values are dropped. */
 export function takePayload(
   taker: LiveToken | { readonly scope: LiveScope },
   { variable }: Extract<CatchDefinition, { kind: 'signal' }>,
@@ -97,7 +97,7 @@ function occur(step: Step, wait: Wait, holder: LiveToken | LiveScope, node: Flow
     if (step.waits.has(wait.id)) step.satisfyWait(wait);
     if (holder.waits.some(({ elementId }) => elementId === node.id)) return null;
     const token = carryOn(step, holder, node);
-    // One that does not interrupt waits for all of them again.
+    // A non-interrupting event waits for all its triggers again.
     if (staysOpen(node)) waitForEvent(step, holder, node);
     return token;
   }
@@ -106,9 +106,8 @@ function occur(step: Step, wait: Wait, holder: LiveToken | LiveScope, node: Flow
 }
 
 /**
- * Lets the token continue: at the boundary event, in the event sub-process, at the event behind an event-based
- * gateway (BPMN 2.0.2 §13.4.4: the first one decides, the others are gone with the token's waits), or at its
- * own node.
+ * Continues after an event has occurred: at the boundary event, in the event sub-process, at the token's own node, or at the
+ * event after an event-based gateway, whose other waits are withdrawn (BPMN 2.0.2 §13.4.4).
  */
 function carryOn(step: Step, holder: LiveToken | LiveScope, node: FlowNode): LiveToken {
   if ('tokens' in holder) {
@@ -157,7 +156,7 @@ function holderScope(holder: LiveToken | LiveScope): { readonly scope: LiveScope
   return 'tokens' in holder ? { scope: holder } : holder;
 }
 
-/** Where the message that the wait is for comes from, and goes to. */
+/** Returns the `q:source` of a message wait, which names the channel and the variable for the payload. */
 function requireSource(node: FlowNode, wait: Wait): SourceDefinition {
   const source = sourceOf(node, wait.trigger);
   if (source === null) throw new InvariantError(`${node.id} waits for no message`);

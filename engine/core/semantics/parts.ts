@@ -1,9 +1,9 @@
 /**
- * Decides whether the frames of a parallel multi-instance activity are stored as parts (S6), or in the snapshot.
+ * Decides whether each run of a parallel multi-instance activity is stored as a separate part (S6), or inside the snapshot.
  *
- * The activity's own model does not always say: a called process is found only when it starts, and a migration changes
- * the model. Frames that turn out not to fit are merged into the snapshot. Their keys, timers and user tasks still name
- * the part. That is harmless, because every turn has the snapshot.
+ * The activity's own model is not always enough: a called process is found only when it starts, and a migration changes the
+ * model. Runs that turn out not to fit are merged into the snapshot. Their keys, timers and user tasks still name the part. That
+ * is harmless, because every turn loads the snapshot.
  */
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
@@ -18,14 +18,17 @@ import type { Step } from '../state/step.ts';
  */
 const MAX_GIVEN_BYTES = 65_536;
 
-/** Whether the frames of the activity at the token can be parts. */
+/** Whether each run of the token's activity can be stored as a separate part, outside the snapshot. */
 export function fitsInParts(step: Step, { scope, elementId }: LiveToken): boolean {
   return (
     scope.partId === null && callsFit(step, scope.deploymentId, scope.graph.facts(elementId).callsInParts)
   );
 }
 
-/** Call this for the scope of a called process, before anything waits in it. @throws NeedsParts */
+/**
+ * Merges a loop's parts into the snapshot if a newly called process cannot run in a part. Call it before anything waits there.
+ * @throws NeedsParts
+ */
 export function mergeUnfitCall(step: Step, { partId, deploymentId, graph, variables }: LiveScope): void {
   const part = partId === null ? undefined : step.parts.get(partId);
   if (part === undefined) return;
@@ -33,7 +36,7 @@ export function mergeUnfitCall(step: Step, { partId, deploymentId, graph, variab
     mergeParts(step, part.owner);
 }
 
-/** Call this after a migration, before the events of the new model are armed. */
+/** Merges into the snapshot the parts that cannot stay separate after a migration. Call it before the new events are armed. */
 export function mergeUnfitParts(step: Step): void {
   for (const token of step.tokens.values())
     if (token.loop?.isParted === true && !fitsInParts(step, token)) mergeParts(step, token);
@@ -41,8 +44,8 @@ export function mergeUnfitParts(step: Step): void {
 }
 
 /**
- * A call that starts in a later turn must be known now: it names a process of its own deployment, which fits too. That turn
- * may run on a replica of release 0.1.0, which merges nothing.
+ * Whether all these calls can run in a part. Each must name a process of its own deployment that also fits. This must be known in
+ * advance, because a call may start on a replica of release 0.1.0, which cannot merge parts.
  */
 function callsFit(step: Step, deploymentId: string, calls: readonly CallActivity[] | null): boolean {
   if (calls === null) return false;

@@ -17,7 +17,7 @@ import { armNewScope } from './event-waits.ts';
 import { openEventSubProcess } from './interrupt.ts';
 import { hasOnlyEventSubProcesses } from './token-flow.ts';
 
-/** Begins the new scope of a process at the position. @throws ElementFailure */
+/** Starts a new process scope at the given elements instead of at its start event. @throws ElementFailure */
 export function beginProcessAt(step: Step, scope: LiveScope, position: Position): void {
   const { graph } = scope;
   for (const id of position.calls?.keys() ?? []) {
@@ -30,13 +30,13 @@ export function beginProcessAt(step: Step, scope: LiveScope, position: Position)
   beginScopeAt(step, scope, position);
 }
 
-/** Works like `placeTokens`, for a scope that has just been opened. @throws ElementFailure */
+/** Puts tokens at the given elements of a newly opened scope, and arms its event sub-processes. @throws ElementFailure */
 export function beginScopeAt(step: Step, scope: LiveScope, position: Position): void {
   placeTokens(step, scope, position);
   armScope(step, scope);
 }
 
-/** @param scope of a process or sub-process that contains the elements @throws ElementFailure */
+/** Creates a token for each of the given elements, which may be at any depth inside the scope. @throws ElementFailure */
 export function placeTokens(step: Step, scope: LiveScope, { elementIds, calls }: Position): void {
   const { graph } = scope;
   const scopeId = scope.kind === 'called' ? graph.process.id : scope.elementId;
@@ -67,12 +67,12 @@ export function placeTokens(step: Step, scope: LiveScope, { elementIds, calls }:
   }
 }
 
-/** A link's target has nothing to wait for: what throws to it leads through it. */
+/** Whether the node is a link catch event. A token there waits for nothing and continues at once. */
 export function isLinkTarget(node: FlowNode): boolean {
   return node.kind === 'intermediateCatchEvent' && node.triggers.some(({ kind }) => kind === 'link');
 }
 
-/** Why no token can come to the node over a sequence flow; null: it can. */
+/** Explains why no token can reach the node over a sequence flow, or returns null if a token can. */
 export function flawOf(node: FlowNode): string | null {
   if (node.kind === 'boundaryEvent') return 'a boundary event, where only its own event leads';
   if (node.kind === 'startEvent') return 'a start event, where only a new scope begins';
@@ -111,7 +111,7 @@ function childAround({ process }: Graph, scopeId: string, target: FlowNode): Flo
   return node;
 }
 
-/** A join counts tokens by their sequence flow. This one takes an empty flow, if possible one that no other token can reach. */
+/** Chooses the flow over which a placed token arrives. At a join it is an empty flow, if possible one that no other token can reach. */
 function arrivalFlow({ graph, tokens }: LiveScope, node: FlowNode, others: readonly string[]): string | null {
   if (node.incoming.length < 2 || !node.kind.endsWith('Gateway')) return node.incoming[0] ?? null;
   const reach = graph.reachOf(node.id);
@@ -124,7 +124,7 @@ function arrivalFlow({ graph, tokens }: LiveScope, node: FlowNode, others: reado
   return unreached ?? empty[0] ?? node.incoming[0] ?? null;
 }
 
-/** It has no frame, and its start event would take its inputs: see behaviour/start-event.ts. */
+/** Starts an event sub-process at the given elements. It maps Camunda 8 inputs itself, because the start event is skipped. */
 function beginEventSubProcess(step: Step, scope: LiveScope, node: SubProcess, position: Position): void {
   const inside = openEventSubProcess(step, scope, node);
   placeTokens(step, inside, position);
@@ -133,7 +133,7 @@ function beginEventSubProcess(step: Step, scope: LiveScope, node: SubProcess, po
   armScope(step, inside);
 }
 
-/** A scope with nothing but event sub-processes begins no more of them: see `endToken`. */
+/** Arms the scope's event sub-processes, unless only event sub-processes are running in it (see `endToken`). */
 function armScope(step: Step, scope: LiveScope): void {
   if (hasOnlyEventSubProcesses(scope)) return;
   const firstIds = [...scope.tokens].map(({ elementId }) => elementId);

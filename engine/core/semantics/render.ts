@@ -9,7 +9,7 @@ import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { sendMessage, sendReply } from './send.ts';
 
-/** The text leaves at once, before another branch can render into the same variable. */
+/** Renders a template. Any send or reply happens at once, before another branch can overwrite the variable with the result. */
 export function render(
   step: Step,
   token: LiveToken,

@@ -18,17 +18,17 @@ import type { Step } from '../state/step.ts';
 import type { ChannelDirectory } from '../state/stimulus.ts';
 
 /**
- * Units of the turn's budget for a message that leaves, and of the size of its body (value-size.ts) for one unit: it
- * is encoded and stored. 10,000 parallel calls that each send all variables may be gigabytes.
+ * A sent message costs the turn's budget `SEND_UNITS`, plus one unit for each `SIZE_PER_UNIT` of its body (value-size.ts), which
+ * must be encoded and stored. 10,000 parallel calls that each send all variables could take gigabytes.
  */
 const SEND_UNITS = 200;
 const SIZE_PER_UNIT = 4;
 
 /**
- * The idempotency key of the next send or call: the instance's id, the part and the called instance that it is made in, if
- * any, and a number that the instance never uses again: `<id>:[<part>.][in<callId>-][call-]<n>`. The inbound path reads the instance
- * and the part from it. A call's key tells itself apart, so that a late answer to a dead attempt satisfies
- * nothing else that waits on the channel. So does that of a `canceling` listener's job, which a cancellation spares.
+ * Creates the idempotency key of a send or call: `<instance id>:[<part>.][in<callId>-][call-]<n>`, where the instance never
+ * reuses `n`. The intake reads the instance and the part from the key. A call's key is marked, so that a late response to a
+ * failed attempt satisfies no other wait on the channel. The job of a `canceling` listener is marked too, so that a cancellation
+ * spares it.
  */
 export function newIdempotencyKey(
   step: Step,
@@ -40,7 +40,7 @@ export function newIdempotencyKey(
   return `${step.context.instanceId}:${part}${called}${kind === 'send' ? '' : `${kind}-`}${step.allocate()}`;
 }
 
-/** @param audited what the history shows of the body; undefined: nothing */
+/** Emits a send and its history entry. `audited` is the body as the history shows it, or undefined to show none. */
 export function emitSend(step: Step, effect: SendEffect, audited: Value | undefined): void {
   const { elementId, channel, idempotencyKey } = effect;
   step.budget.spend(SEND_UNITS + Math.ceil(sizeOf(effect.body) / SIZE_PER_UNIT));
@@ -111,7 +111,7 @@ export function channelsAt({ context }: Step, { deploymentId }: LiveScope): Chan
   return deploymentId === context.deploymentId ? context.channels : context.calls?.channelsOf(deploymentId);
 }
 
-/** `q:reply`. Without a body the reply is null: variables are not shown to a caller unasked. */
+/** Emits the node's `q:reply`, if any. Without a body the reply is null, so that a caller never sees variables by default. */
 export function sendReply(
   step: Step,
   token: LiveToken,

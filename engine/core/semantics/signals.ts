@@ -1,4 +1,4 @@
-/** Signals: to everyone who waits for them, in this instance at once. BPMN 2.0.2 §10.5.5, signal. */
+/** Throws and receives signals. A signal is a broadcast, which reaches this instance's waits at once. BPMN 2.0.2 §10.5.5. */
 import { isContext, mergeContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
@@ -12,7 +12,7 @@ import { signalOccurs } from './occurrences.ts';
 type SignalThrow = Extract<ThrowDefinition, { readonly kind: 'signal' }>;
 
 /**
- * The instance's own waits have the signal at once; an effect tells everyone else.
+ * Delivers a signal to this instance's waits at once. An effect carries it to other instances, unless it is local.
  * @throws ElementFailure
  */
 export function throwSignal(step: Step, thrower: LiveToken, signal: SignalThrow): void {
@@ -35,8 +35,8 @@ function payloadOf(step: Step, thrower: LiveToken, { body, hasAllVariables }: Si
 }
 
 /**
- * @param only the process whose waits receive it; null: all
- * @returns how many waits there were
+ * Delivers a signal to the instance's waits, and returns their number.
+ * @param only the scope of the one process that receives it, or null for all processes of the instance
  */
 export function receiveSignal(
   step: Step,

@@ -1,9 +1,9 @@
 /**
  * Reads and writes the records of data stores. BPMN 2.0.2 §10.4.1.
  *
- * R1 A record is read and written inside the turn; what the step wrote is what it reads again.
+ * R1 A record is read and written inside the turn, and the turn reads its own writes.
  * R2 For `expect="unchanged"` the snapshot keeps the revision of each record as it was last read. A revision has the number
- *    of writes and the time of the last, so a record that was deleted and made again has another.
+ *    of writes and the time of the last, so a record that was deleted and created again has a different revision.
  */
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { StoreReference } from '../../../definitions/model/data-store.ts';
@@ -19,12 +19,12 @@ import type { LiveToken } from '../state/live-state.ts';
 import { recordName } from '../state/record-book.ts';
 import type { Step } from '../state/step.ts';
 
-/** Every turn writes them all. A guess, far above what one instance checks. */
+/** The most record revisions that a snapshot tracks, since every turn rewrites them all. It is a guess, far above normal use. */
 const MAX_REVISIONS = 10_000;
 
 const checkedStores = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
 
-/** @throws ElementFailure, NeedsRecord */
+/** Reads a data store's record, or one field of it. @throws ElementFailure, NeedsRecord */
 export function readStore(step: Step, token: LiveToken, reference: StoreReference): Value {
   const key = keyOf(step, token, reference, false);
   const record = recordAt(step, key);
@@ -32,7 +32,7 @@ export function readStore(step: Step, token: LiveToken, reference: StoreReferenc
   return reference.field === null ? record : fieldOf(record, reference, reference.field);
 }
 
-/** @throws ElementFailure, NeedsRecord */
+/** Writes a data store's record, or one field of it, after checking any `expect`. @throws ElementFailure, NeedsRecord */
 export function writeStore(step: Step, token: LiveToken, reference: StoreReference, value: Value): void {
   const { store, field, expect } = reference;
   const wanted = keyOf(step, token, reference, true);
@@ -65,7 +65,7 @@ function unexpected(message: string): never {
   throw new ElementFailure('SUTRA.CORE.RECORD_UNEXPECTED', message);
 }
 
-/** @throws NeedsRecord */
+/** Returns a record's value, including this turn's writes. @throws NeedsRecord if the record is not loaded */
 export function recordAt(step: Step, key: RecordKey): Value {
   const record = step.records?.writesOf(key).at(-1) ?? { value: step.context.records?.get(key) };
   if (record.value === undefined) throw new NeedsRecord(key);
@@ -123,7 +123,7 @@ function contextOf(record: Value, { store }: StoreReference, field: string): Con
   );
 }
 
-/** Keys are texts by the rules of aliases, so that 1 and "1" name the same record. */
+/** Evaluates a record's key. It is converted to a string as an alias is, so 1 and "1" name the same record. */
 function keyOf(step: Step, token: LiveToken, reference: StoreReference, isWrite: boolean): RecordKey {
   const { store } = reference;
   const result = aliasText(evaluate(step, token, reference.key));

@@ -1,11 +1,11 @@
 /**
- * The creation, assignment, update and completion of a user task, each after its listeners.
+ * Creates, assigns, updates and completes a user task, each time after running its listeners.
  *
  * L1 The listeners of an event run one after the other, each as a call of the task's token. The task takes no command meanwhile.
  * L2 Corrections count once the last listener is done. A listener that denies the change leaves the task as it was.
  * L3 The assignee in the model gets the task after its creation, which is an assignment like any other.
- * L4 A listener that stands for code sets the variables that it returns. Those of a completion are set before it runs.
- * L5 Such code sees the model's assignee from the start, and takes an assignment for an update. Its `assigning` listeners
+ * L4 A listener that replaces Camunda 7 code sets the variables that it returns. A completion's variables are set before it runs.
+ * L5 Such code sees the model's assignee from the start, and treats an assignment as an update. Its `assigning` listeners
  *    follow those of any change that gives the task another assignee.
  */
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
@@ -71,7 +71,7 @@ function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: Tas
   } else if (event === 'assigning') {
     step.history('userTaskAssigned', wait.elementId, { assignee: task.assignee ?? null, user: user ?? null });
   } else if (event === 'completing') {
-    // Without listeners the command has written this entry, before that of its variables.
+    // If no listener has run, `completeUserTask` has already written this history entry, before the entry for the variables.
     if (user !== undefined && change.index > 0) step.history('userTaskCompleted', wait.elementId, { user });
     step.satisfyWait(wait);
     step.complete(token);
@@ -81,7 +81,7 @@ function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: Tas
   }
 }
 
-/** The job of a listener is done, and its call no longer waits. @throws ElementFailure */
+/** Applies the result of a user task listener's job, which may correct the task or deny the change. @throws ElementFailure */
 export function takeListenerResult(step: Step, token: LiveToken, payload: Value): void {
   const wait = token.waits.find(({ kind }) => kind === 'user-task');
   if (wait?.kind !== 'user-task' || wait.change === undefined) return;
@@ -105,7 +105,7 @@ export function takeListenerResult(step: Step, token: LiveToken, payload: Value)
   }
 }
 
-/** No API has checked a result that arrives as a variable. @throws ElementFailure */
+/** Validates a listener's result that arrives as a variable, because no API has checked it. @throws ElementFailure */
 function checkResult(result: Value): void {
   const hasOnly = (value: Value, keys: readonly string[]): boolean =>
     isContext(value) && Object.keys(value).every((key) => keys.includes(key));
@@ -116,7 +116,7 @@ function checkResult(result: Value): void {
   throw new ElementFailure('SUTRA.USER_TASK.SETTING_INVALID', message);
 }
 
-/** Null keeps a setting, and an empty string clears it. @throws ElementFailure */
+/** Applies a listener's corrections to a user task. Null keeps a setting, and an empty string clears it. @throws ElementFailure */
 export function corrected(task: UserTaskFacts, corrections: Context): UserTaskFacts {
   const facts = new Map<string, unknown>(Object.entries(task));
   for (const [name, setting] of Object.entries(CORRECTED_SETTINGS)) {
@@ -124,7 +124,7 @@ export function corrected(task: UserTaskFacts, corrections: Context): UserTaskFa
     if (value === '') facts.delete(setting);
     if (value === null || value === '') continue;
     const { read, wanted } = USER_TASK_SETTINGS[setting];
-    // Without a time, a duration is no date.
+    // Passing NaN as the current time makes a duration invalid here, because a correction must give an absolute date.
     const fact = read(value, () => NaN);
     if (fact === undefined) {
       const kind = name.endsWith('Date') ? 'a date and time' : wanted;

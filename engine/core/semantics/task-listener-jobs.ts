@@ -32,7 +32,7 @@ export function hasCodeListeners({ scope, elementId }: LiveToken): boolean {
   return node.kind === 'userTask' && (node.listeners ?? []).some(({ job }) => job.job?.code !== undefined);
 }
 
-/** The listeners of a change, in order. See L5 of task-changes.ts. */
+/** Lists the listeners to run for a change of a user task, in order (L5 in task-changes.ts). */
 export function listenersFor(
   token: LiveToken,
   wait: TaskWait,
@@ -45,7 +45,7 @@ export function listenersFor(
   ];
 }
 
-/** The listener's job with what it is told of the task: in the description of its code, or else in headers. */
+/** Returns a listener's job with the user task's data added: to the description of its code if it has one, or else as headers. */
 export function listenerJob(
   { job }: ServiceTask,
   wait: TaskWait,
@@ -75,7 +75,7 @@ function timeOf(atMs?: number): string | undefined {
   return atMs === undefined ? atMs : new Date(atMs).toISOString();
 }
 
-/** A version 7 UUID, as other tasks have, from what the core knows: the time, the instance's id and the token. */
+/** Derives a user task's id, a version 7 UUID, from the time, the instance's id and the token, as the core has no randomness. */
 export function taskIdAt({ context }: Step, token: LiveToken): string {
   const time = Math.floor(context.nowMs).toString(16).padStart(12, '0');
   const { instanceId } = context;
@@ -83,7 +83,7 @@ export function taskIdAt({ context }: Step, token: LiveToken): string {
   return `${time.slice(0, 8)}-${time.slice(8)}${instanceId.slice(13, 28)}${tail}`;
 }
 
-/** Source: Camunda 8 manual, "User task listeners". Lists are JSON, and what the task lacks is left out. */
+/** Builds a listener job's headers. Lists are JSON, and unset values are left out. Source: Camunda 8 manual, "User task listeners". */
 function listenerHeaders(
   wait: TaskWait,
   { event, task }: Pick<TaskChange, 'event' | 'task'>,
@@ -118,7 +118,7 @@ function listenerHeaders(
   );
 }
 
-/** Called before a token's waits are withdrawn. The job has only constants and plain variables, so this cannot fail. */
+/** Sends a user task's `canceling` listener jobs; call it before withdrawing waits. They read only plain values, so it cannot fail. */
 export function sendCancelingJobs(step: Step, token: LiveToken): void {
   const wait = token.waits.find(({ kind }) => kind === 'user-task');
   if (wait?.kind !== 'user-task' || wait.taskId === undefined) return;

@@ -12,8 +12,8 @@ import { sendMessage } from './send.ts';
 import { throwSignal } from './signals.ts';
 
 /**
- * The results that take time: the handlers of a compensation, and of the transaction that is cancelled, all
- * else in which is ended first. BPMN 2.0.2 §10.7.2, §13.5.5.
+ * Starts the compensation that a throw or end event asks for. A cancel event first ends everything else in its transaction. BPMN
+ * 2.0.2 §10.7.2, §13.5.5.
  */
 export function undo(step: Step, token: LiveToken, results: readonly ThrowDefinition[]): 'done' | 'waits' {
   for (const result of results) {
@@ -34,7 +34,7 @@ function endOthers(step: Step, token: LiveToken): void {
   step.withdrawWaits(scope);
 }
 
-/** Messages, signals and escalations, in document order, until one of them ends the token itself. */
+/** Throws an event's messages, signals and escalations in document order. It stops if one of them interrupts the token itself. */
 export function throwResults(step: Step, token: LiveToken, results: readonly ThrowDefinition[]): void {
   for (const result of results) {
     if (isGone(token) || token.ending !== null) return;
@@ -48,7 +48,7 @@ export function throwResults(step: Step, token: LiveToken, results: readonly Thr
   }
 }
 
-/** Returns null if the code is a constant. @throws ElementFailure */
+/** Evaluates the code of an error or escalation. Returns null if the code is a constant. @throws ElementFailure */
 export function computedCode(step: Step, token: LiveToken, options: CodeOptions): string | null {
   return options.computedCode === undefined ? null : evaluateName(step, token, options.computedCode, 'code');
 }

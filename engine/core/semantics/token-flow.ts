@@ -1,4 +1,4 @@
-/** Moving tokens over sequence flows, and the ends of tokens and scopes. */
+/** Moves tokens over sequence flows, and ends tokens and scopes. */
 import type { SequenceFlow } from '../../../definitions/model/model.ts';
 import { keepInside } from '../compensation/compensation-records.ts';
 import { continueCompensation } from '../compensation/compensation.ts';
@@ -10,10 +10,7 @@ import type { Step } from '../state/step.ts';
 import { noteFlow } from './coverage.ts';
 import { removeTokensOf } from './interrupt.ts';
 
-/**
- * Sends the token over the first flow and a token of its own over each other one; with no flow to take
- * the token ends. BPMN 2.0.2 §13.3.1.
- */
+/** Moves the token over the first flow, and creates a token for each other flow. With no flow the token ends. BPMN 2.0.2 §13.3.1. */
 export function takeFlows(step: Step, token: LiveToken, flows: readonly SequenceFlow[]): void {
   const first = flows[0];
   if (first === undefined) {
@@ -39,9 +36,8 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
 }
 
 /**
- * The token is consumed; a scope without tokens has ended. With nothing left in it but event sub-processes, it
- * only waits for these to end: no more of them begin, except in a depth-first process.
- * BPMN 2.0.2 §13.5.6, §13.3.4, §13.5.4.
+ * Consumes a token, and ends its scope if that was the last one. If only event sub-processes still run in the scope, no more of
+ * them may start, except in a depth-first process. BPMN 2.0.2 §13.5.6, §13.3.4, §13.5.4.
  */
 export function endToken(step: Step, token: LiveToken): void {
   const { scope } = token;
@@ -52,7 +48,7 @@ export function endToken(step: Step, token: LiveToken): void {
     step.withdrawWaits(scope);
 }
 
-/** An ad hoc sub-process that launches its own activities and has no completion condition. */
+/** Whether an ad hoc sub-process ends with its last token: it launches its own activities and has no completion condition. */
 function endsWhenIdle({ graph, elementId }: LiveScope): boolean {
   const node = graph.node(elementId);
   if (node.kind !== 'subProcess' || node.variant.kind !== 'adHoc') return false;
@@ -74,7 +70,7 @@ export function terminateScope(step: Step, scope: LiveScope): void {
   endScope(step, scope, 'terminated');
 }
 
-/** The inside of an ad hoc sub-process lives until it is told to end. BPMN 2.0.2 §13.3.5. */
+/** Whether the scope is that of an ad hoc sub-process, which can stay open without tokens. BPMN 2.0.2 §13.3.5. */
 export function isAdHoc({ owner, kind, graph, elementId }: LiveScope): boolean {
   if (owner === null || (kind !== undefined && kind !== 'restored')) return false;
   const node = graph.process.nodes.get(elementId);
@@ -104,7 +100,7 @@ export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 
   } else if (kind === 'restored') {
     continueCompensation(step, owner);
   } else if (kind === 'called') {
-    // Its variables are still wanted: the call activity takes its results from them and then removes it.
+    // A called process's scope stays until the call activity has read its results from it.
     step.withdrawWaits(scope);
     step.complete(owner);
   } else {

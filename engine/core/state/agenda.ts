@@ -1,7 +1,7 @@
 /**
  * The order of work in a depth-first process. The agenda is a stack, so a branch runs to its next wait before another begins.
  *
- * G1 A token that waits for inline work stays on the stack, and nothing below it runs. The snapshot keeps the stack meanwhile.
+ * G1 A token that waits for inline work (code that Camunda 7 would run in its own thread, and a worker runs here) stays on the stack.
  * G2 A token has at most one item. The token is `waiting` until that item is taken, so anything may still interrupt it.
  * G3 Until a stimulus has led to the first new element, the items that it causes run in the order in which they were added.
  * G4 A result or message that arrives during inline work goes to the bottom, together with its variables. Otherwise it would
@@ -18,9 +18,9 @@ export class Agenda {
   #added: AgendaItem[] = [];
   #urgent: AgendaItem[] = [];
   #isPostponing = false;
-  /** Whether this turn has ended inline work, and so continues the branch that held the others back. */
+  /** Whether a worker has finished inline code in this turn, so that the branch which held the others back continues. */
   #hasResumed = false;
-  /** This is false while G3 applies. */
+  /** Whether the stimulus has led to a new element yet. Until then items run in the order added, afterwards newest first (G3). */
   isUnderWay = false;
 
   constructor(stored: readonly AgendaItem[] = []) {
@@ -52,7 +52,7 @@ export class Agenda {
     this.#current.delete(id);
   }
 
-  /** Lets the stack move again, if the token's call was inline work. */
+  /** Unblocks the agenda if it was waiting for a worker to run this token's inline code. */
   release(tokenId: number): void {
     if (this.#current.get(tokenId)?.action !== 'holding') return;
     this.remove(tokenId);
@@ -60,13 +60,13 @@ export class Agenda {
     this.isUnderWay = true;
   }
 
-  /** Applies G4 to what the present stimulus adds. @returns false if no inline work is in its way */
+  /** Sends this stimulus's items to the bottom of the stack if a worker's inline code blocks the agenda (G4). Returns whether it does. */
   postpone(): boolean {
     this.#isPostponing = !this.#hasResumed && this.#top()?.action === 'holding';
     return this.#isPostponing;
   }
 
-  /** Takes the next item. There is none while inline work holds the stack. */
+  /** Removes and returns the next item. Returns undefined if there is none, or while the agenda waits for a worker's inline code. */
   take(): AgendaItem | undefined {
     this.#settle();
     const item = this.#top();
@@ -89,7 +89,7 @@ export class Agenda {
     return undefined;
   }
 
-  /** One wait may have several signals to come. */
+  /** Whether the item has not been replaced or removed. Signal items always count, because one wait may have several pending. */
   #isCurrent(item: AgendaItem): boolean {
     return item.action === 'signal' || this.#current.get(item.id) === item;
   }

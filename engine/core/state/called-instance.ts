@@ -9,10 +9,10 @@ import type { Snapshot } from './snapshot.ts';
 /** The variable that holds the business key, and the alias by which its instance is found. */
 export const BUSINESS_KEY = 'businessKey';
 
-/** The place of a UUID's version. Roots have version 7, and RFC 9562 §5.8 leaves version 8 to applications. */
+/** The index of the version digit in a UUID. Root instances have version 7; RFC 9562 §5.8 leaves version 8 to applications. */
 const VERSION_AT = 14;
 
-/** The root's id with another version, and with the call in the last 32 of its random bits. */
+/** Derives a called instance's id from the root's UUID: the version becomes 8, and `callId` is XORed into the last 32 bits. */
 export function calledInstanceId(rootId: string, callId: number): string {
   if (callId === 0) return rootId;
   const tail = ((Number.parseInt(rootId.slice(28), 16) ^ callId) >>> 0).toString(16).padStart(8, '0');
@@ -28,7 +28,7 @@ export function isCalledInstance({ called }: LiveScope): boolean {
   return called?.isInstance === true;
 }
 
-/** @param businessKey counts only in the first effect of a call */
+/** Builds the effect that records a called instance's status. Only the first effect of a call sets the business key. */
 export function calledInstanceEffect(
   { id, parent, partId, elementId, deploymentId, graph }: LiveScope,
   status: CalledInstanceEffect['status'],
@@ -38,10 +38,10 @@ export function calledInstanceEffect(
   return { kind: 'calledInstance', ...place, deploymentId, processId: graph.process.id, status, businessKey };
 }
 
-/** Gives the called instance that a scope of the snapshot or its parts belongs to. */
+/** Returns a function that maps a scope's id to the `callId` of the called instance that contains it, or to 0 for the root. */
 export function callIdsOf({ scopes, parts = [] }: Snapshot): (scopeId: number) => number {
   const callIds = new Map<number | null, number>();
-  // A scope comes after its parent.
+  // One pass is enough, because each scope is listed after its parent.
   for (const { id, parentId, called } of [...scopes, ...parts.flatMap((part) => part.scopes)])
     callIds.set(id, called?.isInstance === true ? id : (callIds.get(parentId) ?? 0));
   return (scopeId) => callIds.get(scopeId) ?? 0;

@@ -1,13 +1,10 @@
-/**
- * The records of a step: what can be compensated in each scope, and what cannot yet because the activity that
- * it belongs to is not done.
- */
+/** Holds the compensation records during a turn: those that are ready in each scope, and those whose activity is not yet done. */
 import type { CompensationRecord } from './snapshot.ts';
 
 export class CompensationBook {
-  /** By scope, in order of completion. Without empty entries, and null until there is one, here and below. */
+  /** The records that can be compensated, by scope id and in order of completion. It is created on first use and has no empty list. */
   #ready: Map<number, CompensationRecord[]> | null = null;
-  /** By the token that they wait for. */
+  /** The records whose activity has not completed yet, by the id of that activity's token. It is created on first use. */
   #pending: Map<number, CompensationRecord[]> | null = null;
 
   constructor(records: readonly CompensationRecord[]) {
@@ -29,14 +26,14 @@ export class CompensationBook {
     return this.#ready?.get(scopeId) ?? [];
   }
 
-  /** Takes out what waits for the token. */
+  /** Removes and returns the compensation records that wait for this token's activity to complete. */
   takePending(tokenId: number): readonly CompensationRecord[] {
     const records = this.#pending?.get(tokenId) ?? [];
     this.#pending?.delete(tokenId);
     return records;
   }
 
-  /** Takes out what can be compensated in the scope, of one activity or of all (null). */
+  /** Removes and returns the scope's compensation records for one activity, or for all if `activityId` is null. */
   take(scopeId: number, activityId: string | null): readonly CompensationRecord[] {
     const records = this.#ready?.get(scopeId) ?? [];
     const taken = records.filter(({ elementId }) => activityId === null || elementId === activityId);
@@ -50,7 +47,7 @@ export class CompensationBook {
     this.#ready?.delete(scopeId);
   }
 
-  /** All of them, in order of completion. */
+  /** Lists all compensation records for the snapshot, in order of completion. */
   stored(): readonly CompensationRecord[] {
     const records = [...(this.#ready?.values() ?? []), ...(this.#pending?.values() ?? [])].flat();
     return records.sort((left, right) => left.id - right.id);

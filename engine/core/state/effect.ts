@@ -6,7 +6,7 @@ import type { Failure, InstanceStatus, Snapshot } from './snapshot.ts';
 
 export type Effect =
   | SendEffect
-  /** A delivery that is no longer wanted: its outbox row or parked task goes in the same commit. */
+  /** A call's request is no longer wanted. Its outbox row or task is deleted in the same commit. */
   | { readonly kind: 'callWithdrawn'; readonly idempotencyKey: string; readonly elementId: string }
   /** The request gets no further attempt and its worker is told to stop, but its report is still taken. */
   | { readonly kind: 'callInterrupted'; readonly idempotencyKey: string; readonly waitId: number }
@@ -15,37 +15,34 @@ export type Effect =
       readonly waitId: number;
       readonly elementId: string;
       readonly dueAtMs: number;
-      /** The part that holds the wait, to be given with the timer's stimulus; null: none. */
+      /** The part that holds the wait and must be loaded when the timer fires, or null if the snapshot holds the wait. */
       readonly partId: number | null;
     }
   | { readonly kind: 'timerCleared'; readonly waitId: number }
-  /** For everyone who waits for that signal now, and for its start events. This instance has had it already. */
+  /** A signal to broadcast to waiting instances and signal start events. This instance has already received it. */
   | {
       readonly kind: 'signalThrown';
       readonly name: string;
       readonly payload: Value;
       readonly elementId: string;
     }
-  /** A wait of this process has received the publication. */
+  /** A wait of this process has received the published message. */
   | { readonly kind: 'publicationReceived'; readonly processId: string }
-  /** The next value of a record of a data store. */
+  /** A new value to write to a record of a data store. */
   | (Omit<RecordKey, 'isForUpdate'> & { readonly kind: 'recordWritten'; readonly value: Value })
   /** The instance runs a process of another deployment, which must stay until the instance has ended. */
   | { readonly kind: 'deploymentCalled'; readonly deploymentId: string }
-  /**
-   * A call that waits belongs to another model now: so do its outbox row and its parked task. Nothing else of them has
-   * changed.
-   */
+  /** A waiting call has been migrated, so its outbox row or task must name the new model. Nothing else in them changes. */
   | {
       readonly kind: 'callMigrated';
       readonly idempotencyKey: string;
       readonly deploymentId: string;
       readonly processId: string;
       readonly elementId: string;
-      /** This has the meaning that it has in `SendEffect`, and follows the new model. */
+      /** The wait to fire when the task is out of attempts, or null if the new model does not catch that error. */
       readonly terminalWait: SendEffect['terminalWait'];
     }
-  /** The instance is blocked: the entry is stored, and its tasks lose their locks. */
+  /** An administrator has blocked the instance. The commit stores the reason, and the instance's tasks lose their locks. */
   | { readonly kind: 'blocked'; readonly reason: string; readonly actor: string | null }
   | CalledInstanceEffect
   | AliasEffect
@@ -54,7 +51,7 @@ export type Effect =
   /** The instance's status changed. `failure` is set when it became `failed`. */
   | { readonly kind: 'statusChanged'; readonly status: InstanceStatus; readonly failure: Failure | null };
 
-/** One outbox row. */
+/** An outgoing message, which the commit stores as an outbox row or as a task. */
 export interface SendEffect {
   readonly kind: 'send';
   /** This is the deployment of the sending process. For a called process it may differ from the instance's. */
@@ -66,11 +63,11 @@ export interface SendEffect {
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string | null;
   readonly body: Value;
-  /** A channel call: the instance waits for the answer under the idempotency key. */
+  /** Whether the message is a call's request, so that the instance waits for a response under its idempotency key. */
   readonly expectsAnswer: boolean;
   /** Workers get tasks with a higher priority first. It is 0 for a message that becomes no task. */
   readonly priority: number;
-  /** Tasks with different keys take turns. */
+  /** Workers get tasks with different fairness keys in rotation. */
   readonly fairnessKey?: string;
   /** The attempts that the model gives the task. */
   readonly retries?: number;
@@ -82,7 +79,7 @@ export interface SendEffect {
   readonly deadlineMs: number | null;
   /** Compensation can undo the call, so its outcome matters even after an interruption. */
   readonly isUndoable?: true;
-  /** The call's wait, where the author catches that its task turns terminal: it is to be fired like a timer then. */
+  /** The call's wait, which is fired like a timer when the task is out of attempts. It is null unless the model catches that error. */
   readonly terminalWait: { readonly waitId: number; readonly partId: number | null } | null;
 }
 
@@ -92,7 +89,7 @@ export interface CalledInstanceEffect {
   readonly callId: number;
   readonly parentCallId: number;
   readonly partId: number | null;
-  /** The call activity. */
+  /** The id of the call activity that started the called instance. */
   readonly elementId: string;
   readonly deploymentId: string;
   readonly processId: string;
@@ -102,7 +99,7 @@ export interface CalledInstanceEffect {
 
 export interface AliasEffect {
   readonly kind: 'aliasSet';
-  /** Whose module the alias belongs to. */
+  /** The deployment whose module the alias belongs to. */
   readonly deploymentId: string;
   readonly name: string;
   readonly value: string;
@@ -119,7 +116,7 @@ export interface ReplyEffect {
   readonly body: Value;
 }
 
-/** One line of the instance's journal. */
+/** One entry in the instance's history. */
 export interface HistoryEffect {
   readonly kind: 'history';
   readonly event:
@@ -162,18 +159,18 @@ export interface HistoryEffect {
     | 'cancelled'
     | 'ended';
   readonly elementId: string | null;
-  /** Facts: `flowId`, `channel`, `idempotencyKey`, `code`, … */
+  /** The event's details, such as `flowId`, `channel`, `idempotencyKey` or `code`. */
   readonly detail: Readonly<Record<string, string | number | boolean | null>>;
   /** Only an audited element has a payload. Sensitive values are left out of it (audit.ts). */
   readonly payload?: Value;
 }
 
-/** Codes of a refusal are rows of `engine/core/state/codes.ts`. */
+/** The outcome of applying a stimulus. The codes of refusals are listed in `engine/core/state/codes.ts`. */
 export type AdvanceResult =
   | { readonly kind: 'advanced'; readonly snapshot: Snapshot; readonly effects: readonly Effect[] }
   /**
-   * Nothing changed: the turn needs more than it was given. Give it and apply the stimulus again.
-   * `needsParts`: all parts of the instance. `records`: of data stores, by `AdvanceContext.records`.
+   * Nothing has changed, because the turn needs more data. The caller must load it and apply the stimulus again. `needsParts`
+   * asks for all parts of the instance, and `records` for data store records, to be passed in `AdvanceContext.records`.
    */
   | {
       readonly kind: 'incomplete';
@@ -192,7 +189,7 @@ export type AdvanceResult =
       readonly attributes?: Readonly<Record<string, string | number | null>>;
     };
 
-/** One thing that is in the way, and where. */
+/** One obstacle to a migration, with the element and token that it concerns. */
 export interface RefusalReason {
   /** The id is from the instance's present model. It is null if the obstacle concerns no single element. */
   readonly elementId: string | null;
@@ -204,8 +201,8 @@ export interface RefusalReason {
 export interface RecordKey {
   readonly store: string;
   readonly key: string;
-  /** Without a table, the record is in the engine's own. */
+  /** The package's table that holds the record. If it is absent, the record is in the engine's own table. */
   readonly table?: StoreTable;
-  /** It must be locked until the turn's commit. */
+  /** Whether the record must stay locked until the turn commits. */
   readonly isForUpdate: boolean;
 }

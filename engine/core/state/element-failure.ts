@@ -1,9 +1,9 @@
-/** How a behaviour says that its element cannot be executed with this data. */
+/** Defines the error that a behaviour throws when its element cannot run with the instance's data. */
 import type { CoreCode } from './codes.ts';
 
 /**
- * Data that a flow node cannot work with. Never leaves the core: `execute.ts` turns it into the
- * instance's failure, and the start of an instance into a refusal.
+ * Thrown when a flow node cannot work with its data. It never leaves the core: `execute.ts` turns it into a failure of the
+ * instance, and before any token has run it becomes a refusal.
  */
 export class ElementFailure extends Error {
   readonly code: CoreCode;
@@ -15,7 +15,7 @@ export class ElementFailure extends Error {
   }
 }
 
-/** Runs work that is left undone if its data does not allow it, because an interruption must not fail. */
+/** Runs `work` and ignores an ElementFailure. It is used during interruptions, which must not fail. */
 export function unlessItFails(work: () => void): void {
   try {
     work();

@@ -1,6 +1,4 @@
-/**
- * What the core derives from a process definition once and keeps for as long as the definition lives.
- */
+/** Derives look-up tables from a process definition once, and caches them for as long as the definition lives. */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
@@ -22,19 +20,19 @@ import { undoableCallsOf } from '../../../definitions/model/undoable-calls.ts';
 
 export interface NodeFacts {
   readonly node: FlowNode;
-  /** In document order. */
+  /** The node's outgoing sequence flows, in document order. */
   readonly outgoing: readonly SequenceFlow[];
   readonly boundaries: readonly BoundaryEvent[];
-  /** The activity that undoes this one, by its compensation boundary event; null: none. */
+  /** The id of the activity that undoes this node, as linked by its compensation boundary event, or null. */
   readonly compensationHandlerId: string | null;
   /**
-   * Of a parallel multi-instance activity whose frames can be stored as parts (S6): the call activities inside it, on which
-   * that also depends (`parts.ts`). Null for any other node.
+   * The call activities inside a parallel multi-instance activity whose runs may be stored as separate parts (S6). `parts.ts`
+   * must still check the processes that they call. It is null for any other node.
    */
   readonly callsInParts: readonly CallActivity[] | null;
 }
 
-/** An event sub-process and what triggers it. */
+/** An event sub-process and its start event. */
 export interface EventHandler {
   readonly subProcess: SubProcess;
   readonly start: StartEvent;
@@ -44,11 +42,11 @@ export interface EventHandler {
 export interface ScopeFacts {
   readonly start: ScopeStart;
   readonly handlers: readonly EventHandler[];
-  /** Variables that the scope begins with, as null. */
+  /** The names of the scope's declared variables, which start as null. */
   readonly declared: readonly string[];
 }
 
-/** One for all graphs, as the models have theirs (`definitions/notations/bpmn/shared-parts.ts`). */
+/** All graphs share one empty array, as the models do (`definitions/notations/bpmn/shared-parts.ts`). */
 const NONE: readonly never[] = [];
 
 const NO_SCOPE: ScopeFacts = { start: NONE, handlers: NONE, declared: NONE };
@@ -59,15 +57,15 @@ export class Graph {
   readonly transientVariables: readonly string[];
   /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
   readonly hasNestedCompensation: boolean;
-  /** This is null if the process does not undo interrupted calls. */
+  /** The calls that compensation can undo after an interruption, by element id. It is null if the process does not undo such calls. */
   readonly undoableCalls: ReadonlyMap<string, readonly Activity[]> | null;
-  /** This has the meaning that it has in `NodeFacts`, for the process when it is called in a part. */
+  /** The process's call activities, or null if the process cannot run inside a separately stored part of a parallel loop. */
   readonly callsInParts: readonly CallActivity[] | null;
   readonly #facts: ReadonlyMap<string, NodeFacts>;
   readonly #scopes: ReadonlyMap<string, ScopeFacts>;
   /** For each join: node id to the incoming flows of the join that a token there can still reach. */
   readonly #reach = new Map<string, ReadonlyMap<string, ReadonlySet<string>>>();
-  /** By the id of a catching link event: the events that throw to it. */
+  /** Maps the id of a link catch event to the ids of the events that throw to it. */
   readonly #linkSources = new Map<string, string[]>();
 
   constructor(process: ProcessDefinition) {
@@ -78,7 +76,7 @@ export class Graph {
     const undoesCalls =
       this.hasNestedCompensation && hasBehaviour(process, 'compensation-of-interrupted-calls');
     this.undoableCalls = undoesCalls ? undoableCallsOf(process) : null;
-    // A call begins at the none start event, so the triggers of the others do not matter.
+    // A called process begins at its none start event, so the triggers of its other start events do not matter.
     const running = nodes.filter(({ kind, parentId }) => kind !== 'startEvent' || parentId !== process.id);
     const fitsInPart =
       !this.hasNestedCompensation && !running.some((node) => isReachedInto(node) || waitsForMessage(node));
@@ -127,7 +125,7 @@ export class Graph {
     return reach;
   }
 
-  /** From where a token can come to the node in one step. */
+  /** Lists the nodes from which a token can reach this node directly: over a flow, over a link, or as a boundary event's activity. */
   *sourcesOf(nodeId: string): Iterable<string> {
     const { node } = this.facts(nodeId);
     if (node.kind === 'boundaryEvent') yield node.attachedToId;
@@ -170,8 +168,8 @@ function handlerIdOf(boundaries: readonly BoundaryEvent[]): string | null {
 }
 
 /**
- * Frames can be parts if nothing that happens elsewhere reaches into them: no signal and no condition waits there, and
- * nothing there can be compensated later or compensates outside.
+ * Lists the call activities in a parallel loop whose runs can be stored separately, or returns null if they cannot. They cannot
+ * if a signal or condition is awaited inside, or if something inside can be compensated later or compensates outside.
  */
 function callsInParts(process: ProcessDefinition, node: Activity): readonly CallActivity[] | null {
   const { loop } = node;
@@ -205,7 +203,7 @@ function isReachedInto(node: FlowNode): boolean {
   return 'triggers' in node && node.triggers.some(reachesInside);
 }
 
-/** Parts would gain nothing, because a message reads them all. And the Camunda 7 API searches only the first hundred. */
+/** Such a node gains nothing from separate parts: a message loads them all, and the Camunda 7 API searches only the first hundred. */
 function waitsForMessage(node: FlowNode): boolean {
   return messageTriggersOf(node).length > 0;
 }
@@ -252,9 +250,8 @@ function boundaryOf(process: ProcessDefinition, id: string): BoundaryEvent {
 }
 
 /**
- * Walks back from each incoming flow. The join itself is marked when a path starts at it (a token that
- * has just passed it may come back) but never walked through. A boundary event follows its activity, a
- * catching link event those that throw to it.
+ * Computes which incoming flows of a join each node can reach, by walking backwards from each flow. The join itself is included,
+ * as a token may loop back to it, but is never walked through. Boundary events and links count as edges.
  */
 function computeReach(graph: Graph, joinId: string): ReadonlyMap<string, ReadonlySet<string>> {
   const reach = new Map<string, Set<string>>();

@@ -2,7 +2,6 @@
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 
-/** A decoded message. */
 export interface InboundMessage {
   readonly payload: Value;
   /** Header names in lower case. Reserved `sutra-park-*` headers never get here. */
@@ -10,14 +9,14 @@ export interface InboundMessage {
   /** CloudEvent attributes, or an empty context. */
   readonly event: Context;
   readonly messageType: string | null;
-  /** The type of a message that an XSD has read is also known by these names, which have its namespace. */
+  /** The namespace-qualified names of the message's type, if the message was read with an XSD. */
   readonly qualifiedTypes?: readonly string[] | undefined;
-  /** Under which it is recorded, for the history; null: under none. Absent: nobody has said. */
+  /** The message's dedup key, for the history. It is null if the message has none, and absent if the caller did not say. */
   readonly dedupKey?: DedupKey | null;
   readonly scoped?: ScopedResult;
-  /** The payload is a worker's variables by name, and cannot be one value. */
+  /** Set if the payload is a map of a worker's variables, and must not be taken as one result value. */
   readonly isNamed?: true;
-  /** This is absent if the codec has found no issue and nothing reads the body's text. */
+  /** The codec's validation result. It is absent if the codec found no issue and nothing reads the raw body. */
   readonly check?: MessageCheck;
 }
 
@@ -25,18 +24,18 @@ export interface MessageCheck {
   readonly issues?: readonly Issue[];
   /** The body could not be decoded, so the payload is null. */
   readonly isUnreadable?: true;
-  /** The body as it came. */
+  /** The raw body, before it was parsed. */
   readonly text?: string;
 }
 
-/** The issues that are kept of one message. */
+/** At most this many validation issues are kept for one message. */
 export const MAX_ISSUES = 20;
 
 /** One thing that is wrong with a message. Only a rule of the package can put a part of the payload into it. */
 export interface Issue {
   readonly code: string;
   readonly severity: 'ERROR' | 'WARNING';
-  /** Into the payload, as a JSON Pointer. */
+  /** The place of the issue in the payload, as a JSON Pointer. */
   readonly path: string;
   readonly message: string;
   readonly value: Value;
@@ -50,6 +49,6 @@ export interface ScopedResult {
 
 export interface DedupKey {
   readonly text: string;
-  /** That worked it out; null: the sender gave it. */
+  /** The expression that computed the dedup key, or null if the sender supplied the key. */
   readonly expression: CompiledExpression | null;
 }

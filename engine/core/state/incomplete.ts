@@ -1,4 +1,4 @@
-/** How the core says that a turn was given too little: never leaves it, `advance` turns it into `incomplete`. */
+/** Defines the errors by which the core asks for data that is not loaded. `advance` turns them into the result `incomplete`. */
 import type { RecordKey } from './effect.ts';
 
 /** All parts of the instance are needed. */

@@ -4,7 +4,7 @@ import type { InterruptedCall } from './interrupted-call.ts';
 import type { CompensationRecord, Snapshot } from './snapshot.ts';
 
 export class InterruptedCallBook {
-  /** This holds each call as the step found or added it. */
+  /** Each interrupted call by id, as it was when the turn began or first added it. */
   readonly #first: Map<number, InterruptedCall>;
   readonly #calls: Map<number, InterruptedCall>;
   readonly #firstNewId: number;
@@ -28,7 +28,7 @@ export class InterruptedCallBook {
     this.#calls.set(call.id, call);
   }
 
-  /** Returns the snapshot with the calls that it can still compensate, and adds to `effects` what the commit must do. */
+  /** Adds to the snapshot the interrupted calls that can still be compensated, and to `effects` their timer and request changes. */
   finish(snapshot: Snapshot, effects: Effect[]): Snapshot {
     const runs = snapshot.tokens.flatMap(({ compensating }) => compensating?.groups.flat() ?? []);
     const records = [...(snapshot.compensations ?? []), ...runs.map(({ record }) => record)];

@@ -1,5 +1,5 @@
 /**
- * An interrupted call is one that compensation can undo, and whose request may have been under way when its token went.
+ * An interrupted call is one that compensation can undo, and whose request may have been under way when its token was removed.
  *
  *   awaited ──► succeeded, failed     A report has come.
  *      └──► unknown                   The lock has ended without a report.
@@ -23,7 +23,7 @@ export interface InterruptedCall {
   readonly channel: string;
   readonly requestChannel: string;
   readonly aliases: readonly { readonly name: string; readonly value: string }[];
-  /** After a success these hold the result. Before it, they are the local variables that are needed to judge a result. */
+  /** After a success this is the call's result. Until then it holds the local variables that are needed to evaluate a late result. */
   readonly variables: Context;
   /** While the call is awaited, this timer ends the wait. */
   readonly timer: { readonly id: number; readonly dueAtMs: number } | null;

@@ -1,5 +1,5 @@
 /**
- * The mutable forms of scopes, tokens and parts, and the way from a snapshot's to these and back.
+ * Defines the mutable forms of scopes, tokens and parts, and converts them from and to a snapshot.
  *
  * L1 Nothing of the snapshot is ever changed: scopes and tokens are copies; waits and variable contexts
  *    are shared, and replaced instead of written to.
@@ -22,28 +22,28 @@ export interface LiveScope {
   readonly kind: Scope['kind'];
   readonly index: number | undefined;
   readonly called: Scope['called'];
-  /** The called instance that it belongs to (called-instance.ts); 0: the root. */
+  /** The id of the called instance that contains the scope (called-instance.ts), or 0 for the root instance. */
   readonly callId: number;
   /** This is the graph of the process that runs in the scope. */
   readonly graph: Graph;
   readonly deploymentId: string;
-  /** The part that stores it, or null. */
+  /** The id of the part that stores the scope, or null if the snapshot stores it. */
   partId: number | null;
-  /** The token that waits for it to end; null for the root. */
+  /** The token that waits for this scope to end, or null for the root scope. */
   owner: LiveToken | null;
   variables: Context;
   /** If this is false, `variables` is shared with a snapshot or an effect and must be copied before a write. */
   areVariablesOwned: boolean;
-  /** Counts the writes of the whole step; shared by all scopes. */
+  /** Tracks the variable writes of the whole turn. All scopes share this object. */
   readonly writes: Writes;
   readonly tokens: Set<LiveToken>;
-  /** These are the waits of the start events of its event sub-processes. */
+  /** The waits for the start events of the scope's event sub-processes. */
   waits: Wait[];
-  /** Tokens that arrived at a join, oldest first: join id, then flow id. Null until one does; without empty entries. */
+  /** The tokens that wait at joins, by join id and then flow id, oldest first. It is created on first use and has no empty entry. */
   joining: Map<string, Map<string, LiveToken[]>> | null;
-  /** Complex gateways that wait to be reset: the flows whose tokens they took. Null until one does. */
+  /** Maps each complex gateway that waits to be reset to the flows whose tokens it consumed. It is created on first use. */
   complexGateways: Map<string, ReadonlySet<string>> | null;
-  /** The scope of a process counts here how many flows it has taken of each route. */
+  /** For route coverage, a process's scope counts how many flows of each route it has taken. */
   routes: Map<string, number> | null;
 }
 
@@ -51,7 +51,7 @@ export interface LiveToken {
   id: number;
   readonly scope: LiveScope;
   elementId: string;
-  /** `ready`: in the queue. `running`: its node is being executed. `gone`: removed. */
+  /** In addition to the stored states, a token can be queued (`ready`), executing its node (`running`) or removed (`gone`). */
   state: Token['state'] | 'ready' | 'running' | 'gone';
   /** A `ready` token does this phase next, and a `failed` one resumes with it. */
   phase: Phase;
@@ -89,15 +89,15 @@ export interface LiveLoop {
   active: number;
   completed: number;
   items: readonly Value[] | null;
-  /** Where in `items` the first is whose run has not started: a copy for each run would be as long as all of them. */
+  /** The index in `items` of the next run's item. An index avoids copying the rest of the list for each run. */
   nextItem: number;
-  /** This is null if the runs have no output, or if their parts keep it. */
+  /** The outputs of finished runs, by run index. It is null if the loop collects none, or if the runs' parts keep them. */
   outputs: Map<number, Value> | null;
   readonly isParted: boolean;
 }
 
 export interface LiveCompensation {
-  /** Still to run, the next one last. */
+  /** The groups of compensation handlers that have yet to run. The last group runs next. */
   readonly groups: CompensationGroup[];
   readonly isDetached: boolean;
 }
@@ -130,7 +130,7 @@ type ScopeSeed = Pick<
   Ground;
 
 export function liveScope(scope: ScopeSeed): LiveScope {
-  // Written out, here and below: spreading costs several times as much, in the hottest place there is.
+  // The properties are listed one by one, because this is the hottest path and a spread costs several times as much.
   const { id, parent, elementId, kind, index, called, graph, deploymentId, partId, owner, variables } = scope;
   return {
     id,
@@ -177,7 +177,7 @@ export function liveToken(
   };
 }
 
-/** Whether the token stands for the run of a frame, and not for the activity as a whole. */
+/** Whether the token executes one run of an activity that loops or has local data, rather than the activity as a whole. */
 export function isRun(token: LiveToken): boolean {
   return token.scope.kind === 'frame' && token.scope.elementId === token.elementId;
 }
@@ -189,7 +189,7 @@ export function isWithin(scope: LiveScope, outer: LiveScope): boolean {
   return false;
 }
 
-/** Asked anew after anything that may have removed the token. */
+/** Whether the token has been removed. Check it again after any call that may interrupt the token. */
 export function isGone(token: LiveToken): boolean {
   return token.state === 'gone';
 }
@@ -207,7 +207,7 @@ export function addJoining(token: LiveToken): void {
   else waiting.push(token);
 }
 
-/** The token is no longer at the join at which it had arrived. */
+/** Removes the token from the list of tokens that wait at its join. */
 export function removeJoining(token: LiveToken): void {
   const { joining } = token.scope;
   for (const [joinId, byFlow] of joining ?? []) {
@@ -224,12 +224,12 @@ export function addChild(owner: LiveToken, scope: LiveScope): void {
   (owner.childScopes ??= new Set<LiveScope>()).add(scope);
 }
 
-/** Notes that the complex gateway waits to be reset. @param flowIds those whose tokens it took */
+/** Records that a complex gateway has fired with the tokens of `flowIds`, and waits to be reset. */
 export function keepTaken(scope: LiveScope, gatewayId: string, flowIds: ReadonlySet<string>): void {
   (scope.complexGateways ??= new Map<string, ReadonlySet<string>>()).set(gatewayId, flowIds);
 }
 
-/** Takes the oldest token of each flow that has one: what the firing of a join consumes. */
+/** Removes and returns the tokens that a join consumes when it fires: the oldest of each incoming flow that has any. */
 export function takeJoining(
   scope: LiveScope,
   joinId: string,
@@ -249,7 +249,7 @@ export function takeJoining(
 
 // --- from the snapshot ---------------------------------------------------------------------------
 
-/** @param groundOf what runs in a called scope */
+/** Builds the mutable state from a snapshot and its loaded parts. The callback finds the process that runs in a called scope. */
 export function loadState(
   snapshot: Snapshot,
   root: Ground,
@@ -316,7 +316,7 @@ function loadScope(state: LiveState, stored: Scope, { root, groundOf, writes, pa
   }
 }
 
-/** A scope is known before its owner: the owner of a restored scope stands in no scope around it. */
+/** Links a scope to the token that owns it. This follows loading, since a restored scope's owner need not be in an outer scope. */
 function attach(state: LiveState, scopeId: number, ownerTokenId: number): void {
   const scope = found(state.scopes.get(scopeId), 'scope', scopeId);
   scope.owner = found(state.tokens.get(ownerTokenId), 'token', ownerTokenId);
@@ -418,7 +418,7 @@ function storedLoop(loop: LiveLoop): LoopState {
   };
 }
 
-/** `transient` variables do not outlive the step: they are looked up again or sent again. */
+/** Converts a scope to its stored form. `transient` variables are left out, so they do not outlive the turn. */
 export function storedScope(scope: LiveScope): Scope {
   const { id, elementId, parent, owner, kind, index, called, complexGateways, routes } = scope;
   const transient = parent === null || kind === 'called' ? scope.graph.transientVariables : [];

@@ -1,4 +1,4 @@
-/** Small questions about the loop of the activity at which a token is. */
+/** Inspects the loop of a token's activity. */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { isActivity, type Activity } from '../../../definitions/model/model.ts';
 import type { LiveToken } from './live-state.ts';
@@ -9,13 +9,13 @@ export function activityAt(token: LiveToken): Activity {
   return node;
 }
 
-/** Whether its runs put something out that is collected. */
+/** Whether the token's activity is a multi-instance loop with an output collection. */
 export function collectsOutput(token: LiveToken): boolean {
   const { loop } = activityAt(token);
   return loop?.kind === 'multiInstance' && loop.outputCollection !== null;
 }
 
-/** Whether its runs need frames. */
+/** Whether each run of the activity needs a scope of its own, a frame, because the activity loops or has local data. */
 export function hasFrames(node: Activity): boolean {
   return node.loop !== null || node.data.locals.length > 0 || node.data.isClosed;
 }
@@ -25,7 +25,7 @@ export function isSequential(token: LiveToken): boolean {
   return loop?.kind !== 'multiInstance' || loop.isSequential;
 }
 
-/** The runs of the token's loop that have not ended. A depth-first process opens those of a parallel loop one by one. */
+/** Counts the active runs of the token's loop, including parallel runs that a depth-first process has yet to open. */
 export function activeRunCount(token: LiveToken): number {
   const { loop } = token;
   if (loop === null) return 1;

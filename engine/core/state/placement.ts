@@ -1,16 +1,16 @@
-/** Tracks the work that a step has left in bringing tokens to a position. */
+/** Tracks the remaining work while a turn places tokens at elements that a command has named. */
 import type { LiveScope, LiveToken } from './live-state.ts';
 import type { Position } from './position.ts';
 
-/** Nothing here is stored: tokens reach their position in the step that places them. */
+/** The state of placing tokens at named elements. It is never stored, because the tokens arrive within the same turn. */
 export class Placement {
-  /** For a token at a sub-process or a call activity. */
+  /** Maps a token at a sub-process or call activity to the elements inside at which that activity must begin. */
   readonly #inside = new Map<LiveToken, Position>();
-  /** By the scope of a process. */
+  /** The due times that the command has given for timers, by process scope and then by event id. */
   readonly #timers = new Map<LiveScope, ReadonlyMap<string, number>>();
   readonly #unarmed = new Map<LiveScope, Set<string>>();
 
-  /** A token has failed, or was interrupted, before it got to its position. */
+  /** Whether a token has not reached its named element, as happens if it fails or is interrupted on the way. */
   get isPending(): boolean {
     return this.#inside.size > 0;
   }
@@ -19,7 +19,7 @@ export class Placement {
     this.#inside.set(token, position);
   }
 
-  /** Undefined: the activity begins at its start. One with data of its own runs in a frame, under another token. */
+  /** Removes and returns the elements at which the token's activity must begin, or undefined if it begins at its usual start. */
   takeInside(token: LiveToken): Position | undefined {
     const placed = (token.scope.kind === 'frame' ? token.scope.owner : null) ?? token;
     const position = this.#inside.get(placed);
@@ -32,7 +32,7 @@ export class Placement {
     this.#unarmed.set(process, new Set(timers.keys()));
   }
 
-  /** Call this when a timer is armed. It returns undefined if the model is to say when the timer is due. */
+  /** Notes that a timer is armed, and returns the due time that the command gave for it, or undefined to use the model's time. */
   takeDueAtMs(from: LiveScope, elementId: string): number | undefined {
     let scope = from;
     while (scope.kind !== 'called' && scope.parent !== null) scope = scope.parent;

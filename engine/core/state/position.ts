@@ -1,7 +1,7 @@
 /** Where an instance begins instead of at its start event. */
 import type { Context } from '../../../definitions/data/values/value.ts';
 
-/** This limit is for one process. It is a guess, far above the parallel branches of a sensible model. */
+/** The most elements at which one process may begin. It is a guess, far above the parallel branches of a sensible model. */
 export const MAX_PLACED_ELEMENTS = 200;
 
 export interface Position {

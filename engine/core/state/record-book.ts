@@ -1,5 +1,5 @@
 /**
- * What one step writes to data stores, and the transactions that it has open.
+ * Tracks one turn's writes to data stores, and its open transactions.
  *
  * B1 While a transaction is open, only its own tokens run. So all writes since it began are its own, and nobody else sees them.
  * B2 No transaction is open when the step ends.
@@ -11,9 +11,9 @@ export type WriteEffect = Extract<Effect, { readonly kind: 'recordWritten' }>;
 
 interface Transaction {
   readonly scope: LiveScope;
-  /** How many writes came before it. */
+  /** The number of record writes before the transaction began. A rollback undoes all later writes. */
   readonly mark: number;
-  /** Its tokens that are ready, oldest first. */
+  /** The transaction's tokens that are ready to run, oldest first. */
   readonly queue: LiveToken[];
 }
 
@@ -21,9 +21,9 @@ export class RecordBook {
   /** Writes that were rolled back. */
   readonly undone = new Set<Effect>();
   readonly #log: WriteEffect[] = [];
-  /** By `recordName`, the last one last. */
+  /** The turn's writes to each record, keyed by `recordName`, oldest first. */
   readonly #writes = new Map<string, WriteEffect[]>();
-  /** The innermost last. */
+  /** The open transactions, with the innermost last. */
   readonly #open: Transaction[] = [];
   #phaseMark = 0;
 
@@ -47,7 +47,7 @@ export class RecordBook {
     this.#phaseMark = this.#log.length;
   }
 
-  /** A token's phase has failed, and a retry will do it again from its beginning. */
+  /** Undoes the record writes of a token's failed phase, because a retry repeats that phase from its beginning. */
   rollBackPhase(): void {
     this.#rollBack(this.#phaseMark);
   }
@@ -56,13 +56,13 @@ export class RecordBook {
     this.#open.push({ scope, mark: this.#log.length, queue: [] });
   }
 
-  /** Does nothing for a scope that is not the open transaction. */
+  /** Commits or rolls back the innermost open transaction. It does nothing if `scope` is not that transaction's scope. */
   end(scope: LiveScope, isCommitted: boolean): void {
     const ended = this.transaction?.scope === scope ? this.#open.pop() : undefined;
     if (ended !== undefined && !isCommitted) this.#rollBack(ended.mark);
   }
 
-  /** Undefined: the token is in no transaction. */
+  /** Returns the queue of the innermost transaction around the token, or undefined if the token is in no transaction. */
   queueOf(token: LiveToken): LiveToken[] | undefined {
     return this.#open.findLast(({ scope }) => isWithin(token.scope, scope))?.queue;
   }

@@ -1,12 +1,12 @@
 /**
- * Snapshots and their parts as text, for the store.
+ * Serialises snapshots and their parts for the database, and parses them again.
  *
  * C1 `decodeSnapshot(encodeSnapshot(s))` deep-equals `s` without its parts, and
  *    `decodePart(encodePart(p))` deep-equals `p`, the types of variables included (S1).
  * C2 Equal snapshots have equal text: properties are written in the order of `Snapshot`.
  * C3 A later version of the format is refused with SUTRA.CODEC.FORMAT_UNKNOWN, never guessed at. A part without a
  *    `formatVersion` is of version 1.
- * C4 With a keeper, the text of a snapshot does not grow with its large variables: it names them, and
+ * C4 With a `ValueKeeper`, the text of a snapshot does not grow with its large variables: it names them, and
  *    `restoreValues` puts them back.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -27,15 +27,15 @@ export const LARGE_VALUE_LENGTH = 2_048;
 
 export const NO_VALUE_IDS: ReadonlySet<string> = new Set();
 
-/** Keeps the large variables of a snapshot beside its text. */
+/** Stores the large variables of a snapshot separately from the snapshot itself. */
 export interface ValueKeeper {
-  /** The id of a large value that was kept before; null for any other. */
+  /** Returns the id of a large value that is already stored, or null. */
   idOf(value: Value): string | null;
-  /** Keeps a large value. Gives its id: the same for equal texts. */
+  /** Stores a large value and returns its id. Values with the same serialised text get the same id. */
   keep(value: Value, text: string): string;
 }
 
-/** A snapshot as its text says it: large variables are null, and named. */
+/** A snapshot as it is stored: each large variable is null, and its scope lists the id of its value. */
 export interface StoredSnapshot extends Omit<Snapshot, 'scopes' | 'parts'> {
   readonly scopes: readonly StoredScope[];
 }
@@ -45,7 +45,7 @@ interface StoredScope extends Scope {
   readonly largeValues?: Readonly<Record<string, string>>;
 }
 
-/** The parts are left out: they have texts of their own. Without a keeper everything is in the text. */
+/** Serialises a snapshot without its parts, which are stored separately. Without a `keeper`, large variables are written inline. */
 export function encodeSnapshot(snapshot: Snapshot, keeper: ValueKeeper | null = null): string {
   const { scopes } = snapshot;
   if (keeper === null) return textOf(snapshot, scopes.map(inOrder));
@@ -78,7 +78,7 @@ function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
   } satisfies Record<keyof StoredSnapshot, unknown>);
 }
 
-/** Fixes the order of the properties (C2). Undefined ones are left out of the text. */
+/** Puts a scope's properties in a fixed order, so that equal snapshots serialise identically. Undefined ones are not written. */
 function inOrder(scope: Scope): Scope {
   const { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways, routes } =
     scope;
@@ -97,7 +97,7 @@ function inOrder(scope: Scope): Scope {
   return ordered satisfies Record<keyof Scope, unknown> as Scope;
 }
 
-/** Null stands in the place of each large variable, which keeps the order of the variables. */
+/** Moves a scope's large variables to the keeper. Each is replaced by null, which preserves the order of the variables. */
 function withoutLarge(scope: Scope, keeper: ValueKeeper): StoredScope {
   if (memorySize(scope.variables) < LARGE_VALUE_LENGTH) return inOrder(scope);
   const named = Object.entries(scope.variables).flatMap(([name, value]): [string, string][] => {
@@ -109,7 +109,7 @@ function withoutLarge(scope: Scope, keeper: ValueKeeper): StoredScope {
   return { ...inOrder({ ...scope, variables }), largeValues: Object.fromEntries(named) };
 }
 
-/** The size in memory is known or cheap, so most variables are not written out just to learn that they are small. */
+/** Stores a large value and returns its id, or null if it is small. The cheap memory size is checked before anything is serialised. */
 function idIfLarge(value: Value, keeper: ValueKeeper): string | null {
   if (memorySize(value) < LARGE_VALUE_LENGTH) return null;
   const id = keeper.idOf(value);
@@ -147,14 +147,14 @@ function restoreScope({ largeValues, ...scope }: StoredScope, find: (id: string)
 }
 
 /**
- * @param texts of the large variables that the snapshot names, by id
- * @throws InvariantError when the text is not a snapshot that this version reads, or when one of them is missing
+ * Parses a snapshot. `texts` holds its serialised large variables, by id.
+ * @throws InvariantError if this version cannot read the snapshot, or a large variable is missing
  */
 export function decodeSnapshot(text: string, texts: ReadonlyMap<string, string> = new Map()): Snapshot {
   return restoreValues(parseSnapshot(text), (id) => decodeLargeValue(texts.get(id), id));
 }
 
-/** @throws InvariantError when there is no text */
+/** Parses a stored large value. @throws InvariantError if it is missing */
 export function decodeLargeValue(text: string | undefined, id: string): Value {
   if (text === undefined) throw new InvariantError(`the large value ${id} is not stored`);
   return parseWithValues(text) as Value;
@@ -180,7 +180,7 @@ function parseKnown(text: string): unknown {
   return parsed;
 }
 
-/** Only what tells our own text from any other: the store gives back what was written. */
+/** Checks only the outline of a snapshot. That is enough, because the database returns exactly the text that the engine wrote. */
 function isSnapshot(parsed: unknown): parsed is StoredSnapshot {
   return (
     typeof parsed === 'object' &&

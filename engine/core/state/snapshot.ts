@@ -7,10 +7,10 @@
  * S4 `status` is `completed` or `terminated` if and only if there is no token, no wait and no scope
  *    but the root; a `failed` instance keeps its tokens, the failed ones in state `failed`.
  * S5 Ids are drawn from `nextSequence`, so the same stimuli give the same bytes.
- * S6 What a part holds (the frame of one instance of a parallel multi-instance activity) refers to nothing in
+ * S6 A part (the separately stored state of one run of a parallel multi-instance activity) refers to nothing in
  *    another part, and the rest of the snapshot refers to nothing in a part. So a turn loads only the parts
  *    that it concerns, and a wide multi-instance activity costs no more a turn than a narrow one.
- * Optional properties are absent, not null, when they say nothing: most snapshots have none of them.
+ * Optional properties are absent, not null, when they are unused: most snapshots have none of them.
  */
 import type { TraceContext } from '../../../base/trace-context.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
@@ -34,14 +34,14 @@ export interface Snapshot {
   readonly waits: readonly Wait[];
   /** The loaded parts, in the order of their ids. Absent parts are those that the turn was not given. */
   readonly parts?: readonly Part[];
-  /** The size of the data in all parts, loaded or not (data/instance-size.ts). Absent: there are none. */
+  /** The size of the data in all parts, loaded or not (data/instance-size.ts). It is absent if the instance has no parts. */
   readonly partsBytes?: number;
   /** These activities can be compensated. They are in order of completion. */
   readonly compensations?: readonly CompensationRecord[];
   readonly interruptedCalls?: readonly InterruptedCall[];
   /** These are the revisions of data store records as they were last read (semantics/store-records.ts). */
   readonly revisions?: Readonly<Record<string, string>>;
-  /** The work of depth-first processes that is held back by inline work, the next item last (agenda.ts). */
+  /** The pending work of depth-first processes while a worker runs inline code. The last item runs next (agenda.ts). */
   readonly agenda?: readonly AgendaItem[];
   /** Aliases registered by this instance: they stay until it ends. */
   readonly aliases: readonly AliasValue[];
@@ -53,7 +53,7 @@ export interface Snapshot {
   readonly trace?: TraceContext;
 }
 
-/** A place where tokens live: the process itself (`parentId` null, id 0), or one of the kinds below. */
+/** A scope holds tokens and variables. It is the process itself (id 0, no parent), a sub-process, or one of the kinds in `kind`. */
 export interface Scope {
   readonly id: number;
   /** The scope whose variables are visible here, and that errors and escalations go to next. */
@@ -64,24 +64,23 @@ export interface Scope {
   readonly ownerTokenId: number | null;
   readonly variables: Context;
   /**
-   * Absent: the inside of a sub-process, an event sub-process or the process. `frame`: one run of the
-   * activity `elementId` that loops or has local data; it holds one token, at that very activity. `called`:
-   * the process that a call activity runs. `handler`: one run of the compensation handler `elementId`.
-   * `restored`: the inside of a completed sub-process, opened again to be compensated.
+   * The kind is absent for the process, a sub-process or an event sub-process. A `frame` is one run of an activity that loops or
+   * has local data, and holds one token at that activity. A `called` scope is the process that a call activity runs. A `handler`
+   * is one run of a compensation handler. A `restored` scope is a completed sub-process, reopened for compensation.
    */
   readonly kind?: 'frame' | 'called' | 'handler' | 'restored';
-  /** The `frame` of a loop has the number of its run, from 0. */
+  /** In the scope of a loop's run, this is the number of that run, from 0. */
   readonly index?: number;
   /** A `called` scope names the process that runs in it. For `isInstance` see called-instance.ts. */
   readonly called?: { readonly deploymentId: string; readonly processId: string; readonly isInstance?: true };
-  /** By id: complex gateways that have fired and wait to be reset, and the flows whose tokens they took. */
+  /** Maps the id of each complex gateway that has fired and waits to be reset to the flows whose tokens it consumed. */
   readonly complexGateways?: Readonly<Record<string, readonly string[]>>;
   /** A process with `q:coverage` counts how many flows it has taken of each route. */
   readonly routes?: Readonly<Record<string, number>>;
 }
 
 export interface Token {
-  /** Stands for one visit to one node: the token gets another one when it moves on. */
+  /** The id identifies one visit to one node. The token gets a new id when it moves on. */
   readonly id: number;
   readonly scopeId: number;
   readonly elementId: string;
@@ -92,17 +91,17 @@ export interface Token {
   readonly state: 'waiting' | 'joining' | 'failed';
   readonly arrivedByFlowId: string | null;
   /**
-   * Set when `failed`: where a retry takes up again. `entering`: the element runs from its beginning;
-   * `completing`: its work is done, its assignments and its reply are not; `leaving`: all but the way out.
+   * The phase at which a retry resumes a failed token. `entering` runs the element from its beginning. `completing` skips its
+   * work, and makes its assignments and its reply. `leaving` only chooses the outgoing flows.
    */
   readonly failedIn?: 'entering' | 'completing' | 'leaving';
-  /** This is set while the token waits for the frames of a looping activity. */
+  /** The loop's progress. It is set while the token waits for the runs of a looping activity. */
   readonly loop?: LoopState;
   /** This is set while the token waits for compensation handlers. */
   readonly compensating?: CompensationState;
   /** The flows that the element chose before its end listeners and output mappings ran (depth-first/phases.ts). */
   readonly chosenFlowIds?: readonly string[];
-  /** Set on a token that has left the sequence flow, and only runs what its element or scope does at this kind of end. */
+  /** Set on a token that has left the sequence flow and only runs end listeners or outputs. It says how its element or scope ended. */
   readonly ending?: Ending;
 }
 
@@ -134,25 +133,25 @@ export interface AgendaItem {
 
 /** How far the loop of an activity has come. BPMN 2.0.2 §10.3.8, the instance attributes. */
 export interface LoopState {
-  /** How many runs there will be; null: decided run by run (standard loop). */
+  /** The number of runs, or null for a standard loop, which decides after each run. */
   readonly total: number | null;
   readonly started: number;
   readonly active: number;
   readonly completed: number;
   /** A sequential loop over a collection keeps the items of the runs that have not started. */
   readonly items?: readonly Value[];
-  /** The output of each run is kept here if the model collects it and the frames are not parts. */
+  /** The collected output of each finished run, by run index, unless the runs are stored as separate parts. */
   readonly outputs?: Readonly<Record<string, Value>>;
-  /** The frames are parts. */
+  /** Set if each run of the loop is stored as a separate part, outside the snapshot. */
   readonly isParted?: true;
 }
 
 /**
- * The frame of one instance of a parallel multi-instance activity and all that is inside it, stored beside
- * the snapshot. One that has completed has no scopes left and stays only for its output.
+ * The state of one run of a parallel multi-instance activity, stored separately from the snapshot. The part of a completed run
+ * has no scopes left, and is kept only for its output.
  */
 export interface Part {
-  /** The id of the frame's scope. */
+  /** A part has the id of its run's outermost scope. */
   readonly id: number;
   /** The token of the looping activity. */
   readonly ownerTokenId: number;
@@ -166,27 +165,27 @@ export interface Part {
 /** An activity that has completed and can be compensated. BPMN 2.0.2 §10.7.1, §13.5.5. */
 export interface CompensationRecord {
   readonly id: number;
-  /** The scope in which it can be compensated. */
+  /** The scope in which the activity can be compensated. */
   readonly scopeId: number;
   readonly elementId: string;
-  /** The activity on the compensation boundary event; null: what is inside (`records`, an event sub-process). */
+  /** The id of the compensation handler, or null if the inner `records` or an event sub-process undo the activity. */
   readonly handlerId: string | null;
-  /** The local variables as they were: of the frame, or of the sub-process. */
+  /** The saved local variables of the run or sub-process, which its compensation handlers see. */
   readonly variables?: Context;
   /** These are the activities inside a sub-process, or the runs of a loop, in order of completion. */
   readonly records?: readonly CompensationRecord[];
   /** `records` are runs of a parallel multi-instance activity: compensated at the same time. */
   readonly isParallel?: true;
-  /** The token of the looping activity whose run this was; until that completes, it cannot be compensated. */
+  /** The token of the activity that this record belongs to. The record cannot be compensated until that activity completes. */
   readonly pendingTokenId?: number;
   /** The activity did not complete, and the handler runs only if this interrupted call has succeeded. */
   readonly interruptedCallId?: number;
 }
 
 export interface CompensationState {
-  /** Still to run, the next one last. */
+  /** The groups of compensation handlers that have yet to run. The last group runs next. */
   readonly groups: readonly CompensationGroup[];
-  /** Nobody waits for the handlers: the token was born to run them and ends with them. */
+  /** Set if the throw event does not wait for the handlers. This token was then created only to run them, and ends with them. */
   readonly isDetached?: true;
 }
 
@@ -205,9 +204,9 @@ interface WaitBase {
   readonly tokenId: number | null;
   readonly scopeId?: number;
   /** The node that continues when the wait is satisfied: the token's own, a boundary event, a catch event
-   * behind an event-based gateway, or the start event of an event sub-process. */
+   * after an event-based gateway, or the start event of an event sub-process. */
   readonly elementId: string;
-  /** Which of the node's triggers; absent: the first. */
+  /** The index of the node's trigger that the wait is for. It is absent for the first trigger. */
   readonly trigger?: number;
 }
 
@@ -224,7 +223,7 @@ export type Wait =
       readonly purpose: 'event' | 'call-timeout' | 'call-retry';
       /** A `call-retry` timer makes this attempt when it is due. */
       readonly retry?: CallAttempt;
-      /** How often it fires again after this time (null: without end), and how long after. */
+      /** For a repeating timer, the number of further firings (null for no limit) and the interval between them. */
       readonly cycle?: { readonly remaining: number | null; readonly intervalMs: number };
       /** If a cycle's intervals differ, this gives the later times, and `intervalMs` is only the next interval. */
       readonly schedule?: Schedule;
@@ -232,7 +231,7 @@ export type Wait =
   | (WaitBase & {
       readonly kind: 'message';
       readonly channel: string;
-      /** Registered correlation values; empty: only the implicit key of one of our sends matches. */
+      /** The correlation keys that a message can match. With none, it must be addressed to the instance or echo the key of a send. */
       readonly aliases: readonly AliasValue[];
     })
   | (WaitBase & {
@@ -243,9 +242,9 @@ export type Wait =
       /** The request's idempotency key: the implicit correlation key of this very attempt. */
       readonly idempotencyKey: string;
       readonly aliases: readonly AliasValue[];
-      /** 1, and more under `q:retry`. */
+      /** The number of the attempt, from 1. It is higher only with `q:retry`. */
       readonly attempt: number;
-      /** Its task is terminal, and keeps the instance failed until a person has decided about it (barrier.ts). */
+      /** Set if the call's task is out of attempts, and keeps the instance failed until a person retries or resolves it (barrier.ts). */
       readonly isSuspended?: true;
       readonly kept?: KeptOutcome;
     })
@@ -258,22 +257,22 @@ export type Wait =
       readonly change?: TaskChange;
     })
   | (WaitBase & { readonly kind: 'signal'; readonly name: string })
-  /** Fires when its condition becomes true. `wasTrue`: it already was when it was last looked at. */
+  /** A conditional event, which fires when its condition becomes true. `wasTrue` is the result of the last evaluation. */
   | (WaitBase & { readonly kind: 'condition'; readonly wasTrue: boolean })
   /** An ad hoc sub-process that waits for someone to launch an activity or to complete it. */
   | (WaitBase & { readonly kind: 'ad-hoc' });
 
-/** A change of a user task that waits for its listeners. The token's call is the job of the one at `index`. */
+/** A change of a user task that waits for its listeners. The token currently waits for the job of the listener at `index`. */
 export interface TaskChange {
   readonly event: TaskListenerEvent;
-  /** Among the listeners of that event. */
+  /** The position of the running listener among the listeners for this change. */
   readonly index: number;
-  /** The task as it will be, with the corrections so far. */
+  /** The user task's settings after the change, with the listeners' corrections so far. */
   readonly task: UserTaskFacts;
   readonly user?: string | null;
-  /** Only a completion has variables. */
+  /** The variables with which the user task is completed. Other changes have none. */
   readonly variables?: Context;
-  /** A creation keeps the model's assignee, who gets the task after the listeners. */
+  /** While a task is being created, this holds the model's assignee, who gets the task after the listeners have run. */
   readonly assignee?: string;
 }
 

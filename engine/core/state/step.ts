@@ -5,7 +5,7 @@
  * W2 A `ready` token is in the queue exactly once; when the step ends, none is left.
  * W3 Effects that cancel each other out are never emitted: a timer set and cleared in one step leaves no
  *    trace, and a call made and given up in one step was never sent.
- * W4 What an absent part holds is never guessed at: whatever would need it throws `NeedsParts`.
+ * W4 The contents of a part that is not loaded are never guessed. Code that needs them throws `NeedsParts`.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
@@ -42,16 +42,16 @@ import type { AliasValue, Failure, InstanceStatus, Part, Scope, Snapshot, Token,
 import type { AdvanceContext } from './stimulus.ts';
 
 /**
- * Units of the turn's budget for a token that is made or moved, a scope and a wait, with what it takes to store them:
- * 50,000 parallel user tasks took 0.9 s, most of it for memory.
+ * The budget units charged for creating or moving a token, and for creating a scope or a wait, including their storage. 50,000
+ * parallel user tasks took 0.9 s, mostly for memory.
  */
 const TOKEN_UNITS = 60;
 const SCOPE_UNITS = 250;
 const WAIT_UNITS = 130;
-/** And for a parallel instance that comes to a wait, with executing its node. */
+/** The budget units for one run of a parallel multi-instance activity that executes its node and then waits. */
 const INSTANCE_UNITS = SCOPE_UNITS + TOKEN_UNITS + WAIT_UNITS + 80;
 
-/** Tokens of the queue that have run and are still held, at most, or half of the queue. */
+/** The queue drops the tokens that have already run once there are this many, and they make up at least half of it. */
 const FORGOTTEN_AT = 1_000;
 
 const NO_DETAIL: HistoryEffect['detail'] = Object.freeze({});
@@ -60,11 +60,11 @@ const NO_DETAIL: HistoryEffect['detail'] = Object.freeze({});
 export interface ScopeOptions {
   readonly kind?: Scope['kind'];
   readonly elementId?: string;
-  /** Whose variables are visible inside. Default: the owner's scope. */
+  /** The outer scope, whose variables are visible in the new scope. Default: the owner's scope. */
   readonly parent?: LiveScope;
   readonly index?: number;
   readonly called?: { readonly deploymentId: string; readonly graph: Graph; readonly isInstance: boolean };
-  /** A new part stores it and all inside it. */
+  /** Whether the scope and everything in it is stored as a new part, outside the snapshot. */
   readonly isPart?: boolean;
 }
 
@@ -72,7 +72,7 @@ export class Step {
   readonly context: AdvanceContext;
   /** The step began with this snapshot. */
   readonly before: Snapshot;
-  /** The turn's time, and what its expressions and its tokens may still cost. */
+  /** Holds the turn's time, and limits the work that its expressions and tokens may still do. */
   readonly budget: TurnBudget;
   readonly tokens: Map<number, LiveToken>;
   readonly scopes: Map<number, LiveScope>;
@@ -80,15 +80,15 @@ export class Step {
   readonly parts: Map<number, LivePart>;
   readonly root: LiveScope;
   readonly effects: Effect[] = [];
-  /** How many decisions it has made. */
+  /** The number of decisions that this turn has evaluated for the history. */
   decisionCount = 0;
   readonly aliases: AliasValue[];
   readonly compensations: CompensationBook;
-  /** This is null until the instance has such a call. */
+  /** The interrupted calls that compensation may undo. It is null until the instance has one. */
   interruptedCalls: InterruptedCallBook | null;
   /** Scopes in which an inclusive join may have become ready. */
   readonly changedScopes = new Set<LiveScope>();
-  /** Oldest first: what the step began with, then its own. */
+  /** The instance's failures, oldest first: the snapshot's failure, then those of this turn. */
   readonly failures: Failure[];
   endedAs: 'completed' | 'terminated' | null = null;
   /** Instances of parallel multi-instance activities that this step has begun. */
@@ -97,11 +97,11 @@ export class Step {
   firedDueAtMs = 0;
   /** Set when running the tokens is known to make the instance too large: they fail with this message instead. */
   sizeError: string | null = null;
-  /** Set when the step is known to repair the instance: the outcomes that it has kept are applied. */
+  /** Set if this turn is known to repair the instance, so that call outcomes kept during the failure are applied. */
   isRepairing = false;
-  /** Routes that this step has completed, and not yet marked. */
+  /** The coverage routes that this turn has completed and not yet stored. */
   covered: { readonly record: RecordKey; readonly path: string }[] | null = null;
-  /** Set when tokens begin at elements that somebody has named. */
+  /** Set while a command places tokens at elements of its choice. */
   placement: Placement | null = null;
   /** This is null until a token of a depth-first process has work to do. */
   agenda: Agenda | null = null;
@@ -112,7 +112,7 @@ export class Step {
   #queue: LiveToken[] = [];
   #queueHead = 0;
   readonly #clearedTimerIds: number[] = [];
-  /** This field and the next two are made on first use, because most steps need none of them. */
+  /** The keys of calls that were made and withdrawn in this turn, and so are never sent. The set is created on first use. */
   #unsentKeys: Set<string> | null = null;
   #records: RecordBook | null = null;
   #revisions: Map<string, string> | null = null;
@@ -142,8 +142,8 @@ export class Step {
   }
 
   /**
-   * A parallel multi-instance activity begins so many instances now.
-   * @throws ElementFailure when the turn cannot: then none is begun
+   * Counts the runs that a parallel multi-instance activity is about to begin.
+   * @throws ElementFailure if the turn's budget does not cover them all; none is begun then
    */
   beginInstances(count: number): void {
     if (count * INSTANCE_UNITS > this.budget.unitsLeft) {
@@ -155,30 +155,30 @@ export class Step {
     this.begunInstanceCount += count;
   }
 
-  /** Pays for the copies of contexts since the last time. */
+  /** Charges the turn's budget for the contexts that were copied since the last call. */
   payForCopies(): void {
     this.budget.spend(this.root.writes.copyUnits);
     this.root.writes.copyUnits = 0;
   }
 
-  /** The next number of the instance (S5). */
+  /** Returns the instance's next sequence number, for use as an id (S5). */
   allocate(): number {
     return this.#nextSequence++;
   }
 
-  /** For `uuid()`. The snapshot keeps the count, so no seed comes twice. */
+  /** Returns a seed for FEEL's `uuid()`. It includes the instance's sequence number, so no seed is used twice. */
   nextSeed(): string {
     return `${this.context.instanceId} ${this.allocate()}`;
   }
 
-  /** The number that will be drawn next. */
+  /** The sequence number that `allocate` will return next. */
   get nextSequence(): number {
     return this.#nextSequence;
   }
 
   // --- tokens and scopes -------------------------------------------------------------------------
 
-  /** A token that is born in this step, in the queue to do `phase` at `elementId`. */
+  /** Creates a token at the element, and queues it to run `phase`. */
   newToken(scope: LiveScope, elementId: string, phase: Phase, arrivedByFlowId: string | null): LiveToken {
     const token = liveToken({
       id: this.allocate(),
@@ -194,7 +194,7 @@ export class Step {
     return token;
   }
 
-  /** A token that is born waiting for what is going to happen inside its node. */
+  /** Creates a token that waits at the element without being queued, for example as the owner of a new scope. */
   newWaitingToken(scope: LiveScope, elementId: string): LiveToken {
     const token = liveToken({
       id: this.allocate(),
@@ -211,8 +211,8 @@ export class Step {
   }
 
   /**
-   * Moves the token to the next node, under a new number: a number stands for one visit to one node, so
-   * that what was meant for an earlier round of a loop cannot be taken for this one.
+   * Moves the token to the next node and gives it a new id. An id identifies one visit to one node, so a command that was meant
+   * for an earlier round of a loop cannot reach this round.
    */
   moveToken(
     token: LiveToken,
@@ -261,7 +261,7 @@ export class Step {
     return scope;
   }
 
-  /** Takes a token out, its waits with it. Whether its scope has ended is the caller's question. */
+  /** Removes a token and withdraws its waits. The caller must check whether its scope has ended. */
   removeToken(token: LiveToken): void {
     this.withdrawWaits(token);
     token.state = 'gone';
@@ -272,7 +272,7 @@ export class Step {
     this.compensations.takePending(token.id);
   }
 
-  /** Takes out a scope that holds no token, with what waits for events in it and what completed in it. */
+  /** Removes a scope that has no tokens, together with its waits and its compensation records. */
   removeScope(scope: LiveScope, outcome: 'completed' | 'terminated' = 'terminated'): void {
     if (scope.tokens.size > 0) throw new InvariantError(`scope ${scope.id} still has tokens`);
     this.withdrawWaits(scope);
@@ -307,7 +307,7 @@ export class Step {
     return (this.agenda ??= new Agenda());
   }
 
-  /** The node's work is done: what else the token waited for is no longer wanted. */
+  /** Queues the token to complete its node, and withdraws its remaining waits. */
   complete(token: LiveToken): void {
     const { graph } = token.scope;
     // In a depth-first process, the variables of the result can still trigger a conditional boundary event.
@@ -317,7 +317,7 @@ export class Step {
     this.enqueue(token, 'completing');
   }
 
-  /** The next token to run, or undefined when the step has come to rest. */
+  /** Takes the next token from the queue, or returns undefined if none is ready. */
   dequeue(): LiveToken | undefined {
     const inner = this.#records?.transaction?.queue;
     if (inner !== undefined) return takeReady(inner);
@@ -339,7 +339,7 @@ export class Step {
 
   // --- parts -------------------------------------------------------------------------------------
 
-  /** The parts of a looping activity, all of them, in the order of its runs. @throws NeedsParts */
+  /** Returns all stored parts of a looping activity, in the order of its runs. @throws NeedsParts */
   partsOf(owner: LiveToken, collectsOutput: boolean): readonly LivePart[] {
     const parts = [...this.parts.values()].filter((part) => part.owner === owner);
     const { loop } = owner;
@@ -348,7 +348,7 @@ export class Step {
     return parts.sort((left, right) => left.index - right.index);
   }
 
-  /** Whether the turn was not given some of the parts. */
+  /** Whether the instance has active loop runs whose stored parts are not loaded in this turn. */
   hasAbsentParts(): boolean {
     let activeCount = 0;
     for (const { loop } of this.tokens.values()) if (loop?.isParted === true) activeCount += loop.active;
@@ -358,7 +358,7 @@ export class Step {
     return loadedIds.size < activeCount;
   }
 
-  /** @throws NeedsParts when what is looked for may be in a part that the turn was not given */
+  /** @throws NeedsParts unless the parts of all active loop runs are loaded */
   requireParts(): void {
     if (this.hasAbsentParts()) throw new NeedsParts();
   }
@@ -371,7 +371,7 @@ export class Step {
     holder.waits.push(wait);
   }
 
-  /** The scope that waits, or that of the token that does. */
+  /** Returns the scope that holds the wait, either directly or through one of its tokens. */
   scopeOf(wait: Wait): LiveScope {
     const holder = this.holderOf(wait);
     return 'tokens' in holder ? holder : holder.scope;
@@ -381,14 +381,14 @@ export class Step {
     return holderOf(this, wait);
   }
 
-  /** Writes down how a wait has changed; its number stays. */
+  /** Replaces a wait by a changed copy with the same id. */
   replaceWait(wait: Wait): void {
     const holder = this.holderOf(wait);
     this.waits.set(wait.id, wait);
     holder.waits = holder.waits.map((other) => (other.id === wait.id ? wait : other));
   }
 
-  /** Ends a wait because what it waited for has come: the turn settles the cause, so there is no effect. */
+  /** Removes a wait whose event has arrived. It emits no effect, because the turn itself settles the timer or task that caused it. */
   satisfyWait(wait: Wait): void {
     const holder = this.holderOf(wait);
     if (!this.waits.delete(wait.id)) throw new InvariantError(`there is no wait ${wait.id}`);
@@ -397,7 +397,7 @@ export class Step {
     this.changedScopes.add('tokens' in holder ? holder : holder.scope);
   }
 
-  /** Ends a wait because it is no longer wanted: its timer goes, its call is withdrawn. */
+  /** Removes a wait that is no longer wanted, and clears its timer or withdraws its request. */
   withdrawWait(wait: Wait): void {
     this.satisfyWait(wait);
     const isNew = wait.id >= this.before.nextSequence;
@@ -424,7 +424,7 @@ export class Step {
     this.effects.push(payload === undefined ? entry : { payload, ...entry });
   }
 
-  /** Works like `history`, and names the called instance in which the event happens. */
+  /** Adds a history entry that names the called instance which contains the scope, if there is one. */
   historyIn(
     { callId }: LiveScope,
     ...[event, elementId, detail, payload]: Parameters<Step['history']>
@@ -443,12 +443,12 @@ export class Step {
     return (this.#records ??= new RecordBook());
   }
 
-  /** `Snapshot.revisions`, to be changed in place. */
+  /** A mutable copy of the revisions of the data store records that the instance has read. */
   get revisions(): Map<string, string> {
     return (this.#revisions ??= new Map(Object.entries(this.before.revisions ?? {})));
   }
 
-  /** The snapshot and the effects, once the step has come to rest. */
+  /** Builds the next snapshot and the effects. Call it when no token is ready to run. */
   finish(): Extract<AdvanceResult, { readonly kind: 'advanced' }> {
     const failure = this.endedAs === null ? this.#openFailure() : null;
     const status = this.endedAs ?? (failure === null ? 'running' : 'failed');
@@ -504,13 +504,13 @@ export class Step {
     return { main, parts: parts.sort((left, right) => left.id - right.id) };
   }
 
-  /** The first failure whose token is still there: one that was interrupted meanwhile needs no repair. */
+  /** Returns the first failure that still needs repair. A failure whose token has since been interrupted does not. */
   #openFailure(): Failure | null {
     let isSomethingAbsent: boolean | null = null;
     const isOpen = ({ tokenId }: Failure): boolean => {
       if (tokenId === null) return true;
       const token = this.tokens.get(tokenId);
-      // Its token may be in a part that the turn was not given; then nothing has happened to it.
+      // The failed token may be in a part that is not loaded. Its failure then still stands.
       if (token === undefined) return (isSomethingAbsent ??= this.hasAbsentParts());
       return token.state === 'failed' || token.waits.some(isSuspended);
     };

@@ -17,9 +17,9 @@ export type { DedupKey, InboundMessage, ScopedResult } from './inbound-message.t
 
 export type Stimulus =
   /**
-   * Start an instance; the snapshot must be absent. `startEventId` was chosen by the routing: a start event,
-   * or a receive task that instantiates, or a catch event or receive task behind a gateway that does. Null:
-   * the process begins as a called one does (`ProcessDefinition.start`).
+   * Starts an instance; there must be no snapshot. Routing has chosen `startEventId`: a start event, an instantiating receive
+   * task, or a catch event or receive task after an instantiating gateway. If it is null, the process begins as a called process
+   * does (`ProcessDefinition.start`).
    */
   | {
       readonly kind: 'start';
@@ -27,7 +27,7 @@ export type Stimulus =
       /** Which trigger of the start event has occurred. Default: the first. */
       readonly trigger?: number;
       readonly message: InboundMessage | null;
-      /** The payload of the signal, when it is one that starts the instance. */
+      /** The signal's payload, if a signal starts the instance. */
       readonly signal?: Value;
       readonly variables: Context;
       readonly replyTo: ReplyAddress | null;
@@ -37,12 +37,12 @@ export type Stimulus =
       readonly trace?: TraceContext;
       /** An alias to register, by which the live instances of a channel are counted. */
       readonly countedAs?: AliasValue;
-      /** Where it begins instead; `startEventId` is null then. */
+      /** The elements at which the instance begins instead of at a start event. `startEventId` is then null. */
       readonly position?: Position;
     }
   /**
-   * A message for a wait on `channel`, found by `key` (implicit) or by `aliases` (evaluated over the message). An
-   * addressed one is for this very instance: the oldest wait for a message there takes it.
+   * A message for a wait on `channel`. The wait is found by `key`, the idempotency key of a request, or by `aliases`. If the
+   * message is addressed to this instance, the oldest message wait on the channel takes it.
    */
   | {
       readonly kind: 'message';
@@ -50,26 +50,26 @@ export type Stimulus =
       readonly key: string | null;
       readonly aliases: readonly AliasValue[];
       readonly isAddressed?: boolean;
-      /** Only a wait of this called instance takes it; 0: only one of the root. */
+      /** Restricts the message to the waits of this called instance, or of the root instance for 0. */
       readonly callId?: number | undefined;
-      /** Makes it a publication: each of these processes receives it once, the instance's own and those it has called. */
+      /** Publishes the message: each of these processes receives it once, whether it is the instance's own or a called one. */
       readonly processes?: ProcessChoice;
-      /** It answers the call under `key`, and a failed instance keeps it until it is repaired. */
+      /** Set if the message is a call's response that a failed instance must keep until it is repaired. */
       readonly isKept?: true;
       readonly message: InboundMessage;
     }
   | { readonly kind: 'timer'; readonly waitId: number }
   /** An operator fires the timer now, whenever it is due. A cycle keeps its later times. */
   | { readonly kind: 'fireTimer'; readonly waitId: number }
-  /** A signal that somebody else threw. All waits for it are satisfied. Only the commit reads `trace`. */
+  /** A signal from outside the instance, which satisfies all waits for it. Only the commit reads `trace`. */
   | { readonly kind: 'signal'; readonly name: string; readonly payload: Value; readonly trace?: TraceContext }
   /** The worker of the call that waits under `key` reports a BPMN error. */
   | (CallError & { readonly kind: 'callError'; readonly key: string; readonly isKept?: true })
   /** The task of the call under `key` is terminal, and its channel has `on-terminal: suspend`. */
   | { readonly kind: 'callSuspended'; readonly key: string }
-  /** A person has given that task new retries. `channel`: it has been upgraded to this one. */
+  /** An operator has given a suspended call's task new attempts. `channel` is set if the task was upgraded to another channel. */
   | { readonly kind: 'callResumed'; readonly key: string; readonly channel?: string | undefined }
-  /** The work of the call that waits under `key` could not be done: this attempt has failed. Of calls with `q:retry`. */
+  /** The current attempt of the call that waits under `key` has failed. This applies to calls with `q:retry`. */
   | { readonly kind: 'callFailed'; readonly key: string; readonly code: string; readonly message: string }
   | (UserTaskCommand & { readonly kind: 'completeUserTask'; readonly variables: Context })
   /** A null assignee leaves the task unassigned. */
@@ -86,14 +86,14 @@ export type Stimulus =
     }
   /** Somebody says that the ad hoc sub-process at which `tokenId` waits is done. */
   | { readonly kind: 'completeAdHoc'; readonly tokenId: number }
-  /** Somebody writes variables, as seen from the token (null: from the called instance, or the root); conditions are looked at again. */
+  /** Sets variables in the token's scope, or without a token in the called or root instance. Conditions are then evaluated again. */
   | {
       readonly kind: 'setVariables';
       readonly tokenId: number | null;
       readonly callId?: number;
       readonly variables: Context;
     }
-  /** An operator has an interrupted call undone with this result, or with null lets it go. */
+  /** An operator settles an interrupted call: it is compensated with the given result, or not at all if `undo` is null. */
   | {
       readonly kind: 'resolveCall';
       readonly interruptedCallId: number;
@@ -101,9 +101,9 @@ export type Stimulus =
     }
   /** Run the failed elements again, after the cause is gone. */
   | { readonly kind: 'retry' }
-  /** An operator puts tokens somewhere else. `variables` are written first, as seen from the root. */
+  /** An operator moves tokens to other elements. `variables` are first written to the root scope. */
   | { readonly kind: 'move'; readonly moves: readonly Move[]; readonly variables: Context }
-  /** An operator cancels and starts activities of a called instance, or with 0 of the root. `variables` are written first. */
+  /** An operator cancels and starts activities in a called instance, or in the root if `callId` is 0. `variables` are written first. */
   | {
       readonly kind: 'modify';
       readonly callId: number;
@@ -111,8 +111,8 @@ export type Stimulus =
       readonly variables: Context;
     }
   /**
-   * An operator lets the instance go on with the process of another deployment, that of the same id. `elements`: ids of
-   * flow nodes and sequence flows of the old model to those of the new one; what is not named keeps its id.
+   * An operator migrates the instance to the process with the same id in another deployment. `elements` maps ids of flow nodes
+   * and sequence flows from the old model to the new one. Unlisted elements keep their ids.
    */
   | {
       readonly kind: 'migrate';
@@ -131,23 +131,23 @@ export interface LastWork {
   readonly outputs: boolean;
 }
 
-/** About the user task at which `tokenId` waits. */
+/** The fields that all commands on a user task share. `tokenId` is the token that waits at the task. */
 export interface UserTaskCommand {
   readonly tokenId: number;
   /** The part that holds the token. Without it, all parts may have to be read. */
   readonly partId?: number | null;
   /** The history names this user as the author of the command. */
   readonly user?: string | null;
-  /** It is refused if the task has another assignee than this one; absent: it always applies. */
+  /** If this is set, the command is refused when the task is assigned to anybody else. */
   readonly unlessOtherThan?: string;
-  /** The assignee by the task's row. It counts for a wait of release 0.1.0, which records none. */
+  /** The assignee in the task's row. It is used for a wait that release 0.1.0 created, which records no assignee. */
   readonly listedAssignee?: string | null;
 }
 
 export interface UserTaskUpdate {
-  /** Null clears a setting. */
+  /** The user task's settings to change. Null clears a setting. */
   readonly settings: { readonly [Name in UserTaskSetting]?: UserTaskFacts[Name] | null };
-  /** Changes one name of a list as it is in this turn, so that two such updates keep each other's. */
+  /** Adds or removes one candidate in the current list, so that concurrent updates do not overwrite each other. */
   readonly candidate?: {
     readonly setting: 'candidateUsers' | 'candidateGroups';
     readonly name: string;
@@ -157,14 +157,14 @@ export interface UserTaskUpdate {
 
 export type UserTaskStimulus = Extract<Stimulus, { readonly kind: `${string}UserTask` }>;
 
-/** Process ids. */
+/** Selects, by id, the processes that may receive a published message. */
 export interface ProcessChoice {
-  /** Null allows every process. */
+  /** The ids of the processes that may receive the message, or null for all. */
   readonly only: readonly string[] | null;
   readonly except: readonly string[];
 }
 
-/** One token, from the element where it is to another one in the same scope. */
+/** An instruction to move one token to another element in the same scope. */
 export interface Move {
   readonly from: string;
   /** This may be null if only one token is at `from`. */
@@ -174,9 +174,9 @@ export interface Move {
 
 export interface Modification {
   readonly action: 'cancel' | 'start';
-  /** A flow node, or for a start also a sequence flow. */
+  /** The id of the flow node to cancel or start. A start may also name a sequence flow. */
   readonly elementId: string;
-  /** To cancel: which token; null: all at the element. To start: that of the sub-process to begin in; 0: the process; null: any. */
+  /** The token to cancel (null: all at the element), or the token of the sub-process to start in (0: the process; null: the innermost). */
   readonly tokenId: number | null;
 }
 
@@ -186,20 +186,20 @@ export interface AdvanceContext {
   readonly deploymentId: string;
   /**
    * The turn's time by the database's clock, in milliseconds since the epoch. Read only where the result depends on it:
-   * a turn that does not read it saves the intake a question to the database.
+   * a turn that does not read it saves a round trip to the database.
    */
   readonly nowMs: number;
   /** These limit the cost of the turn. Without them, the default limits apply. */
   readonly costLimits?: CostLimits;
-  /** The operator has set `sutra.history.old-decision-values`. */
+  /** Whether deployments from before 0.3.0 record decision values in the history too (`sutra.history.old-decision-values`). */
   readonly keepsOldDecisionValues?: boolean | undefined;
-  /** The most data that the instance may hold (size-limit.ts); absent: any amount. */
+  /** The most data that the instance may hold (size-limit.ts). If it is absent, there is no limit. */
   readonly maxInstanceBytes?: number;
-  /** The channels that the package can send to; absent: not checked. */
+  /** The channels that the package can send to. If this is absent, destinations are not checked. */
   readonly channels?: ChannelDirectory | undefined;
-  /** Finds processes that call activities run; absent: none can be called. */
+  /** Finds the processes that call activities run. If it is absent, no other process can be called. */
   readonly calls?: CallDirectory;
-  /** Records of data stores as read in the turn's transaction; what is not in here is asked for (`incomplete`). */
+  /** The data store records that the turn's transaction has read. If the core needs another, it returns `incomplete`. */
   readonly records?: RecordReader;
   /** Unique alias values that other instances hold, as `aliasKeyText` writes them; registering one fails. */
   readonly takenAliases?: ReadonlySet<string>;
@@ -211,19 +211,19 @@ export interface AdvanceContext {
 }
 
 export interface CallDirectory {
-  /** The process that a call reaches now, or null. `callerDeploymentId`: whose process calls. */
+  /** Finds the process that a call from the given deployment currently refers to, or returns null. */
   resolve(
     processId: string,
     binding: CallBinding<string>,
     callerDeploymentId: string,
   ): { readonly deploymentId: string; readonly process: ProcessDefinition } | null;
-  /** Works like `resolve`, for a decision. Without it, a task finds only the decisions of its own package. */
+  /** Finds the decision that a call refers to. Without this method, a task finds only the decisions of its own package. */
   resolveDecision?(
     decisionId: string,
     binding: CallBinding<string>,
     callerDeploymentId: string,
   ): { readonly deploymentId: string; readonly decision: Decision } | null;
-  /** A process that was called before. Must be there for every `called` scope of the snapshot. */
+  /** Returns a process of a given deployment, or null. It must find the process of every `called` scope in the snapshot. */
   get(deploymentId: string, processId: string): ProcessDefinition | null;
   /** Returns the channels that the deployment's package can send to. */
   channelsOf(deploymentId: string): ChannelDirectory | undefined;
@@ -231,24 +231,24 @@ export interface CallDirectory {
 
 export interface ChannelDirectory {
   has(name: string): boolean;
-  /** `task: priority` of the channel; null: it has none. Absent: no channel has. */
+  /** Returns the channel's `task: priority` expression, or null if it has none. Without this method, no channel has one. */
   taskPriorityOf?(name: string): CompiledExpression | null;
   /** Returns `task: fairness-key` of the channel, or null if it has none. */
   fairnessKeyOf?(name: string): CompiledExpression | null;
-  /** The channel, for the form that it gives its messages. Undefined for a pull channel, whose codec is that of the results. */
+  /** Returns the channel whose format outgoing messages must have. It is undefined for a pull channel, whose codec is for results. */
   outgoingOf?(name: string): ChannelDefinition | undefined;
-  /** Why `task: input` of the channel rules the body out; null: it does not. */
+  /** Explains why the body does not match the channel's `task: input` schema, or returns null if it does. */
   inputViolation?(name: string, body: Value): string | null;
-  /** Whether a computed job type may be this name: a pull channel that takes answers, or none of the package. */
+  /** Whether the name can be a computed job type: it names a pull channel that takes results, or no channel of the package. */
   acceptsJobs?(name: string): boolean;
   /** The operator's ceiling for the retries of a task. */
   readonly maxRetries?: number;
 }
 
 export interface RecordReader {
-  /** The record's value, null when there is none; undefined when it was not read (for update, if asked). */
+  /** Returns the record's value, or null if it does not exist. Returns undefined if it is not loaded, or not locked as the key asks. */
   get(key: RecordKey): Value | undefined;
-  /** How often it was written, and when last; `atMs` is null in this very commit. Undefined: as for `get`. */
+  /** Returns the record's write count and last write time, which is null for this commit. Returns undefined if it is not loaded. */
   revisionOf(key: RecordKey): { readonly rev: number; readonly atMs: number | null } | undefined;
   /** Describes a known problem with a record in a package's table, such as `cannot be read`, or returns null. */
   faultOf(key: RecordKey, isWrite: boolean): string | null;
