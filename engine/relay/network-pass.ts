@@ -1,6 +1,6 @@
 /**
  * Delivers outbox rows through a network sink. It claims them with a visibility timeout, sends them outside any
- * transaction, and then stores the results. The code calls one outgoing request a "dial".
+ * transaction, and then stores the results.
  *
  *   claimed --send--> delivered --> deleted
  *                 |-> answered  --> the response's turn deletes the row (if it is refused, that is stored)
@@ -10,7 +10,7 @@
  *
  * N1 A request ends before its row becomes visible again, with time left to store the result. The row of a channel with
  *    a longer timeout is hidden for longer before its request begins.
- * N2 At most `maxDials` requests are in flight, and at most `maxDialsPerChannel` for one channel. A receiver that hangs
+ * N2 At most `maxRequests` requests are in flight, and at most `maxRequestsPerChannel` for one channel. A receiver that hangs
  *    therefore blocks only its own channel.
  * N3 A row is claimed only when its request can start at once.
  * N4 `drain` waits for requests in flight, then aborts them. A row whose result was not stored becomes due again.
@@ -31,28 +31,28 @@ import {
 } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { withoutReservedHeaders } from './delivery-pass.ts';
-import { settleDial } from './dial-settlement.ts';
-import { dial } from './dial.ts';
+import { sendRequest } from './send-request.ts';
+import { storeResult } from './store-result.ts';
 
-/** All are guesses; the bodies of `maxDials` rows are in memory at once. */
-export interface DialLimits {
-  readonly maxDials: number;
-  readonly maxDialsPerChannel: number;
-  /** Rows in one claim, at most `maxDialsPerChannel`. */
+/** All are guesses; the bodies of `maxRequests` rows are in memory at once. */
+export interface RequestLimits {
+  readonly maxRequests: number;
+  readonly maxRequestsPerChannel: number;
+  /** Rows in one claim, at most `maxRequestsPerChannel`. */
   readonly claimSize: number;
   /** Unless the channel has its own. */
-  readonly dialTimeoutMs: number;
-  /** Longer than `dialTimeoutMs` by what settling may take. */
+  readonly requestTimeoutMs: number;
+  /** Longer than `requestTimeoutMs` by what settling may take. */
   readonly visibilityMs: number;
   /** `drain` lets requests run for this long before it aborts them. */
   readonly drainMs: number;
 }
 
-export const defaultDialLimits: DialLimits = {
-  maxDials: 32,
-  maxDialsPerChannel: 16,
+export const defaultRequestLimits: RequestLimits = {
+  maxRequests: 32,
+  maxRequestsPerChannel: 16,
   claimSize: 8,
-  dialTimeoutMs: 30_000,
+  requestTimeoutMs: 30_000,
   visibilityMs: 45_000,
   drainMs: 5_000,
 };
@@ -63,26 +63,26 @@ const MAX_SENDS_IN_A_ROW = 100;
 export class NetworkPass implements DeliveryPass {
   readonly #sink: NetworkSink;
   readonly #options: DeliveryPassOptions;
-  readonly #limits: DialLimits;
+  readonly #limits: RequestLimits;
   readonly #halt = new AbortController();
-  readonly #dials = new Set<Promise<void>>();
-  readonly #dialsPerChannel = new Map<string, number>();
+  readonly #requests = new Set<Promise<void>>();
+  readonly #requestsPerChannel = new Map<string, number>();
   /** The last claim left rows behind because too many requests were in flight, so the next one that ends asks for a pass. */
   #hasLeftRows = false;
 
-  constructor(sink: NetworkSink, options: DeliveryPassOptions, limits: DialLimits) {
+  constructor(sink: NetworkSink, options: DeliveryPassOptions, limits: RequestLimits) {
     this.#sink = sink;
     this.#options = options;
     this.#limits = limits;
-    // Every request and every settlement under way adds a listener, and there are at most `maxDials` of each.
+    // Every request and every settlement under way adds a listener, and there are at most `maxRequests` of each.
     setMaxListeners(0, this.#halt.signal);
   }
 
   async run(): Promise<number | null> {
     const { runner, transport, isStopping } = this.#options;
-    const { maxDials, claimSize, visibilityMs } = this.#limits;
+    const { maxRequests, claimSize, visibilityMs } = this.#limits;
     while (!isStopping()) {
-      const limit = Math.min(maxDials - this.#dials.size, claimSize);
+      const limit = Math.min(maxRequests - this.#requests.size, claimSize);
       const fullChannels = this.#fullChannels(limit);
       this.#hasLeftRows = limit === 0 || fullChannels.length > 0;
       if (limit === 0) break;
@@ -102,28 +102,28 @@ export class NetworkPass implements DeliveryPass {
   }
 
   async drain(): Promise<void> {
-    if (this.#dials.size > 0) await within(this.#limits.drainMs, Promise.all(this.#dials), null);
+    if (this.#requests.size > 0) await within(this.#limits.drainMs, Promise.all(this.#requests), null);
     this.#halt.abort();
-    await Promise.all(this.#dials);
+    await Promise.all(this.#requests);
   }
 
   /** Channels of which `limit` more rows could be too many (N2). */
   #fullChannels(limit: number): readonly string[] {
-    const most = this.#limits.maxDialsPerChannel - limit;
-    return [...this.#dialsPerChannel].filter(([, count]) => count > most).map(([key]) => key);
+    const most = this.#limits.maxRequestsPerChannel - limit;
+    return [...this.#requestsPerChannel].filter(([, count]) => count > most).map(([key]) => key);
   }
 
   #begin(delivery: ClaimedDelivery, claimedAt: number): void {
     const key = channelKey(delivery);
-    this.#dialsPerChannel.set(key, (this.#dialsPerChannel.get(key) ?? 0) + 1);
+    this.#requestsPerChannel.set(key, (this.#requestsPerChannel.get(key) ?? 0) + 1);
     const work = this.#deliverInOrder(delivery, claimedAt).finally(() => {
-      this.#dials.delete(work);
-      const count = (this.#dialsPerChannel.get(key) ?? 1) - 1;
-      if (count === 0) this.#dialsPerChannel.delete(key);
-      else this.#dialsPerChannel.set(key, count);
+      this.#requests.delete(work);
+      const count = (this.#requestsPerChannel.get(key) ?? 1) - 1;
+      if (count === 0) this.#requestsPerChannel.delete(key);
+      else this.#requestsPerChannel.set(key, count);
       if (this.#hasLeftRows) this.#options.wake();
     });
-    this.#dials.add(work);
+    this.#requests.add(work);
   }
 
   async #deliverInOrder(first: ClaimedDelivery, firstClaimedAt: number): Promise<void> {
@@ -141,12 +141,12 @@ export class NetworkPass implements DeliveryPass {
   }
 
   async #deliver(delivery: Delivery, claimedAt: number): Promise<void> {
-    const { dialTimeoutMs } = this.#limits;
-    const timeoutMs = this.#sink.timeoutMsOf?.(delivery) ?? dialTimeoutMs;
-    const visibilityMs = this.#limits.visibilityMs + Math.max(0, timeoutMs - dialTimeoutMs);
-    if (timeoutMs > dialTimeoutMs && !(await this.#prolong(delivery, visibilityMs))) return;
-    const result = await this.#dial(delivery, timeoutMs);
-    await settleDial(this.#options, delivery, result, claimedAt + visibilityMs, this.#halt.signal);
+    const { requestTimeoutMs } = this.#limits;
+    const timeoutMs = this.#sink.timeoutMsOf?.(delivery) ?? requestTimeoutMs;
+    const visibilityMs = this.#limits.visibilityMs + Math.max(0, timeoutMs - requestTimeoutMs);
+    if (timeoutMs > requestTimeoutMs && !(await this.#prolong(delivery, visibilityMs))) return;
+    const result = await this.#send(delivery, timeoutMs);
+    await storeResult(this.#options, delivery, result, claimedAt + visibilityMs, this.#halt.signal);
   }
 
   /** Returns false if the delivery must not be sent now. If its row still exists, it becomes due again. */
@@ -160,7 +160,7 @@ export class NetworkPass implements DeliveryPass {
     }
   }
 
-  async #dial(delivery: Delivery, timeoutMs: number): Promise<DeliveryResult> {
+  async #send(delivery: Delivery, timeoutMs: number): Promise<DeliveryResult> {
     const { meter, transport } = this.#options;
     const controller = new AbortController();
     const abort = (): void => controller.abort();
@@ -170,7 +170,7 @@ export class NetworkPass implements DeliveryPass {
     if (halt.aborted) abort();
     halt.addEventListener('abort', abort, { once: true });
     const startedAt = performance.now();
-    const result = await dial(this.#sink, withoutReservedHeaders(delivery), controller.signal);
+    const result = await sendRequest(this.#sink, withoutReservedHeaders(delivery), controller.signal);
     meter.record('sutra_outbox_dial_seconds', (performance.now() - startedAt) / 1000, { transport });
     clearTimeout(timer);
     halt.removeEventListener('abort', abort);

@@ -2,14 +2,14 @@
 import type { Sink } from '../ports/transport.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { LoopbackPass } from './loopback-pass.ts';
-import { defaultDialLimits, NetworkPass } from './network-pass.ts';
+import { defaultRequestLimits, NetworkPass } from './network-pass.ts';
 import { Settlement } from './settlement.ts';
 import { TransactionalPass } from './transactional-pass.ts';
 
 export function passOf(
   sink: Sink,
   given: Omit<DeliveryPassOptions, 'settlement'>,
-  limits = defaultDialLimits,
+  limits = defaultRequestLimits,
 ): DeliveryPass {
   const options = { settlement: new Settlement(given), ...given };
   switch (sink.kind) {

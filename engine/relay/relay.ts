@@ -24,7 +24,7 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
 import type { DeliveryPass } from './delivery-pass.ts';
-import type { DialLimits } from './network-pass.ts';
+import type { RequestLimits } from './network-pass.ts';
 import { passOf } from './pass-of.ts';
 import { tracedSink } from './traced-sink.ts';
 
@@ -41,8 +41,8 @@ export interface RelayOptions {
   readonly log: Log;
   /** Spreads delays. Default: `Math.random`. */
   readonly random?: () => number;
-  /** Default: `defaultDialLimits`. */
-  readonly dialLimits?: DialLimits;
+  /** Default: `defaultRequestLimits`. */
+  readonly requestLimits?: RequestLimits;
 }
 
 /** An outlet holds the relay's state for one transport. */
@@ -50,7 +50,7 @@ interface Outlet {
   readonly loop: WakeLoop;
   readonly pass: DeliveryPass;
   /** How often in a row rows were due that could not be taken. */
-  heldLooks: number;
+  lockedPollCount: number;
 }
 
 export class Relay implements Service {
@@ -121,7 +121,7 @@ export class Relay implements Service {
     };
     const { tracer } = this.#options;
     const traced = tracer && sink.kind === 'network' ? tracedSink(sink, transport, tracer) : sink;
-    const outlet = { loop, pass: passOf(traced, options, this.#options.dialLimits), heldLooks: 0 };
+    const outlet = { loop, pass: passOf(traced, options, this.#options.requestLimits), lockedPollCount: 0 };
     return outlet;
   }
 
@@ -136,10 +136,10 @@ export class Relay implements Service {
   /** Returns the delay until the next pass. It backs off while rows are due that the last pass could not take. */
   #lookAgainIn(outlet: Outlet, dueInMs: number | undefined): number | null {
     if (dueInMs !== undefined && dueInMs <= 0) {
-      outlet.heldLooks += 1;
-      return backoffDelayMs(HELD_ROWS_BACKOFF, outlet.heldLooks, this.#random);
+      outlet.lockedPollCount += 1;
+      return backoffDelayMs(HELD_ROWS_BACKOFF, outlet.lockedPollCount, this.#random);
     }
-    outlet.heldLooks = 0;
+    outlet.lockedPollCount = 0;
     return dueInMs ?? null;
   }
 

@@ -25,7 +25,7 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
 import { Batcher } from './batcher.ts';
 
-/** Rows in one settlement statement. A guess: far more than are dialled at once. */
+/** Rows in one settlement statement. A guess: far more than are sent at once. */
 const MAX_BATCH = 500;
 
 export interface SettlementOptions {
@@ -62,17 +62,17 @@ export class Settlement {
   }
 
   /**
-   * Reschedules a failed delivery, or poisons it at the attempt ceiling (E1). `wishMs` is the delay that the receiver asked
+   * Reschedules a failed delivery, or poisons it at the attempt ceiling (E1). `retryAfterMs` is the delay that the receiver asked
    * for. It counts only up to the longest backoff, so that a receiver cannot postpone a delivery indefinitely.
    */
-  async failed(delivery: Delivery, error: string, wishMs: number | null = null): Promise<void> {
+  async failed(delivery: Delivery, error: string, retryAfterMs: number | null = null): Promise<void> {
     const { retry, random, wakeIn } = this.#options;
     if (retry.maxAttempts !== null && delivery.attempt >= retry.maxAttempts) {
       const ceiling = `attempt ${String(delivery.attempt)} of at most ${String(retry.maxAttempts)} failed: ${error}`;
       return this.poisoned(delivery, 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', ceiling);
     }
     const backoffMs = backoffDelayMs(retry, delivery.attempt, random);
-    const delayMs = Math.max(backoffMs, Math.min(wishMs ?? 0, retry.maxDelayMs));
+    const delayMs = Math.max(backoffMs, Math.min(retryAfterMs ?? 0, retry.maxDelayMs));
     await this.#reschedules.submit({ id: delivery.id, attempt: delivery.attempt, delayMs, error });
     this.#count('sutra_outbox_retried_total');
     wakeIn(delayMs);

@@ -43,7 +43,7 @@ export class TransactionalPass implements DeliveryPass {
       if (isOutage(error)) throw error;
       this.#limit = 1;
       if (limit > 1) return null;
-      await this.#putOffFirst(error);
+      await this.#rescheduleFirst(error);
       throw error;
     }
     const movedCount = [...counts.values()].reduce((sum, count) => sum + count, 0);
@@ -58,7 +58,7 @@ export class TransactionalPass implements DeliveryPass {
    * Puts off the first due row, which is the one that `move` tried. Should another replica have taken that
    * one in between, the next one is merely delivered a little later.
    */
-  async #putOffFirst(error: unknown): Promise<void> {
+  async #rescheduleFirst(error: unknown): Promise<void> {
     const { runner, transport, settlement } = this.#options;
     const [first] = await peekDeliveries(runner, transport, 1);
     if (first === undefined) return;

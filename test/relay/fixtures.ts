@@ -14,8 +14,8 @@ import {
   type TransactionalSink,
   type Transport,
 } from '../../engine/ports/transport.ts';
-import type { DialLimits } from '../../engine/relay/network-pass.ts';
-import { defaultDialLimits } from '../../engine/relay/network-pass.ts';
+import type { RequestLimits } from '../../engine/relay/network-pass.ts';
+import { defaultRequestLimits } from '../../engine/relay/network-pass.ts';
 import { Relay } from '../../engine/relay/relay.ts';
 import type { RelayOptions } from '../../engine/relay/relay.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
@@ -188,7 +188,7 @@ export async function clearTables(database: StatementRunner): Promise<void> {
 export class RecordingNetwork implements NetworkSink {
   readonly kind = 'network';
   readonly signal = new Signal();
-  readonly dials: Delivery[] = [];
+  readonly requests: Delivery[] = [];
   answer: (delivery: Delivery, signal: AbortSignal) => DeliveryResult | Promise<DeliveryResult> = () => ({
     kind: 'delivered',
   });
@@ -196,7 +196,7 @@ export class RecordingNetwork implements NetworkSink {
   mostActive = 0;
 
   async deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
-    this.dials.push(delivery);
+    this.requests.push(delivery);
     this.active += 1;
     this.mostActive = Math.max(this.mostActive, this.active);
     this.signal.notify();
@@ -334,7 +334,9 @@ export const quietSettings: RelayOptions['settings'] = {
 export function relayOver(
   database: Database,
   transports: readonly Transport[],
-  changes: Partial<Omit<RelayOptions, 'dialLimits'>> & { readonly dialLimits?: Partial<DialLimits> } = {},
+  changes: Partial<Omit<RelayOptions, 'requestLimits'>> & {
+    readonly requestLimits?: Partial<RequestLimits>;
+  } = {},
 ): RelayParts {
   const runner = new WatchedRunner(database);
   const loopback = new RecordingLoopback(database);
@@ -347,7 +349,7 @@ export function relayOver(
     log: silentLog,
     random: () => 0,
     ...changes,
-    dialLimits: { ...defaultDialLimits, ...changes.dialLimits },
+    requestLimits: { ...defaultRequestLimits, ...changes.requestLimits },
   });
   return { runner, loopback, relay };
 }

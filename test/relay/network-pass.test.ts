@@ -67,8 +67,8 @@ for (const target of testDatabases()) {
       });
       const { runner } = await started();
       await runner.signal.until(isEmpty);
-      assert.deepEqual(network.dials[0]?.headers, { 'x-order': '17' });
-      assert.equal(network.dials[0]?.attempt, 1);
+      assert.deepEqual(network.requests[0]?.headers, { 'x-order': '17' });
+      assert.equal(network.requests[0]?.attempt, 1);
     });
 
     test(`N5: later sends of a key wait for one that is retried, and go on once it is given up (${target.name})`, async () => {
@@ -84,7 +84,7 @@ for (const target of testDatabases()) {
         elementId === 'a2'
           ? { kind: 'retry', error: 'unavailable', retryAfterMs: null }
           : { kind: 'delivered' };
-      const sent = () => network.dials.map(({ elementId }) => elementId);
+      const sent = () => network.requests.map(({ elementId }) => elementId);
       const { relay, runner } = await started({ settings: retrySettings(2) });
       await started({ settings: retrySettings(2) });
       await runner.signal.until(async () => {
@@ -137,7 +137,7 @@ for (const target of testDatabases()) {
       relay.notify();
       relay.wake(net);
       await relay.stop();
-      assert.equal(network.dials.length, 3);
+      assert.equal(network.requests.length, 3);
     });
 
     test(`E3: what a call takes over is not poisoned (${target.name})`, async () => {
@@ -168,17 +168,17 @@ for (const target of testDatabases()) {
       await runner.signal.until(async () => (await incidents(database)).length === 1);
       const [incident] = await incidents(database);
       assert.deepEqual([incident?.code, incident?.message], ['SUTRA.OUTBOX.REFUSED', 'HTTP 410']);
-      assert.equal(network.dials.length, 1);
+      assert.equal(network.requests.length, 1);
     });
 
-    for (const [wishMs, expectedMs] of [
+    for (const [retryAfterMs, expectedMs] of [
       [100_000, 100_000],
       [5, 60_000],
       [10 ** 12, 300_000],
     ] as const) {
-      test(`a wish to wait ${String(wishMs)} ms waits ${String(expectedMs)} ms (${target.name})`, async () => {
+      test(`a wish to wait ${String(retryAfterMs)} ms waits ${String(expectedMs)} ms (${target.name})`, async () => {
         await insertRows(database, 1);
-        network.answer = () => ({ kind: 'retry', error: 'HTTP 429', retryAfterMs: wishMs });
+        network.answer = () => ({ kind: 'retry', error: 'HTTP 429', retryAfterMs: retryAfterMs });
         const { runner, relay } = await started({ settings: retrySettings(null, 300_000) });
         await runner.signal.until(() => runner.count('reschedule_deliveries') === 1);
         await relay.stop();
@@ -201,7 +201,7 @@ for (const target of testDatabases()) {
     test(`N1: a dial that is not answered in time is ended and put off (${target.name})`, async () => {
       await insertRows(database, 1);
       network.answer = (_delivery, signal) => hang(signal);
-      const { runner, relay } = await started({ dialLimits: { dialTimeoutMs: 30 } });
+      const { runner, relay } = await started({ requestLimits: { requestTimeoutMs: 30 } });
       await runner.signal.until(() => runner.count('reschedule_deliveries') === 1);
       await relay.stop();
       assert.equal((await storedRows(database))[0]?.last_error, 'no answer in time');
@@ -210,14 +210,14 @@ for (const target of testDatabases()) {
     test(`N1: a sink that does not heed its signal is given up on (${target.name})`, async () => {
       await insertRows(database, 1);
       network.answer = () => new Promise(() => {});
-      const { runner, relay } = await started({ dialLimits: { dialTimeoutMs: 10 } });
+      const { runner, relay } = await started({ requestLimits: { requestTimeoutMs: 10 } });
       await runner.signal.until(() => runner.count('reschedule_deliveries') === 1);
       await relay.stop();
       assert.equal((await storedRows(database))[0]?.last_error, 'the dial was abandoned');
     });
 
     test(`N2: a channel that hangs holds up no other channel (${target.name})`, async () => {
-      const limits = { maxDials: 8, maxDialsPerChannel: 4, claimSize: 3 };
+      const limits = { maxRequests: 8, maxRequestsPerChannel: 4, claimSize: 3 };
       await insertRows(database, 40, { channel: 'hangs' });
       await insertRows(database, 30, { channel: 'answers' });
       let hangingCount = 0;
@@ -230,7 +230,7 @@ for (const target of testDatabases()) {
         hangingCount -= 1;
         return result;
       };
-      const { runner, relay } = await started({ dialLimits: { ...limits, drainMs: 0 } });
+      const { runner, relay } = await started({ requestLimits: { ...limits, drainMs: 0 } });
       await runner.signal.until(async () => (await storedRows(database)).length === 40);
       assert.ok(mostHanging >= 2 && mostHanging <= 4, String(mostHanging));
       assert.ok(network.mostActive <= 8, String(network.mostActive));
@@ -238,11 +238,11 @@ for (const target of testDatabases()) {
       assert.equal(network.active, 0);
     });
 
-    test(`N3: however many rows are due, no more are claimed than can be dialled (${target.name})`, async () => {
+    test(`N3: however many rows are due, no more are claimed than can be sent (${target.name})`, async () => {
       await insertRows(database, 50);
       network.answer = (_delivery, signal) => hang(signal);
       const { runner, relay } = await started({
-        dialLimits: { maxDials: 6, maxDialsPerChannel: 6, claimSize: 4, drainMs: 0 },
+        requestLimits: { maxRequests: 6, maxRequestsPerChannel: 6, claimSize: 4, drainMs: 0 },
       });
       await network.signal.until(() => network.active >= 3);
       relay.wake(net);
@@ -267,7 +267,7 @@ for (const target of testDatabases()) {
       assert.equal(taken?.delivery.idempotencyKey, row?.idempotencyKey);
       assert.deepEqual(taken?.answer?.body, answer.body);
       assert.equal(taken?.answer?.contentType, 'text/plain');
-      assert.equal(network.dials.length, 1);
+      assert.equal(network.requests.length, 1);
       assert.equal(runner.count('delete_outbox_rows'), 0);
     });
 
@@ -304,7 +304,7 @@ for (const target of testDatabases()) {
 
     test(`a crash between dial and delete repeats the dial under the same key (${target.name})`, async () => {
       const [row] = await insertRows(database, 1);
-      const first = unstarted({ dialLimits: { drainMs: 0 } });
+      const first = unstarted({ requestLimits: { drainMs: 0 } });
       first.runner.failing.add('delete_outbox_rows');
       await first.relay.start();
       await first.runner.signal.until(() => first.runner.count('delete_outbox_rows') > 0);
@@ -312,12 +312,12 @@ for (const target of testDatabases()) {
       const [stored] = await storedRows(database);
       assert.ok(stored !== undefined && stored.attempts === 1 && stored.due_in_ms > 30_000);
       const second = await started();
-      assert.equal(network.dials.length, 1);
+      assert.equal(network.requests.length, 1);
       await makeDue(database);
       second.relay.notify();
       await second.runner.signal.until(isEmpty);
       assert.deepEqual(
-        network.dials.map((delivery) => [delivery.attempt, delivery.idempotencyKey]),
+        network.requests.map((delivery) => [delivery.attempt, delivery.idempotencyKey]),
         [
           [1, row?.idempotencyKey],
           [2, row?.idempotencyKey],
@@ -333,21 +333,21 @@ for (const target of testDatabases()) {
       await runner.signal.until(() => runner.count('delete_outbox_rows') >= 6);
       runner.failing.clear();
       await runner.signal.until(isEmpty);
-      assert.equal(network.dials.length, 3);
+      assert.equal(network.requests.length, 3);
     });
 
-    test(`Y1: a result that cannot be settled in time is dropped, and the row is dialled again (${target.name})`, async () => {
+    test(`Y1: a result that cannot be settled in time is dropped, and the row is sent again (${target.name})`, async () => {
       await insertRows(database, 1);
-      const { runner, relay } = unstarted({ dialLimits: { dialTimeoutMs: 50, visibilityMs: 250 } });
+      const { runner, relay } = unstarted({ requestLimits: { requestTimeoutMs: 50, visibilityMs: 250 } });
       runner.failing.add('delete_outbox_rows');
       await relay.start();
-      await network.signal.until(() => network.dials.length === 1);
+      await network.signal.until(() => network.requests.length === 1);
       const lookAgain = setInterval(() => relay.notify(), 20);
-      await network.signal.until(() => network.dials.length === 2);
+      await network.signal.until(() => network.requests.length === 2);
       runner.failing.clear();
       await runner.signal.until(isEmpty);
       clearInterval(lookAgain);
-      assert.equal(network.dials[1]?.attempt, 2);
+      assert.equal(network.requests[1]?.attempt, 2);
     });
 
     test(`N4: stop lets dials finish, then ends those that hang, and leaves nothing (${target.name})`, async () => {
@@ -362,7 +362,7 @@ for (const target of testDatabases()) {
         await finished;
         return { kind: 'delivered' };
       };
-      const { runner, relay } = await started({ dialLimits: { drainMs: 200 } });
+      const { runner, relay } = await started({ requestLimits: { drainMs: 200 } });
       await network.signal.until(() => network.active === 4);
       const stopped = relay.stop();
       finish();

@@ -127,7 +127,7 @@ for (const target of testDatabases()) {
       await insertRows(database, 1, { channel: 'late' });
       relay.wake(net);
       await runner.signal.until(async () => (await storedRows(database)).length === 0);
-      assert.deepEqual(network.dials.map(({ channel, attempt }) => [channel, attempt]).slice(2), [
+      assert.deepEqual(network.requests.map(({ channel, attempt }) => [channel, attempt]).slice(2), [
         ['early', 2],
         ['late', 2],
       ]);
@@ -180,9 +180,9 @@ for (const target of testDatabases()) {
       for (const { relay } of parts) relay.wake(net);
       const isEmpty = async (): Promise<boolean> => (await storedRows(database)).length === 0;
       await Promise.race(parts.map(({ runner }) => runner.signal.until(isEmpty)));
-      const dialled = networks.flatMap((each) => each.dials);
+      const sent = networks.flatMap((each) => each.requests);
       assert.deepEqual(
-        dialled.map((delivery) => delivery.idempotencyKey).sort(),
+        sent.map((delivery) => delivery.idempotencyKey).sort(),
         rows.map((row) => row.idempotencyKey).sort(),
       );
     });

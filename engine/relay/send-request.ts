@@ -10,7 +10,11 @@ const ABANDON_AFTER_MS = 1_000;
  * Resolves when the sink answers or, for a sink that does not heed its signal, a moment after `signal` was
  * aborted. Never rejects: a sink that throws has not delivered.
  */
-export function dial(sink: NetworkSink, delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
+export function sendRequest(
+  sink: NetworkSink,
+  delivery: Delivery,
+  signal: AbortSignal,
+): Promise<DeliveryResult> {
   return new Promise((resolve) => {
     let abandonTimer: NodeJS.Timeout | null = null;
     const finish = (result: DeliveryResult): void => {

@@ -21,7 +21,7 @@ const SETTLE_BACKOFF = { baseDelayMs: 50, maxDelayMs: 2_000, jitter: true } as c
  * @param settleBy by the monotonic clock of `node:perf_hooks`.
  * @param halt once aborted, there is no further try.
  */
-export async function settleDial(
+export async function storeResult(
   options: DeliveryPassOptions,
   delivery: Delivery,
   result: DeliveryResult,
