@@ -112,5 +112,11 @@ for (const target of postgresqlOnly()) {
       const [answer] = await Promise.all([one.post('/v2/process-instances', start), cancel()]);
       assert.match(answer.body.detail, /it is terminated/);
     });
+
+    it('a client of Camunda 8 learns that its instance completed, and which setting deleted the result', async () => {
+      const start = { processDefinitionId: 'direct', tenantId: 'test', awaitCompletion: true };
+      const [answer] = await Promise.all([one.post('/v2/process-instances', start), work({})]);
+      assert.match(answer.body.detail, /has completed.*sutra\.instance\.retention/);
+    });
   });
 }

@@ -215,7 +215,7 @@ async function resultOf(
   if (variables === null) {
     throw new EngineError(
       'SUTRA.COMPAT.NOT_COMPLETED',
-      `Process instance ${keyOf(instanceId)} has ended, and its variables are not kept.`,
+      `Process instance ${keyOf(instanceId)} has completed, so do not start it again. Its variables are already deleted: raise sutra.instance.retention to receive them.`,
     );
   }
   if (fetchVariables.length === 0) return variables;
