@@ -10,7 +10,7 @@ import { isUuid } from '../../../base/new-id.ts';
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { instancesAndCalls } from './called-instances.ts';
-import { HAS_INCIDENT } from './compat-instances.ts';
+import { HAS_BUSINESS_KEY } from './compat-instances.ts';
 import type { IncidentRow } from './incidents.ts';
 import { runComposed } from './list.ts';
 import type { Scoped } from './scope.ts';
@@ -66,7 +66,14 @@ export interface FoundIncident
 }
 
 /** Fields that only `in` can ask for, and that no row has. */
-export type InstanceRelation = 'definition' | 'within' | 'childId' | 'mayHaveJobs';
+export type InstanceRelation =
+  | 'definition'
+  | 'within'
+  | 'childId'
+  | 'liveChildId'
+  | 'isLeaf'
+  | 'currentBusinessKey'
+  | 'mayHaveJobs';
 
 type Column = readonly [sql: string, type: 'uuid' | 'text' | 'bigint' | 'boolean' | 'timestamptz'];
 
@@ -80,6 +87,12 @@ const OUTCOME = `CASE
       ELSE 'interrupted' END
     FROM instance AS r
     WHERE r.id = instance.root_id) END`;
+
+/** A root has all incidents in it. A called instance has those of its own tasks, and a failure, which stops all calls. */
+const HAS_INCIDENT = `EXISTS (
+  SELECT FROM incident AS i
+  WHERE i.instance_id = instance.root_id AND i.resolved_at IS NULL
+    AND (instance.call_id IN (0, i.call_id) OR (i.kind = 'instance-failed' AND instance.ended_at IS NULL)))`;
 
 const inMs = (time: string): string => `date_trunc('milliseconds', ${time})`;
 
@@ -124,6 +137,7 @@ const INCIDENT = {
 /**
  * `definition` is the deployment's id, a space and the process's id. `within` finds instances and all that they have called.
  * `mayHaveJobs` takes only true: the root has a timer, or an open incident that is not a task's.
+ * `isLeaf` takes only true: the instance has no running call. `currentBusinessKey` also finds keys that were set after the start.
  */
 const RELATIONS: Readonly<Record<string, Column>> = {
   definition: [`instance.deployment_id || ' ' || instance.process_id = ANY (?::text[])`, 'text'],
@@ -131,6 +145,16 @@ const RELATIONS: Readonly<Record<string, Column>> = {
     'instance.id = ANY (ARRAY(SELECT parent_id FROM called_instance WHERE id = ANY (?::uuid[])))',
     'uuid',
   ],
+  liveChildId: [
+    'instance.id = ANY (ARRAY(SELECT parent_id FROM called_instance WHERE id = ANY (?::uuid[]) AND ended_at IS NULL))',
+    'uuid',
+  ],
+  isLeaf: [
+    `true = ANY (?::boolean[])
+      AND NOT EXISTS (SELECT FROM called_instance AS c WHERE c.parent_id = instance.id AND c.ended_at IS NULL)`,
+    'boolean',
+  ],
+  currentBusinessKey: [HAS_BUSINESS_KEY, 'text'],
   mayHaveJobs: [
     `true = ANY (?::boolean[]) AND instance.root_id IN (
       SELECT instance_id FROM timer
@@ -195,7 +219,7 @@ function tableOf<Row>(
       const orders = [...search.orders, { field: 'id', isDescending: false }];
       const keys = orders.map(({ field, isDescending }) => ({ column: columnOf(field), isDescending }));
       for (const { column, isDescending } of keys)
-        builder.orderByRaw(`${shown(column)} ${isDescending ? 'DESC NULLS LAST' : 'ASC'}`);
+        builder.orderByRaw(`${shown(column)} ${isDescending ? descending(column) : 'ASC'}`);
       if (search.after !== undefined) builder.whereRaw(...afterSql(keys, search.after));
       const rows = await runComposed<Row>(database, builder.offset(offset).limit(limit));
       return open?.(database.cipher, rows) ?? rows;
@@ -217,6 +241,11 @@ function shown([sql, type]: Column): string {
   return type === 'timestamptz' ? inMs(sql) : sql;
 }
 
+/** An instance's id is never null, and its index cannot serve `NULLS LAST` backwards. */
+function descending([sql]: Column): string {
+  return sql === INSTANCE.id[0] ? 'DESC' : 'DESC NULLS LAST';
+}
+
 function conditionSql(column: Column, condition: Condition): Sql {
   const [sql, type] = column;
   if (condition.operator === 'exists') return [`${sql} IS ${condition.value ? 'NOT NULL' : 'NULL'}`, []];
@@ -226,7 +255,9 @@ function conditionSql(column: Column, condition: Condition): Sql {
     return [`${sql} ${condition.operator.startsWith('<') ? '<' : '>='} ?::timestamptz`, [new Date(atMs)]];
   }
   const values = condition.value.map(textOf).filter((text) => type !== 'uuid' || isUuid(text));
-  if (Object.hasOwn(RELATIONS, condition.field)) return [sql, [values]];
+  if (Object.hasOwn(RELATIONS, condition.field)) return [sql, Array.from(sql.matchAll(/\?/g), () => values)];
+  // The planner turns a bare EXISTS into a join, but not one that is compared with a value.
+  if (type === 'boolean' && condition.operator === 'in' && values.join() === 'true') return [sql, []];
   const isIn = `(${shown(column)}) = ANY (?::${type}[])`;
   return [condition.operator === 'in' ? isIn : `(${isIn}) IS NOT TRUE`, [values]];
 }

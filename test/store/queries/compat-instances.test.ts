@@ -3,14 +3,12 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Database, Statement } from '../../../engine/store/driver/database.ts';
 import {
-  countLiveInstances,
   LIST_INVOLVED_INSTANCES,
   listInvolvedInstances,
-  listLiveInstances,
   READ_BUSINESS_KEYS,
   READ_INSTANCES,
-  type LiveInstanceFilter,
 } from '../../../engine/store/queries/compat-instances.ts';
+import { instanceTable } from '../../../engine/store/queries/compat-search.ts';
 import { testDatabases } from '../../support/database.ts';
 import { planOf, seededRows } from '../plan-of.ts';
 
@@ -41,12 +39,21 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
 ];
 
 /** Filters, and the indexes by which their instances are found. */
-const filters: readonly (readonly [Partial<LiveInstanceFilter>, readonly string[]])[] = [
-  [{ ids: [id(2), id(4)] }, ['instance_pkey']],
-  [{ businessKey: 'k2' }, ['alias_pkey', 'instance_pkey']],
-  [{ businessKey: 'k2', tenants: ['acme'] }, ['alias_pkey', 'instance_pkey']],
-  [{ deploymentIds: ['dep-1'] }, ['instance_live']],
+const filters = [
+  [{ instanceId: [id(2), id(4)] }, ['instance_pkey']],
+  [{ currentBusinessKey: ['k2'] }, ['alias_pkey', 'instance_pkey']],
+  [{ currentBusinessKey: ['k2'], tenant: ['acme'] }, ['alias_pkey', 'instance_pkey']],
+  [{ deploymentId: ['dep-1'] }, ['instance_live']],
 ];
+
+const live = (filter, orders = []) => ({
+  scope: null,
+  orders,
+  conditions: [
+    { field: 'endedAt', operator: 'exists', value: false },
+    ...Object.entries(filter).map(([field, value]) => ({ field, operator: 'in', value })),
+  ],
+});
 
 for (const target of testDatabases()) {
   describe(`live instances for facades on ${target.name}`, () => {
@@ -66,36 +73,28 @@ for (const target of testDatabases()) {
 
     for (const [filter, indexes] of filters) {
       test(`a list by ${Object.keys(filter).join(' and ')} uses ${indexes.join(' and ')}`, async () => {
-        const plan = await planOfList(database, { scope: null, ...filter });
+        const plan = await planOfList(database, filter);
         for (const index of indexes) assert.ok(plan.includes(index), plan);
       });
     }
 
     test('what has ended is in no list, and is counted in none', async () => {
-      const list = await listLiveInstances(
-        database,
-        { scope: null, ids: [id(1), id(2), id(3), id(4)] },
-        { orders: [{ by: 'instanceId', direction: 'desc' }], offset: 0, limit: 10 },
-      );
+      const search = live({ instanceId: [1, 2, 3, 4].map(id) }, [
+        { field: 'instanceId', isDescending: true },
+      ]);
+      const list = await instanceTable.find(database, search, 0, 10);
       assert.deepEqual(
         list.map((instance) => instance.id),
         [id(4), id(2)],
       );
-      const found = await countLiveInstances(database, {
-        scope: null,
-        businessKey: 'k2',
-      });
-      assert.equal(found, 1);
-      assert.equal(await countLiveInstances(database, { scope: null, businessKey: 'k1' }), 0);
-      assert.equal(await countLiveInstances(database, { scope: null, ids: [] }), 0);
+      const count = (filter) => instanceTable.count(database, live(filter), null);
+      assert.equal(await count({ currentBusinessKey: ['k2'] }), 1);
+      assert.equal(await count({ currentBusinessKey: ['k1'] }), 0);
+      assert.equal(await count({ instanceId: [] }), 0);
     });
 
     test('instances that are involved are those of the deployment and those that have called it', async () => {
-      const own = await listLiveInstances(
-        database,
-        { scope: null, deploymentIds: ['dep-1'] },
-        { orders: [], offset: 0, limit: 100_000 },
-      );
+      const own = await instanceTable.find(database, live({ deploymentId: ['dep-1'] }), 0, 100_000);
       const { length } = await listInvolvedInstances(database, ['dep-1'], 100_000);
       assert.ok(length > own.length, 'callers, too');
       assert.equal((await listInvolvedInstances(database, ['dep-1'], 7)).length, 7);
@@ -104,7 +103,7 @@ for (const target of testDatabases()) {
 }
 
 /** Of the statement that the list runs, with its own values. */
-async function planOfList(database: Database, filter: LiveInstanceFilter): Promise<string> {
+async function planOfList(database: Database, filter): Promise<string> {
   let plan = '';
   const explaining: Database = {
     ...database,
@@ -116,6 +115,6 @@ async function planOfList(database: Database, filter: LiveInstanceFilter): Promi
       return [];
     },
   };
-  await listLiveInstances(explaining, filter, { orders: [], offset: 0, limit: 501 });
+  await instanceTable.find(explaining, live(filter), 0, 501);
   return plan;
 }

@@ -1,39 +1,22 @@
 /** The `process-instance` routes. As in Camunda, they find only instances that have not ended. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
-import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
-import {
-  businessKeysOf,
-  countLiveInstances,
-  listLiveInstances,
-  LIVE_INSTANCE_ORDERS,
-  type LiveInstance,
-  type LiveInstanceFilter,
-  type LiveInstanceOrder,
-} from '../../../../engine/store/queries/compat-instances.ts';
+import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
+import { instanceTable, type FoundInstance } from '../../../../engine/store/queries/compat-search.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { notFound, tooWide, type CamundaCall } from '../shared/camunda-route.ts';
 import { instanceStates, readInstanceState, type InstanceReading } from '../shared/instance-reading.ts';
-import { BUSINESS_KEY } from './business-key.ts';
-import { bodyFields, queryFields, type CamundaFields } from './camunda-request.ts';
-import { definitionIdOf, parseDefinitionId } from './engine-ids.ts';
-import {
-  MAX_RESULTS,
-  PAGE_PARAMETERS,
-  readOrders,
-  readPage,
-  tenantsOf,
-  TENANT_PARAMETERS,
-  pageOf,
-  inAll,
-  type SearchCall,
-} from './engine-queries.ts';
+import { exists, instances, isIn, type Listing, type Search } from '../shared/lists/listing.ts';
+import { queryFields, type CamundaFields } from './camunda-request.ts';
+import { definitionIdOf } from './engine-ids.ts';
+import { tenantsOf } from './engine-queries.ts';
 import { instanceView } from './instance-view.ts';
+import { byDefinition, byVariables, flag, is, queryRoutes, type Filter } from './operations/search.ts';
 import { route, command } from './protocol.ts';
-import { readConditions, type VariableCondition } from './variable-conditions.ts';
+import type { VariableCondition } from './variable-conditions.ts';
 
 /** Instances that are read whole to be compared by their variables, which are in no index. A guess: some megabytes. */
 export const MAX_COMPARED = 500;
@@ -51,151 +34,111 @@ export async function requireLive(
   throw notFound(`${what} with id ${id.slice(0, 100)} does not exist`);
 }
 
-/** Live instances as Camunda shows them, in their order. */
-export async function instanceViews(
-  services: Services,
-  instances: readonly LiveInstance[],
-): Promise<readonly Record<string, unknown>[]> {
-  const keys = await businessKeysOf(
-    services.database,
-    instances.map(({ id }) => id),
-  );
-  const models = new Map<string, PackageModel | null>();
-  for (const { deploymentId } of instances) {
-    if (!models.has(deploymentId)) models.set(deploymentId, await services.deployments.model(deploymentId));
-  }
-  return instances.map(({ id, deploymentId, processId, tenant }) => {
-    const version = models.get(deploymentId)?.identity.version ?? 'unknown';
-    return instanceView({
-      id,
-      tenant,
-      definitionKey: processId,
-      isEnded: false,
-      definitionId: definitionIdOf({ processId, deploymentId }, { version }),
-      businessKey: keys.get(id) ?? null,
-    });
-  });
+type LiveInstance = Pick<FoundInstance, 'id' | 'deploymentId' | 'processId' | 'tenant'>;
+
+export async function liveInstanceView(services: Services, instance: LiveInstance): Promise<object> {
+  const keys = await businessKeysOf(services.database, [instance.id]);
+  return viewOf({ ...instance, businessKey: keys.get(instance.id) ?? null }, services);
 }
 
-const FILTERS = [
-  ...[
-    'processInstanceIds',
-    BUSINESS_KEY,
-    'processDefinitionId',
-    'processDefinitionKey',
-    'processDefinitionKeyIn',
-  ],
-  ...[
-    'processDefinitionKeyNotIn',
-    'deploymentId',
-    'active',
-    'suspended',
-    'withIncident',
-    'rootProcessInstances',
-  ],
-  ...['superProcessInstance', 'subProcessInstance', 'leafProcessInstances'],
-  ...['variables', ...TENANT_PARAMETERS],
-];
-const LIST = [...FILTERS, 'sorting', 'sortBy', 'sortOrder'];
-
-interface Search {
-  /** The filter is null if no instance can match. */
-  readonly filter: LiveInstanceFilter | null;
-  readonly conditions: readonly VariableCondition[];
+async function viewOf(
+  { id, deploymentId, processId, tenant, businessKey }: LiveInstance & Pick<FoundInstance, 'businessKey'>,
+  { deployments }: Services,
+): Promise<object> {
+  const version = (await deployments.model(deploymentId))?.identity.version ?? 'unknown';
+  const definitionId = definitionIdOf({ processId, deploymentId }, { version });
+  return instanceView({ id, tenant, definitionKey: processId, isEnded: false, definitionId, businessKey });
 }
 
-function readSearch(fields: CamundaFields, scope: Scope): Search {
-  const definition = fields.text('processDefinitionId');
-  const wanted = definition === null ? null : parseDefinitionId(definition);
-  const processIds = inAll(
-    fields.text('processDefinitionKey'),
-    fields.texts('processDefinitionKeyIn'),
-    wanted?.processId,
-  );
-  const deploymentIds = inAll(fields.text('deploymentId'), wanted?.deploymentId);
-  const ids = fields.texts('processInstanceIds');
-  const conditions = readConditions(fields, 'variables');
-  const [parentId, childId] = [fields.text('superProcessInstance'), fields.text('subProcessInstance')];
-  fields.flag('active');
-  const isImpossible =
-    fields.flag('suspended') === true ||
-    (definition !== null && wanted === null) ||
-    [parentId, childId].some((id) => id !== null && !isUuid(id));
-  const filter: LiveInstanceFilter = {
-    scope,
-    ids: ids === null ? null : ids.filter((id) => isUuid(id)).map((id) => id.toLowerCase()),
-    tenants: tenantsOf(fields),
-    processIds,
-    notProcessIds: fields.texts('processDefinitionKeyNotIn'),
-    deploymentIds,
-    businessKey: fields.text(BUSINESS_KEY),
-    hasIncident: fields.flag('withIncident') === true ? true : null,
-    parentId,
-    childId,
-    isRoot: fields.flag('rootProcessInstances') === true,
-    isLeaf: fields.flag('leafProcessInstances') === true,
-  };
-  return { filter: isImpossible ? null : filter, conditions };
-}
+/** Lists instances with their current business keys, which may differ from those that they were started with. */
+const liveInstances: Listing<FoundInstance> = {
+  find: async (services, search, offset, limit) => {
+    const conditions = search.criteria.filter((each) => 'field' in each);
+    const rows =
+      conditions.length === search.criteria.length
+        ? await instanceTable.find(services.database, { conditions, ...search }, offset, limit)
+        : (await compared(services, search)).slice(offset, offset + limit);
+    const ids = rows.map(({ id }) => id);
+    const keys = await businessKeysOf(services.database, ids);
+    return rows.map((row) => ({ ...row, businessKey: keys.get(row.id) ?? null }));
+  },
+  count: async (services, search, limit) =>
+    search.criteria.every((each) => 'field' in each)
+      ? instances.count(services, search, limit)
+      : { count: (await compared(services, search)).length, isCut: false },
+};
 
-async function list(services: Services, { query, body: fields = query, scope }: SearchCall): Promise<Answer> {
-  const { offset, limit } = readPage(query);
-  const { filter, conditions } = readSearch(fields, scope);
-  const orders = readOrders(fields, LIVE_INSTANCE_ORDERS);
-  if (filter === null) return jsonAnswer(200, []);
-  if (conditions.length > 0) {
-    const found = await compared(services, filter, conditions, orders);
-    return jsonAnswer(200, await instanceViews(services, pageOf({ offset, limit }, found)));
-  }
-  const page = { orders, offset, limit: limit ?? MAX_RESULTS + 1 };
-  const found = await listLiveInstances(services.database, filter, page);
-  if (found.length > MAX_RESULTS) {
-    throw tooWide(
-      `more than ${String(MAX_RESULTS)} process instances match; ask for pages with firstResult and maxResults`,
-    );
-  }
-  return jsonAnswer(200, await instanceViews(services, found));
-}
-
-async function count(
-  services: Services,
-  { query, body: fields = query, scope }: SearchCall,
-): Promise<Answer> {
-  const { filter, conditions } = readSearch(fields, scope);
-  const number =
-    filter === null
-      ? 0
-      : conditions.length > 0
-        ? (await compared(services, filter, conditions, [])).length
-        : await countLiveInstances(services.database, filter);
-  return jsonAnswer(200, { count: number });
-}
-
-/** Returns the instances that match the filter and whose variables meet the conditions. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
+/** Compares the variables of the instances that meet the other criteria. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
 async function compared(
   services: Services,
-  filter: LiveInstanceFilter,
-  conditions: readonly VariableCondition[],
-  orders: readonly LiveInstanceOrder[],
-): Promise<readonly LiveInstance[]> {
-  const candidates = await listLiveInstances(services.database, filter, {
-    orders,
-    offset: 0,
-    limit: MAX_COMPARED + 1,
-  });
-  const fitting = await idsWithVariables(
-    services,
-    candidates.map(({ id }) => id),
-    conditions,
+  search: Search<FoundInstance>,
+): Promise<readonly FoundInstance[]> {
+  const conditions = search.criteria.filter((each) => 'field' in each);
+  const tests = search.criteria.filter((each) => 'holdsIn' in each);
+  const candidates = await instanceTable.find(
+    services.database,
+    { conditions, ...search },
+    0,
+    MAX_COMPARED + 1,
   );
+  const ids = candidates.map(({ id }) => id);
+  const fitting = await idsWhere(services, ids, (reading) => tests.every(({ holdsIn }) => holdsIn(reading)));
   return candidates.filter(({ id }) => fitting.has(id));
 }
 
+const byTenants: Filter<FoundInstance> = (fields) => {
+  const tenants = tenantsOf(fields);
+  return tenants === null ? [] : [{ field: 'tenant', operator: 'in', value: tenants }];
+};
+
+const listRoutes = queryRoutes<FoundInstance>({
+  path: 'process-instance',
+  listing: liveInstances,
+  always: [exists('endedAt', false)],
+  filters: {
+    processInstanceIds: is('instanceId'),
+    businessKey: is('currentBusinessKey'),
+    processDefinitionId: byDefinition,
+    processDefinitionKey: is('processId'),
+    processDefinitionKeyIn: is('processId'),
+    processDefinitionKeyNotIn: is('processId'),
+    deploymentId: is('deploymentId'),
+    active: flag(),
+    suspended: flag(isIn('instanceId')),
+    withIncident: flag(isIn('hasIncident', true)),
+    rootProcessInstances: flag(exists('parentId', false)),
+    superProcessInstance: is('parentId'),
+    subProcessInstance: is('liveChildId'),
+    leafProcessInstances: flag(isIn('isLeaf', true)),
+    variables: byVariables,
+    tenantIdIn: byTenants,
+    withoutTenantId: byTenants,
+  },
+  orders: {
+    instanceId: 'instanceId',
+    definitionKey: 'processId',
+    definitionId: 'processId',
+    tenantId: 'tenant',
+  },
+  view: viewOf,
+});
+
 /** The ids of the instances whose variables meet all conditions. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
-export async function idsWithVariables(
+export function idsWithVariables(
   services: Services,
   ids: readonly string[],
   conditions: readonly VariableCondition[],
+): Promise<ReadonlySet<string>> {
+  return idsWhere(services, ids, ({ variables, withoutCopies }) => {
+    const shown = withoutCopies(variables ?? {});
+    return conditions.every((holds) => holds(shown));
+  });
+}
+
+async function idsWhere(
+  services: Services,
+  ids: readonly string[],
+  isMatch: (reading: InstanceReading) => boolean,
 ): Promise<ReadonlySet<string>> {
   if (ids.length > MAX_COMPARED) {
     throw tooWide(
@@ -203,17 +146,14 @@ export async function idsWithVariables(
     );
   }
   const fitting = new Set<string>();
-  for await (const { summary, variables, withoutCopies } of instanceStates(services, ids)) {
-    const shown = withoutCopies(variables ?? {});
-    if (conditions.every((holds) => holds(shown))) fitting.add(summary.id);
-  }
+  for await (const reading of instanceStates(services, ids))
+    if (isMatch(reading)) fitting.add(reading.summary.id);
   return fitting;
 }
 
 async function get(services: Services, { params: { id = '' } }: CamundaCall): Promise<Answer> {
   const { summary } = await requireLive(services, id);
-  const [view] = await instanceViews(services, [summary]);
-  return jsonAnswer(200, view);
+  return jsonAnswer(200, await liveInstanceView(services, summary));
 }
 
 const REMOVE = ['skipCustomListeners', 'skipIoMappings', 'skipSubprocesses', 'failIfNotExists'];
@@ -255,15 +195,7 @@ const GONE: ReadonlySet<string> = new Set([
 const [grant, path] = ['read', 'process-instance'] as const;
 
 export const instanceRoutes = [
-  route('GET', path, { grant, query: queryFields([...LIST, ...PAGE_PARAMETERS]) }, list),
-  route('POST', path, { grant, query: queryFields(PAGE_PARAMETERS), body: bodyFields(LIST) }, list),
-  route('GET', `${path}/count`, { grant, showsNoPayloads: true, query: queryFields(FILTERS) }, count),
-  route(
-    'POST',
-    `${path}/count`,
-    { grant, showsNoPayloads: true, query: queryFields([]), body: bodyFields(LIST) },
-    count,
-  ),
+  ...listRoutes,
   route('GET', `${path}/{id}`, { grant }, get),
   command(
     'DELETE',

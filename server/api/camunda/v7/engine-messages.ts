@@ -33,7 +33,7 @@ import { readInstanceState } from '../shared/instance-reading.ts';
 import { businessKeyOf, withBusinessKey } from './business-key.ts';
 import { bodyFields, requestInvalid, type CamundaFields } from './camunda-request.ts';
 import { NO_TENANT, tenantIdOf } from './engine-ids.ts';
-import { instanceViews } from './engine-instances.ts';
+import { liveInstanceView } from './engine-instances.ts';
 import {
   findWaits,
   modelsOf,
@@ -268,8 +268,8 @@ async function resultView(
   const reading = await readInstanceState(services, instanceId);
   const isEnded = reading === undefined || reading.summary.endedAt !== null;
   const isShown = reading !== undefined && shownIn !== null && isInScope(shownIn.scope, reading.summary);
-  const [instance = null] =
-    kind === 'Execution' || reading === undefined ? [] : await instanceViews(services, [reading.summary]);
+  const instance =
+    kind === 'Execution' || reading === undefined ? null : await liveInstanceView(services, reading.summary);
   return {
     resultType: kind,
     execution:

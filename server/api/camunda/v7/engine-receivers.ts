@@ -8,14 +8,13 @@ import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/
 import { channelsOfMessage, type PackageModel } from '../../../../definitions/model/package-model.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments, type LiveDeploymentRow } from '../../../../engine/store/deployments.ts';
-import {
-  listInvolvedInstances,
-  listLiveInstances,
-} from '../../../../engine/store/queries/compat-instances.ts';
+import { listInvolvedInstances } from '../../../../engine/store/queries/compat-instances.ts';
+import { instanceTable, type Condition } from '../../../../engine/store/queries/compat-search.ts';
 import type { Services } from '../../services.ts';
 import { tooWide } from '../shared/camunda-route.ts';
 import { clientIdOf, type InstanceRef } from '../shared/instance-ids.ts';
 import { instanceStates } from '../shared/instance-reading.ts';
+import { exists, isIn } from '../shared/lists/listing.ts';
 import { requestInvalid } from './camunda-request.ts';
 import { MAX_COMPARED } from './engine-instances.ts';
 import { equalToAll } from './variable-conditions.ts';
@@ -144,27 +143,19 @@ async function candidatesOf(
   { processInstanceId, businessKey }: Pick<Correlation, 'processInstanceId' | 'businessKey'>,
 ): Promise<readonly string[]> {
   const limit = MAX_COMPARED + 1;
-  const ids =
-    processInstanceId === null && businessKey === null
-      ? await listInvolvedInstances(
-          database,
-          deployments.map(({ id }) => id),
-          limit,
-        )
-      : (
-          await listLiveInstances(
-            database,
-            {
-              // The waits are matched with the deployments, which are in scope.
-              scope: null,
-              ids: processInstanceId === null ? null : [processInstanceId],
-              tenants: deployments.map(({ tenant }) => tenant),
-              businessKey,
-            },
-            { orders: [], offset: 0, limit },
-          )
-        ).map(({ id }) => id);
-  return bounded(ids);
+  if (processInstanceId === null && businessKey === null) {
+    const deploymentIds = deployments.map(({ id }) => id);
+    return bounded(await listInvolvedInstances(database, deploymentIds, limit));
+  }
+  const conditions: Condition[] = [
+    exists('endedAt', false),
+    isIn('tenant', ...deployments.map(({ tenant }) => tenant)),
+  ];
+  if (processInstanceId !== null) conditions.push(isIn('instanceId', processInstanceId));
+  if (businessKey !== null) conditions.push(isIn('currentBusinessKey', businessKey));
+  // The search needs no scope, because the waits are matched with the deployments, which are in scope.
+  const found = await instanceTable.find(database, { scope: null, conditions, orders: [] }, 0, limit);
+  return bounded(found.map(({ id }) => id));
 }
 
 function bounded(ids: readonly string[]): readonly string[] {

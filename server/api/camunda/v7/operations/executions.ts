@@ -58,7 +58,7 @@ const executions = queryRoutes<FoundInstance>({
   byId: (id) => [isIn('instanceId', id)],
   filters: {
     processInstanceId: is('instanceId'),
-    businessKey: is('businessKey'),
+    businessKey: is('currentBusinessKey'),
     processDefinitionId: byDefinition,
     processDefinitionKey: is('processId'),
     activityId: (fields, name) => {

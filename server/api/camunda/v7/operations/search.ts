@@ -133,15 +133,24 @@ export function queryRoutes<Row extends { readonly id: string }>(query: Query<Ro
   const { path, listing, always = [], filters, options = [], view } = query;
   const searchOf = ({ query: parameters, body: fields = parameters, scope }: SearchCall): Search<Row> => {
     const given = Object.entries(filters).filter(([name]) => fields.has(name));
-    const orders = readOrders(fields, query.orders).map(({ by, direction }) => ({
-      field: query.orders[by] ?? 'id',
-      isDescending: direction === 'desc',
-    }));
-    return { scope, criteria: [...always, ...given.flatMap(([name, read]) => read(fields, name))], orders };
+    return {
+      scope,
+      criteria: [...always, ...given.flatMap(([name, read]) => read(fields, name))],
+      orders: [],
+    };
   };
   const list = async (services: Services, call: SearchCall) => {
     const { offset, limit } = readPage(call.query);
-    const rows = await listing.find(services, searchOf(call), offset, limit ?? MAX_RESULTS + 1);
+    const orders = readOrders(call.body ?? call.query, query.orders).map(({ by, direction }) => ({
+      field: query.orders[by] ?? 'id',
+      isDescending: direction === 'desc',
+    }));
+    const rows = await listing.find(
+      services,
+      { ...searchOf(call), orders },
+      offset,
+      limit ?? MAX_RESULTS + 1,
+    );
     if (rows.length > MAX_RESULTS)
       throw tooWide(`more than ${MAX_RESULTS} results match; ask for pages with firstResult and maxResults`);
     const views = [];
