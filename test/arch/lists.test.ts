@@ -6,6 +6,7 @@ import { listCommands } from '../../cli/operate/list-commands.ts';
 import { jsonSchemaOf } from '../../server/api/rest/openapi.ts';
 import { restRoutes } from '../../server/api/route-table.ts';
 import { testDeps } from '../server/fixture.ts';
+import { readSources } from './source-files.ts';
 
 const tables = Object.values(lists);
 
@@ -32,4 +33,17 @@ it('each command that lists has its filters from the tables', () => {
   ]);
   const others = commands.flatMap(({ options }) => options).filter(({ flags }) => !known.has(flags));
   assert.deepEqual(others.map(({ long }) => long).sort(), ['--alias', '--order', '--summary']);
+});
+
+it('a list of Camunda 7 is made by queryRoutes, unless it reads deployments or tasks', () => {
+  const folder = 'server/api/camunda/v7/';
+  const paging = [...readSources()].filter(
+    ([path, text]) => path.startsWith(folder) && text.includes('readPage('),
+  );
+  assert.deepEqual(paging.map(([path]) => path.slice(folder.length)).sort(), [
+    'engine-queries.ts',
+    'operations/search.ts',
+    'task-queries.ts',
+    'user-tasks.ts',
+  ]);
 });
