@@ -15,10 +15,12 @@
  * N3 A row is claimed only when its request can start at once.
  * N4 `drain` waits for requests in flight, then aborts them. A row whose result was not stored becomes due again.
  * N5 When an ordered send is settled, the next one with its key takes over its place among the requests in flight.
+ * N6 A result that waits for a lock gives up its place, so it delays no other send. The memory of such results is bounded.
  */
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { setTimeout, clearTimeout } from 'node:timers';
+import { heapLimits } from '../../base/heap-limits.ts';
 import { within } from '../../base/within.ts';
 import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
@@ -60,12 +62,24 @@ export const defaultRequestLimits: RequestLimits = {
 /** One key keeps its place for so many sends, and then competes with the other rows again. This is a guess. */
 const MAX_SENDS_IN_A_ROW = 100;
 
+/** The estimated memory of a waiting result without its bodies. */
+const RESULT_BYTES = 8 * 1024;
+
+/** One of the `maxRequests` places for requests in flight. */
+interface Place {
+  readonly channelKey: string;
+  /** The memory of the blocked result that gave up the place, or 0 while the place is held. */
+  blockedBytes: number;
+}
+
 export class NetworkPass implements DeliveryPass {
   readonly #sink: NetworkSink;
   readonly #options: DeliveryPassOptions;
   readonly #limits: RequestLimits;
   readonly #halt = new AbortController();
-  readonly #requests = new Set<Promise<void>>();
+  readonly #running = new Set<Promise<void>>();
+  #requestCount = 0;
+  #blockedBytes = 0;
   readonly #requestsPerChannel = new Map<string, number>();
   /** The last claim left rows behind because too many requests were in flight, so the next one that ends asks for a pass. */
   #hasLeftRows = false;
@@ -74,7 +88,7 @@ export class NetworkPass implements DeliveryPass {
     this.#sink = sink;
     this.#options = options;
     this.#limits = limits;
-    // Every request and every settlement under way adds a listener, and there are at most `maxRequests` of each.
+    // Every request and every settlement under way adds a listener, and their numbers are bounded (N2, N6).
     setMaxListeners(0, this.#halt.signal);
   }
 
@@ -82,7 +96,7 @@ export class NetworkPass implements DeliveryPass {
     const { runner, transport, isStopping } = this.#options;
     const { maxRequests, claimSize, visibilityMs } = this.#limits;
     while (!isStopping()) {
-      const limit = Math.min(maxRequests - this.#requests.size, claimSize);
+      const limit = Math.min(maxRequests - this.#requestCount, claimSize);
       const fullChannels = this.#fullChannels(limit);
       this.#hasLeftRows = limit === 0 || fullChannels.length > 0;
       if (limit === 0) break;
@@ -102,9 +116,9 @@ export class NetworkPass implements DeliveryPass {
   }
 
   async drain(): Promise<void> {
-    if (this.#requests.size > 0) await within(this.#limits.drainMs, Promise.all(this.#requests), null);
+    if (this.#running.size > 0) await within(this.#limits.drainMs, Promise.all(this.#running), null);
     this.#halt.abort();
-    await Promise.all(this.#requests);
+    await Promise.all(this.#running);
   }
 
   /** Channels of which `limit` more rows could be too many (N2). */
@@ -115,38 +129,61 @@ export class NetworkPass implements DeliveryPass {
 
   #begin(delivery: ClaimedDelivery, claimedAt: number): void {
     const key = channelKey(delivery);
+    const place = { channelKey: key, blockedBytes: 0 };
+    this.#requestCount += 1;
     this.#requestsPerChannel.set(key, (this.#requestsPerChannel.get(key) ?? 0) + 1);
-    const work = this.#deliverInOrder(delivery, claimedAt).finally(() => {
-      this.#requests.delete(work);
-      const count = (this.#requestsPerChannel.get(key) ?? 1) - 1;
-      if (count === 0) this.#requestsPerChannel.delete(key);
-      else this.#requestsPerChannel.set(key, count);
-      if (this.#hasLeftRows) this.#options.wake();
+    const work = this.#deliverInOrder(delivery, claimedAt, place).finally(() => {
+      this.#running.delete(work);
+      this.#blockedBytes -= place.blockedBytes;
+      if (place.blockedBytes === 0) this.#release(place);
     });
-    this.#requests.add(work);
+    this.#running.add(work);
   }
 
-  async #deliverInOrder(first: ClaimedDelivery, firstClaimedAt: number): Promise<void> {
+  #release({ channelKey: key }: Place): void {
+    this.#requestCount -= 1;
+    const count = (this.#requestsPerChannel.get(key) ?? 1) - 1;
+    if (count === 0) this.#requestsPerChannel.delete(key);
+    else this.#requestsPerChannel.set(key, count);
+    if (this.#hasLeftRows) this.#options.wake();
+  }
+
+  /** Frees the place of a blocked result (N6). Returns a pause in milliseconds that keeps all such results to 1,000 tries a second. */
+  #setAside(place: Place, { body }: Delivery, result: DeliveryResult): number {
+    const bytes = RESULT_BYTES + body.length + (result.kind === 'answered' ? result.body.length : 0);
+    if (place.blockedBytes === 0 && this.#blockedBytes + bytes <= heapLimits.batchBytes) {
+      place.blockedBytes = bytes;
+      this.#blockedBytes += bytes;
+      this.#release(place);
+    }
+    return this.#running.size - this.#requestCount;
+  }
+
+  async #deliverInOrder(first: ClaimedDelivery, firstClaimedAt: number, place: Place): Promise<void> {
     const { runner, isStopping, wake } = this.#options;
-    await this.#deliver(first, firstClaimedAt);
+    await this.#deliver(first, firstClaimedAt, place);
     if (typeof first.orderKey !== 'string') return;
-    for (let count = 1; count < MAX_SENDS_IN_A_ROW && !isStopping(); count += 1) {
+    for (let count = 1; count < MAX_SENDS_IN_A_ROW && place.blockedBytes === 0 && !isStopping(); count += 1) {
       const claimedAt = performance.now();
       // If the claim fails, the next pass finds the row, and reports the failure if it lasts.
       const next = await claimNextDelivery(runner, first.orderKey, this.#limits.visibilityMs).catch(wake);
       if (next === undefined) return;
-      await this.#deliver(next, claimedAt);
+      await this.#deliver(next, claimedAt, place);
     }
     wake();
   }
 
-  async #deliver(delivery: Delivery, claimedAt: number): Promise<void> {
+  async #deliver(delivery: Delivery, claimedAt: number, place: Place): Promise<void> {
     const { requestTimeoutMs } = this.#limits;
     const timeoutMs = this.#sink.timeoutMsOf?.(delivery) ?? requestTimeoutMs;
     const visibilityMs = this.#limits.visibilityMs + Math.max(0, timeoutMs - requestTimeoutMs);
     if (timeoutMs > requestTimeoutMs && !(await this.#prolong(delivery, visibilityMs))) return;
     const result = await this.#send(delivery, timeoutMs);
-    await storeResult(this.#options, delivery, result, claimedAt + visibilityMs, this.#halt.signal);
+    await storeResult(this.#options, delivery, result, {
+      untilMs: claimedAt + visibilityMs,
+      halt: this.#halt.signal,
+      onBlocked: () => this.#setAside(place, delivery, result),
+    });
   }
 
   /** Returns false if the delivery must not be sent now. If its row still exists, it becomes due again. */

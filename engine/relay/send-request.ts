@@ -23,13 +23,13 @@ export function sendRequest(
       resolve(result);
     };
     const onAbort = (): void => {
-      abandonTimer = setTimeout(() => finish(notDelivered('the dial was abandoned')), ABANDON_AFTER_MS);
+      abandonTimer = setTimeout(() => finish(notDelivered('the request was abandoned')), ABANDON_AFTER_MS);
       abandonTimer.unref();
     };
     signal.addEventListener('abort', onAbort, { once: true });
     deliver(sink, delivery, signal).then(finish, (error: unknown) => {
       finish(
-        notDelivered(signal.aborted ? 'the dial was ended' : `the transport failed: ${errorLabel(error)}`),
+        notDelivered(signal.aborted ? 'the request was ended' : `the transport failed: ${errorLabel(error)}`),
       );
     });
   });

@@ -8,6 +8,7 @@
  * E3 The request of a call with `q:retry` is not poisoned. Its instance is told of the failure, and that turn deletes the row.
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -15,8 +16,10 @@ import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Delivery } from '../ports/transport.ts';
 import { isOutage } from '../scheduler/refusal.ts';
 import {
+  countCurrentAttempts,
   poisonDeliveries,
   rescheduleDeliveries,
+  type DeliveryAttempt,
   type Poisoning,
   type Reschedule,
 } from '../store/outbox/delivery.ts';
@@ -42,22 +45,25 @@ export interface SettlementOptions {
 
 export class Settlement {
   readonly #options: SettlementOptions;
-  readonly #deletions: Batcher<string>;
+  readonly #deletions: Batcher<DeliveryAttempt>;
   readonly #reschedules: Batcher<Reschedule>;
   readonly #poisonings: Batcher<Poisoning>;
 
   constructor(options: SettlementOptions) {
     this.#options = options;
     const { runner } = options;
-    const common = { maxItems: MAX_BATCH, isCommonFailure: isOutage };
-    this.#deletions = new Batcher({ ...common, write: (ids) => deleteOutboxRows(runner, ids) });
-    this.#reschedules = new Batcher({ ...common, write: (items) => rescheduleDeliveries(runner, items) });
-    this.#poisonings = new Batcher({ ...common, write: (items) => this.#writePoisonings(items) });
+    this.#deletions = this.#batcher((items) =>
+      deleteOutboxRows(
+        runner,
+        items.map(({ id }) => id),
+      ),
+    );
+    this.#reschedules = this.#batcher<Reschedule>((items) => rescheduleDeliveries(runner, items));
+    this.#poisonings = this.#batcher<Poisoning>((items) => this.#writePoisonings(items));
   }
 
-  /** The row goes. */
   async delivered(delivery: Delivery): Promise<void> {
-    await this.#deletions.submit(delivery.id);
+    await this.#deletions.submit(delivery);
     this.#count('sutra_outbox_delivered_total');
   }
 
@@ -88,7 +94,23 @@ export class Settlement {
     await this.#poisonings.submit({ id, attempt, code, error, incidentId: newId() });
   }
 
-  async #writePoisonings(items: readonly Poisoning[]): Promise<void> {
+  /**
+   * Makes a batcher whose writes skip locked rows. A batch that may have skipped one fails and is written again row by row,
+   * so that only the locked row is refused as busy.
+   * @param writeRows returns how many rows it changed, and must be safe to repeat
+   */
+  #batcher<Item extends DeliveryAttempt>(
+    writeRows: (items: readonly Item[]) => Promise<number>,
+  ): Batcher<Item> {
+    const write = async (items: readonly Item[]): Promise<void> => {
+      if ((await writeRows(items)) === items.length) return;
+      if ((await countCurrentAttempts(this.#options.runner, items)) > 0)
+        throw new EngineError('SUTRA.INTAKE.INSTANCE_BUSY', 'Another transaction has locked the delivery.');
+    };
+    return new Batcher({ write, maxItems: MAX_BATCH, isCommonFailure: isOutage });
+  }
+
+  async #writePoisonings(items: readonly Poisoning[]): Promise<number> {
     const poisonedIds = new Set(await poisonDeliveries(this.#options.runner, items));
     for (const { id, attempt, code } of items) {
       if (!poisonedIds.has(id)) continue;
@@ -96,6 +118,7 @@ export class Settlement {
       const { transport, log } = this.#options;
       log.error('outbox.delivery-poisoned', { transport, deliveryId: id, attempt, code });
     }
+    return poisonedIds.size;
   }
 
   #count(name: string): void {

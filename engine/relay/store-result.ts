@@ -17,22 +17,33 @@ import type { DeliveryPassOptions } from './delivery-pass.ts';
 /** The pause between tries grows, because a busy instance is free within milliseconds and a database is not. It is a guess. */
 const SETTLE_BACKOFF = { baseDelayMs: 50, maxDelayMs: 2_000, jitter: true } as const;
 
-/**
- * @param settleBy by the monotonic clock of `node:perf_hooks`.
- * @param halt once aborted, there is no further try.
- */
+/** The obstacle of a result whose instance, record or outbox row is locked. */
+const BUSY = 'SUTRA.INTAKE.INSTANCE_BUSY';
+
+export interface RetryTerms {
+  /** No try begins after this time of `performance.now()`. */
+  readonly untilMs: number;
+  /** After the abort, one last try is made. */
+  readonly halt: AbortSignal;
+  /** Is called each time a lock is in the way, and returns the shortest pause between later tries. */
+  readonly onBlocked: () => number;
+}
+
 export async function storeResult(
   options: DeliveryPassOptions,
   delivery: Delivery,
   result: DeliveryResult,
-  settleBy: number,
-  halt: AbortSignal,
+  { untilMs, halt, onBlocked }: RetryTerms,
 ): Promise<void> {
   for (let failures = 1; ; failures += 1) {
     const obstacle = await trySettle(options, delivery, result);
     if (obstacle === null) return;
-    const delayMs = backoffDelayMs(SETTLE_BACKOFF, failures, options.random);
-    if (halt.aborted || performance.now() + delayMs >= settleBy) {
+    const minDelayMs = obstacle === BUSY ? onBlocked() : 0;
+    const delayMs = Math.max(
+      backoffDelayMs(SETTLE_BACKOFF, failures, options.random),
+      failures > 1 ? minDelayMs : 0,
+    );
+    if (halt.aborted || performance.now() + delayMs >= untilMs) {
       const { transport, log } = options;
       log.warn('outbox.result-dropped', {
         transport,
@@ -42,12 +53,12 @@ export async function storeResult(
       });
       return;
     }
-    // Rejects only when halted; the next try is then the last.
+    // The sleep rejects only after the abort.
     await sleep(delayMs, undefined, { signal: halt, ref: false }).catch(() => undefined);
   }
 }
 
-/** Null when settled, else what stood in the way. */
+/** Returns null if the result was stored, or else the code of the obstacle. */
 async function trySettle(
   options: DeliveryPassOptions,
   delivery: Delivery,
@@ -78,7 +89,7 @@ async function enterAnswer(
   const { settlement, loopback, meter, transport } = options;
   try {
     const outcome = await loopback.deliverFromOutbox(delivery, answer);
-    if (outcome === 'busy') return 'the instance is busy';
+    if (outcome === 'busy') return BUSY;
     if (outcome === 'done') meter.add('sutra_outbox_delivered_total', 1, { transport });
     if (outcome === 'gone' && answer.status < 300) await noteDroppedAnswer(options, delivery);
     return null;

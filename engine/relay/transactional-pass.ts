@@ -34,7 +34,7 @@ export class TransactionalPass implements DeliveryPass {
     return null;
   }
 
-  /** How many rows were moved, or null when the batch was too large to find the row that fails. */
+  /** Returns how many rows were moved, or null if a row made the statement fail. */
   async #move(limit: number): Promise<number | null> {
     let counts: ReadonlyMap<string, number>;
     try {
@@ -42,9 +42,8 @@ export class TransactionalPass implements DeliveryPass {
     } catch (error) {
       if (isOutage(error)) throw error;
       this.#limit = 1;
-      if (limit > 1) return null;
-      await this.#rescheduleFirst(error);
-      throw error;
+      if (limit === 1) await this.#rescheduleFirst(error);
+      return null;
     }
     const movedCount = [...counts.values()].reduce((sum, count) => sum + count, 0);
     if (movedCount === 0) return 0;
@@ -59,9 +58,10 @@ export class TransactionalPass implements DeliveryPass {
    * one in between, the next one is merely delivered a little later.
    */
   async #rescheduleFirst(error: unknown): Promise<void> {
-    const { runner, transport, settlement } = this.#options;
+    const { runner, transport, settlement, log } = this.#options;
     const [first] = await peekDeliveries(runner, transport, 1);
-    if (first === undefined) return;
+    if (first === undefined) throw error;
+    log.warn('outbox.delivery-put-off', { transport, deliveryId: first.id, cause: errorLabel(error) });
     await settlement.failed(first, `moving the delivery failed: ${errorLabel(error)}`);
   }
 }

@@ -115,7 +115,7 @@ for (const target of postgresqlOnly()) {
 
     it('a client of Camunda 8 learns that its instance completed, and which setting deleted the result', async () => {
       const start = { processDefinitionId: 'direct', tenantId: 'test', awaitCompletion: true };
-      const [answer] = await Promise.all([one.post('/v2/process-instances', start), work({})]);
+      const [answer] = await Promise.all([one.post('/v2/process-instances', start), work(1)]);
       assert.match(answer.body.detail, /has completed.*sutra\.instance\.retention/);
     });
   });

@@ -198,7 +198,7 @@ for (const target of testDatabases()) {
       assert.equal((await storedRows(database))[0]?.last_error, 'the transport failed: TypeError');
     });
 
-    test(`N1: a dial that is not answered in time is ended and put off (${target.name})`, async () => {
+    test(`N1: a request that is not answered in time is ended and put off (${target.name})`, async () => {
       await insertRows(database, 1);
       network.answer = (_delivery, signal) => hang(signal);
       const { runner, relay } = await started({ requestLimits: { requestTimeoutMs: 30 } });
@@ -213,7 +213,7 @@ for (const target of testDatabases()) {
       const { runner, relay } = await started({ requestLimits: { requestTimeoutMs: 10 } });
       await runner.signal.until(() => runner.count('reschedule_deliveries') === 1);
       await relay.stop();
-      assert.equal((await storedRows(database))[0]?.last_error, 'the dial was abandoned');
+      assert.equal((await storedRows(database))[0]?.last_error, 'the request was abandoned');
     });
 
     test(`N2: a channel that hangs holds up no other channel (${target.name})`, async () => {
@@ -302,7 +302,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(states.sort(), ['open', 'poisoned']);
     });
 
-    test(`a crash between dial and delete repeats the dial under the same key (${target.name})`, async () => {
+    test(`a crash between request and delete repeats the request under the same key (${target.name})`, async () => {
       const [row] = await insertRows(database, 1);
       const first = unstarted({ requestLimits: { drainMs: 0 } });
       first.runner.failing.add('delete_outbox_rows');
@@ -325,7 +325,7 @@ for (const target of testDatabases()) {
       );
     });
 
-    test(`Y1: a result outlives a short outage without a second dial (${target.name})`, async () => {
+    test(`Y1: a result outlives a short outage without a second request (${target.name})`, async () => {
       await insertRows(database, 3);
       const { runner, relay } = unstarted();
       runner.failing.add('delete_outbox_rows');
@@ -350,7 +350,7 @@ for (const target of testDatabases()) {
       assert.equal(network.requests[1]?.attempt, 2);
     });
 
-    test(`N4: stop lets dials finish, then ends those that hang, and leaves nothing (${target.name})`, async () => {
+    test(`N4: stop lets requests finish, then ends those that hang, and leaves nothing (${target.name})`, async () => {
       await insertRows(database, 2, { channel: 'finishes' });
       await insertRows(database, 2, { channel: 'hangs' });
       let finish: () => void = () => {};

@@ -25,14 +25,14 @@ for (const target of testDatabases()) {
 
     test(`X1: rows that cannot be moved are put off, and the others are moved (${target.name})`, async () => {
       const sink = new ParkingSink();
-      const bad = await insertRows(database, 1, { transport: 'parking', channel: 'bad' });
+      const bad = await insertRows(database, 100, { transport: 'parking', channel: 'bad' });
       const good = await insertRows(database, 40, { transport: 'parking' });
       const worse = await insertRows(database, 1, { transport: 'parking', channel: 'bad' });
       const moreGood = await insertRows(database, 40, { transport: 'parking' });
       const { relay, runner } = relayOver(database, [transport('parking', sink)]);
       await relay.start();
       const isDone = async (): Promise<boolean> =>
-        (await parkedIds(database)).length === 80 && runner.count('reschedule_deliveries') === 2;
+        (await parkedIds(database)).length === 80 && runner.count('reschedule_deliveries') === 101;
       await runner.signal.until(isDone);
       await relay.stop();
       assert.deepEqual(await parkedIds(database), [...good, ...moreGood].map((row) => row.id).sort());

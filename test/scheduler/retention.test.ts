@@ -116,6 +116,21 @@ for (const target of testDatabases()) {
     });
 
     if (target.name === 'postgresql') {
+      it('deletes the rows behind 10,000 locked ones (T4)', async () => {
+        await insertMany(database, { inboxRows: 10_005, instances: 10_005, agedMs: 2 * HOUR_MS });
+        await database.knex.transaction(async (application) => {
+          await application.raw('SET LOCAL idle_in_transaction_session_timeout = 0');
+          await application.raw('SELECT FROM instance ORDER BY ended_at LIMIT 10000 FOR UPDATE');
+          await application.raw('SELECT FROM inbox ORDER BY received_at LIMIT 10000 FOR UPDATE');
+          const swept = await new Retention({
+            database,
+            settings: settings(HOUR_MS),
+            log: silentLog,
+          }).sweep();
+          assert.deepEqual([swept.instances, swept.inboxRows], [5, 5]);
+        });
+      });
+
       it('waits neither for a locked row that goes with another, nor for a locked table (T4)', async () => {
         await insertMany(database, { inboxRows: 3, instances: 20, agedMs: 2 * HOUR_MS });
         await insertReceipt(database, 1, 2 * HOUR_MS);

@@ -18,10 +18,12 @@
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Delivery } from '../../ports/transport.ts';
+import { returningCount } from '../driver/returning.ts';
 import { storableText } from '../driver/storable-text.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import { notSetAside } from '../triggers/set-aside.ts';
+import { UNLOCKED_IDS } from './outbox.ts';
 
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
@@ -234,7 +236,7 @@ WITH rescheduled AS (
   SET visible_at = now() + r.delay_ms * interval '1 millisecond', attempts = r.attempt, last_error = r.error,
     policy = ${policyAfter('r.attempt')}
   FROM unnest($1::uuid[], $2::integer[], $3::double precision[], $4::text[]) AS r (id, attempt, delay_ms, error)
-  WHERE o.id = ANY($1::uuid[])
+  WHERE o.id = ANY(${UNLOCKED_IDS})
     AND o.id = r.id
     AND o.state <> 'poisoned'
     AND o.attempts <= r.attempt
@@ -251,7 +253,7 @@ SELECT id
 FROM rescheduled`,
 };
 
-/** Returns the number of rescheduled rows. If it is lower than was asked, others had settled or claimed the rest. */
+/** Returns the number of rescheduled rows. If it is lower than was asked, the rest were locked, settled or claimed again. */
 export async function rescheduleDeliveries(
   runner: StatementRunner,
   reschedules: readonly Reschedule[],
@@ -283,7 +285,7 @@ WITH poisoned AS (
     policy = ${policyAfter('0')}
   FROM unnest($1::uuid[], $2::integer[], $3::text[], $4::text[], $5::uuid[])
     AS p (id, attempt, error, code, incident_id)
-  WHERE o.id = ANY($1::uuid[])
+  WHERE o.id = ANY(${UNLOCKED_IDS})
     AND o.id = p.id
     AND o.state <> 'poisoned'
     AND o.attempts <= p.attempt
@@ -311,6 +313,26 @@ export async function poisonDeliveries(
   ]);
   return rows.map((row) => row.subject_id);
 }
+
+/** Uses `outbox_pkey`. */
+export const COUNT_CURRENT_ATTEMPTS = {
+  name: 'count_current_attempts',
+  text: `
+SELECT o.id
+FROM outbox AS o
+JOIN unnest($1::uuid[], $2::integer[]) AS r (id, attempt) ON o.id = r.id
+WHERE o.id = ANY($1::uuid[]) AND o.state <> 'poisoned' AND o.attempts <= r.attempt`,
+};
+
+export type DeliveryAttempt = Pick<Delivery, 'id' | 'attempt'>;
+
+/** Counts the attempts whose rows are still open and have had no later attempt. */
+export const countCurrentAttempts = returningCount<[attempts: readonly DeliveryAttempt[]]>(
+  COUNT_CURRENT_ATTEMPTS,
+  {
+    bind: (attempts) => [attempts.map(({ id }) => id), attempts.map(({ attempt }) => attempt)],
+  },
+);
 
 /** Uses `outbox_due`, once for each transport. */
 export const NEXT_OUTBOX_DUE = {

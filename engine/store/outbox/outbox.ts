@@ -14,6 +14,9 @@ import { returningCount, returningIdSet } from '../driver/returning.ts';
 
 export type OutboxRow = OutgoingRow;
 
+/** The ids in `$1` whose rows no other transaction holds. Waiting for one locked row would hold up its whole batch. */
+export const UNLOCKED_IDS = 'ARRAY(SELECT id FROM outbox WHERE id = ANY($1::uuid[]) FOR UPDATE SKIP LOCKED)';
+
 export const INSERT_OUTBOX_ROWS = {
   name: 'insert_outbox_rows',
   text: `
@@ -83,9 +86,9 @@ export const DELETE_OUTBOX_ROWS = {
   name: 'delete_outbox_rows',
   text: `
 DELETE FROM outbox
-WHERE id = ANY($1::uuid[]) AND state <> 'poisoned'
+WHERE id = ANY(${UNLOCKED_IDS}) AND state <> 'poisoned'
 RETURNING id`,
 };
 
-/** Returns the number of deleted rows. If it is lower than was asked, others had settled or poisoned the rest. */
+/** Returns the number of deleted rows. If it is lower than was asked, the rest were locked, settled or poisoned. */
 export const deleteOutboxRows = returningCount<[ids: readonly string[]]>(DELETE_OUTBOX_ROWS);
