@@ -1,7 +1,7 @@
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { isXmlName } from '../data/xml/schema-values.ts';
 
-/** The ids of the errors that are added to a file, by their codes. Asked for each reference: large files have many. */
+/** Maps error codes to the ids of the errors that are added to a file. It is an index because large files have many references. */
 export class AddedErrors {
   readonly #root: XmlElement;
   readonly #ids = new Map<string, string>();
@@ -17,7 +17,7 @@ export class AddedErrors {
     return this.#ids.has(code);
   }
 
-  /** The code itself where it can be an id, else a number: ids are XML names, and unique in a file. */
+  /** Returns the error's id: the code itself if that is an unused XML name, and otherwise a numbered id. */
   idOf(code: string): string {
     const known = this.#ids.get(code);
     if (known !== undefined) return known;

@@ -1,5 +1,5 @@
 /**
- * Camunda 7 and 8: which version of a process or decision a call takes, as the attributes of `q:call`.
+ * Translates the version binding of a Camunda 7 or 8 call or decision task into the attributes of `q:call`.
  *
  * Source: their manuals on call activities and business rule tasks. Without a binding both take the latest version.
  */
@@ -42,7 +42,7 @@ export function camunda7Binding(
   const setting = (name: string): Written | null => filled(camundaAttribute(context, task, name));
   const binding = setting(`${prefix}Binding`);
   if (binding === null) {
-    // A file in our vocabulary has our default.
+    // A call in a file that was not made for Camunda 7 defaults to its own deployment.
     const isOwn =
       setting('sameDeployment')?.text === 'true' || (!context.isCamunda7 && prefix === 'calledElement');
     return isOwn ? {} : latestByDefault(context, task);

@@ -17,7 +17,7 @@ export function registryOf(namespace: string): DialectRegistry | null {
   return dialectRegistries.find(({ namespaces }) => namespaces.includes(namespace)) ?? null;
 }
 
-/** Looks at `element` and all inside, but for processes that are not executed. */
+/** Checks the extensions of `element` and its descendants, except in processes that are not executed. */
 export function checkNames(
   context: DialectContext,
   element: XmlElement,
@@ -35,7 +35,7 @@ export function checkNames(
   visit(element, element.localName);
 }
 
-/** Drawings and the extensions of vendors that we do not know are not looked into. */
+/** Whether an element's content is checked. Diagrams and the extensions of unknown vendors are not. */
 function isRead({ namespace }: XmlElement): boolean {
   return namespace === BPMN_NAMESPACE || registryOf(namespace) !== null;
 }
@@ -101,7 +101,7 @@ function checkElement(context: DialectContext, element: XmlElement, owner: strin
     reportRefused(context, element, row);
     return false;
   }
-  // These hold whole documents of their own, none of which is executed.
+  // The content of jBPM's elements and of `localization` is never executed, so it is not checked.
   return registry !== jbpm && element.localName !== 'localization';
 }
 

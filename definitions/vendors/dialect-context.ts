@@ -15,12 +15,12 @@ import type { RequiredVariables } from '../notations/bpmn/required-variables.ts'
 import type { AddedErrors } from './added-errors.ts';
 import type { DialectCode } from './codes.ts';
 
-/** A package chooses this for tasks whose work is code of another engine, or is not given at all. */
+/** A package's setting for tasks that have no implementation, or whose work is code of another engine. */
 export type UnboundTasks = 'refuse' | 'external-task';
 
 /**
- * A package chooses this for listeners that the engine cannot evaluate itself. `ignore` leaves them out, each with a
- * warning. `ignore-unsupported` leaves out only those that no worker can run either.
+ * A package's setting for listeners that the engine cannot evaluate itself. `ignore` leaves them out, each with a warning.
+ * `ignore-unsupported` leaves out only those that no worker can run either.
  */
 export type Listeners = 'refuse' | 'ignore' | 'ignore-unsupported';
 
@@ -40,10 +40,10 @@ export interface WorkerValue {
   readonly code: Written;
   /** This is the language of a script, or null for JUEL. */
   readonly format: string | null;
-  /** `code` is the name of the script's file. */
+  /** Whether `code` is the name of a script's file instead of its text. */
   readonly isResource: boolean;
   readonly variable: string;
-  /** The variable was made up for it. */
+  /** Whether the translation has generated the variable's name. */
   readonly isOwn: boolean;
 }
 
@@ -63,31 +63,30 @@ export interface DialectContext {
   /** A task could compute the value that is being translated at this site. Without a site, none can. */
   readonly site?: ValueSite | null;
   readonly workerValues: WorkerValue[];
-  /** The value is an output parameter that can read `decisionResult`. */
+  /** Whether the value being translated is an output parameter that can read `decisionResult`. */
   readonly hasDecisionResult?: boolean;
   /** These facts are set while a listener is being translated. */
   readonly listener?: Pick<CodeFacts, 'event' | 'element' | 'listener'>;
   /** `execution.currentActivityId` gives this id, where an added task or sub-process evaluates it for the author's element. */
   readonly activityId?: string;
   readonly edition: Edition;
-  /** The elements beside the processes, by id, as written. */
+  /** The file's top-level elements as written, by id. */
   readonly roots: ReadonlyMap<string, XmlElement>;
-  /** Elements that are added beside the processes. */
+  /** The top-level elements that the translation adds to the file. */
   readonly addedRoots: XmlElement[];
   readonly addedErrors: AddedErrors;
   readonly channelRequests: ChannelRequest[];
   readonly required: RequiredVariables;
   /** Whether the file was made for Camunda 7 or one of its forks: then it has their defaults. */
   readonly isCamunda7: boolean;
-  /** Whether it was made for Camunda 7 itself or for Operaton, and so expects their rules of execution. */
+  /** Whether the file was made for Camunda 7 itself or for Operaton, and so expects their rules of execution. */
   readonly isCamunda7Proper: boolean;
   /** The tasks that stand directly before or after the elements whose listeners they run, or at the end of a scope. */
   readonly listenerTasks: Map<string, ListenerTask>;
-  /** Whether its JUEL has Java's properties, methods and texts (juel/exact.ts). */
+  /** Whether the file's JUEL follows Java's rules for properties, methods and string conversion (juel/exact.ts). */
   readonly isExactJuel: boolean;
-  /** Whether it was made for Camunda 8, or uses its extensions. */
+  /** Whether the file was made for Camunda 8, or uses its extensions. */
   readonly isCamunda8: boolean;
-  /** Whether it was made for jBPM. */
   readonly isJbpm: boolean;
   /** The process around the element that is translated, and its id. */
   process: XmlElement | null;
@@ -189,7 +188,7 @@ export function isCorrected(
   return false;
 }
 
-/** The channel's name, requested; null when it is none, which was reported. */
+/** Records that the file needs a channel, and returns its name. It reports an invalid name and returns null. */
 export function requestChannel(
   context: DialectContext,
   name: Written,

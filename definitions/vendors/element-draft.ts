@@ -1,8 +1,8 @@
 /**
- * A BPMN element while it is translated.
+ * A mutable copy of a BPMN element that is being translated.
  *
- * E1 What is not changed stays the very object of the base document.
- * E2 A changed element keeps its name and offset as written; what it is now is its `localName`.
+ * An unchanged element keeps its identity: it is the same object as in the base document.
+ * A changed element keeps its written name and offset, and `localName` holds its new kind.
  */
 import { attributeOf, findAttribute, type XmlAttribute, type XmlElement } from '../data/xml/document.ts';
 import type { Written } from '../data/xml/source-text.ts';
@@ -32,7 +32,7 @@ export class ElementDraft {
     return this.#children;
   }
 
-  /** Children of BPMN of a name. */
+  /** Returns the children that have this name in the BPMN namespace. */
   bpmn(localName: string): readonly XmlElement[] {
     return this.#children.filter(
       (child) => child.namespace === BPMN_NAMESPACE && child.localName === localName,

@@ -18,7 +18,7 @@ import { feelOfJuel, feelOfValue, isJuel } from './juel/written.ts';
 import { camundaAttribute, camundaElements, ownAttribute, zeebeElement } from './vendor-settings.ts';
 import { feelOfZeebe, isZeebeExpression } from './zeebe/expressions.ts';
 
-/** `around`: the elements around the definition, from the outermost. */
+/** Translates the settings of a signal event definition. @param around its ancestors, outermost first */
 export function mapSignal(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {
   const signal = rootOf(context, draft, 'signalRef');
   const [scope, event] = around.slice(-2);
@@ -36,7 +36,7 @@ export function mapSignal(context: DialectContext, draft: ElementDraft, around: 
   addSignalPayload(context, draft);
 }
 
-/** `camunda:in` on the definition. */
+/** Translates `camunda:in` on a signal event definition into the signal's payload. */
 function addSignalPayload(context: DialectContext, draft: ElementDraft): void {
   const elements = camundaElements(draft.base, 'in');
   const at = made(context, elements[0] ?? draft.base, '');
@@ -69,7 +69,7 @@ function addSignalPayload(context: DialectContext, draft: ElementDraft): void {
   );
 }
 
-/** The code and the message of an error or escalation that is thrown. */
+/** Translates the code and the message of a thrown error or escalation. */
 export function mapThrownCode(
   context: DialectContext,
   draft: ElementDraft,
@@ -147,7 +147,7 @@ export function namesIn(expression: XmlElement | undefined): readonly string[] {
   try {
     return compileExpression(expression?.text ?? 'null', 'camunda').names;
   } catch {
-    // The reader reports it.
+    // The BPMN reader reports the invalid expression.
     return [];
   }
 }

@@ -1,4 +1,4 @@
-/** Which FEEL the expressions of a BPMN file are written in. */
+/** Decides which dialect of FEEL a BPMN file uses. */
 import type { XmlElement } from '../data/xml/document.ts';
 import { type Edition, hasBehaviour } from '../edition.ts';
 import type { FeelDialect } from '../feel.ts';
@@ -8,8 +8,8 @@ import { isOfCamunda7Modeler } from './made-for.ts';
 import { zeebe } from './zeebe/registry.ts';
 
 /**
- * Camunda's in a file that uses one of Zeebe's elements, or that declares a namespace of Camunda and does not declare
- * ours. The Modeler declares its namespaces in every file that it saves, so a native file is not judged by them.
+ * Returns Camunda's dialect for a file that uses a Zeebe element, or that declares a namespace of Camunda but not Sutra's.
+ * The Modeler declares its namespaces in every file that it saves, so they do not count in a native file.
  */
 export function feelDialectOf(root: XmlElement, edition: Edition): FeelDialect {
   const declared = new Set<string>();

@@ -1,4 +1,4 @@
-/** Forms that are written in the model: Zeebe's `userTaskForm`, and the form fields of Camunda 7. */
+/** Reads the forms that are written in the model: Zeebe's `userTaskForm`, and the form fields of Camunda 7. */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import type { Written } from '../data/xml/source-text.ts';
@@ -41,7 +41,7 @@ function embeddedForm(context: DialectContext, task: XmlElement, key: Written): 
   return null;
 }
 
-/** A date is a text field, as in Camunda's own rendering. */
+/** Converts a form field to a form-js component. A date becomes a text field, as in Camunda's own rendering. */
 function componentOf(context: DialectContext, field: XmlElement): object {
   const [key, type] = [attributeOf(field, 'id') ?? '', attributeOf(field, 'type')];
   const constraints = new Map(

@@ -1,8 +1,8 @@
 /**
- * Execution listeners of Camunda 7 and 8, as tasks before and after their element.
+ * Translates the execution listeners of Camunda 7 and 8 into tasks before and after their element.
  *
- * A listener blocks its element, and so does such a task. What differs is told in a warning; where no
- * task can stand for the listener, it is refused.
+ * A listener blocks its element, and so does such a task. Each remaining difference gets a warning. A listener is refused if no
+ * task can replace it.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
@@ -63,7 +63,7 @@ export function becomesTask(context: DialectContext, listener: XmlElement): bool
   );
 }
 
-/** Camunda 7 refuses such a listener too. */
+/** Refuses a listener that names no code, as Camunda 7 does. */
 export function refuseBlank(context: DialectContext, task: ElementDraft, listener: XmlElement): void {
   silence(context, task);
   const message = `this ${listener.name} names no class or bean; name one, or remove the listener`;
@@ -148,7 +148,7 @@ function runsInside(context: DialectContext, node: XmlElement, listener: XmlElem
   );
 }
 
-/** `inner`: inside of a sub-process around the node. A text in `obstacle`: why the listener cannot run. */
+/** The place of a listener's task, or the reason why it has none. With `isInner`, the task is inside a wrapper around the node. */
 type Placing = { readonly place: ListenerPlace; readonly isInner: boolean } | { readonly obstacle: string };
 
 function placingOf(
@@ -186,7 +186,7 @@ function addTasksOf(
 ): void {
   const outer: Record<Side, XmlElement[]> = { before: [], after: [...ofScope] };
   const inner: Record<Side, XmlElement[]> = { before: [], after: [] };
-  // Both kinds may stand on one side of the node, where those for its start come first.
+  // Start and end listeners may stand on the same side of the node. The start listeners then come first.
   const rankOf = (listener: XmlElement): number =>
     Number(readsAsCamunda7(context) && eventTypeOf(context, listener) === 'end');
   const listeners = listenersOf(context, node, (listener) => !runsInside(context, node, listener));
@@ -226,7 +226,7 @@ function addTasksOf(
   insert(scope, isEnclosed ? enclose(context, scope, node, fill) : node, outer);
 }
 
-/** The flow keeps its id and its condition, and leads to the first task. The tasks beside its ends are in place by now. */
+/** Inserts the tasks for the listeners on a flow, after those of the nodes are in place. The flow keeps its id and its condition. */
 function addTasksOnFlow(
   context: DialectContext,
   scope: ElementDraft,
@@ -321,7 +321,7 @@ export function isApartFromMappings(node: XmlElement, listener: XmlElement): boo
   });
 }
 
-/** No flow leaves an end event. */
+/** Returns the side on which a listener's task stands. No flow leaves an end event, so all its listeners stand before it. */
 function sideOf(node: XmlElement, eventType: string): Side {
   return eventType === 'end' && node.localName !== 'endEvent' ? 'after' : 'before';
 }
@@ -377,7 +377,7 @@ export function refuseListener(
     );
 }
 
-/** @param flowId the only flow that gets them. Default: all on that side of the node. */
+/** Inserts tasks before or after a node. @param flowId the only flow to redirect. Default: all flows on that side. */
 export function insertTasks(
   context: DialectContext,
   scope: ElementDraft,

@@ -1,10 +1,10 @@
 /**
- * Whether a file was made for an engine: for Camunda 7 or one of its forks, or for jBPM. Then it has their defaults.
+ * Detects the engine that a file was made for, which decides the file's defaults.
  *
- * M1 A file that speaks our vocabulary has our defaults, whatever modeler draws it.
- * M2 Without a namespace of Camunda 7 only what the file itself says of its engine counts, and none of Zeebe's is declared.
- * M3 Camunda's Web Modeler declares Camunda 7's namespace in files of Camunda 8 too, so the platform decides first.
- * M4 A file that was converted to Camunda 8 may keep that namespace and name no platform. Its jobs show what it is.
+ * A file that declares Sutra's namespace has Sutra's defaults, whichever modeler drew it.
+ * A file without Camunda 7's namespace counts as that engine's only if it says so and declares no Zeebe namespace.
+ * Camunda's Web Modeler declares Camunda 7's namespace in files of Camunda 8 too, so the platform decides first.
+ * A file that was converted to Camunda 8 may keep that namespace and name no platform. Its Zeebe jobs identify it.
  */
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
 import { TranslatedDocument } from '../data/xml/translated-document.ts';
@@ -50,14 +50,14 @@ export function isOfActivitiOrFlowable(root: XmlElement): boolean {
   return declares(root, camunda7.namespaces) || isTheirs(attributeOf(root, 'targetNamespace') ?? '');
 }
 
-/** The file says so itself, with or without a namespace. */
+/** Whether a Camunda 7 file names Camunda Modeler as its exporter, or Camunda 7 as its platform. */
 export function isOfCamunda7Modeler(root: XmlElement): boolean {
   const saysSo =
     /^camunda modeler$/i.test(attributeOf(root, 'exporter') ?? '') || platformOf(root) === 'Camunda Platform';
   return saysSo && isMadeForCamunda7(root, CURRENT_EDITION);
 }
 
-/** M3, M4. */
+/** Whether the file names Camunda 8 as its platform, or names none and has Zeebe jobs but no JUEL conditions. */
 function isOnlyForCamunda8(root: XmlElement): boolean {
   const platform = platformOf(root);
   return platform === undefined ? hasZeebeJob(root) && !hasJuel(root) : platform === 'Camunda Cloud';
@@ -110,7 +110,7 @@ function hasJuel(element: XmlElement): boolean {
   return (isCondition && startsAsJuel(element.text)) || element.children.some(hasJuel);
 }
 
-/** Modelers declare a namespace at the root, people where they use it. */
+/** Whether the element or a descendant declares one of the namespaces. Hand-written files may declare them anywhere. */
 function declares({ prefixes, children }: XmlElement, namespaces: readonly string[]): boolean {
   return (
     [...prefixes.values()].some((namespace) => namespaces.includes(namespace)) ||

@@ -1,7 +1,7 @@
 /**
- * Messages of BPMN whose file names no channel: they come and go on the channel of the message's name.
+ * Binds each BPMN message for which the file names no channel to a channel with the message's name.
  *
- * A caught message finds its instance by the key that Zeebe's subscription says, else by the variable `businessKey`.
+ * A caught message finds its instance by the key of Zeebe's subscription, or else by the variable `businessKey`.
  * The message brings the key in a header, or else in its payload; the rest of its payload becomes variables.
  */
 import { attributeOf, findAttribute, type XmlElement } from '../data/xml/document.ts';
@@ -17,7 +17,7 @@ import { constantText, feelOfZeebe, isZeebeExpression } from './zeebe/expression
 /** The variable that holds the business key, and the alias by which an instance is found. */
 const BUSINESS_KEY = 'businessKey';
 
-/** The name of a message; without one its id. */
+/** Returns a message's name, or its id if it has no name. */
 function nameOf(context: DialectContext, message: XmlElement): Written | null {
   const attribute = findAttribute(message, 'name');
   if (attribute !== null && attribute.value.trim() !== '')
@@ -37,7 +37,7 @@ function constantName(context: DialectContext, name: Written): string | null {
   return isZeebeExpression(name) ? (constantText(name)?.text.trim() ?? null) : null;
 }
 
-/** Requests the channel of a message. @param waiter may compute the name; null: the name must be fixed */
+/** Requests a message's channel. @param waiter the element that may compute the name, or null if the name must be fixed */
 function channelOf(
   context: DialectContext,
   message: XmlElement,
@@ -88,8 +88,8 @@ export function waitOnChannel(
 }
 
 /**
- * In Camunda 7 an instance has its business key from the start on, also before it waits for a message: the alias lets
- * it be found by. Without a business key there is no alias.
+ * Registers the business key as an alias, so that an instance can be found by it from its start, as in Camunda 7. An instance
+ * without a business key gets no alias.
  */
 export function registerBusinessKey(context: DialectContext, draft: ElementDraft, feel = BUSINESS_KEY): void {
   if (draft.hasQ('alias')) return;

@@ -1,21 +1,22 @@
 /**
- * What a vendor writes into BPMN files, as a table, and what becomes of it.
+ * Defines the tables that list each vendor's BPMN extensions and how they are treated.
  *
- * R1 A name of a known vendor's namespace that is not in its table is reported: it may change what runs there.
- * R2 `docs/reference/models.md` is this table.
+ * A name in a known vendor's namespace is reported if its table lacks it, because it may affect execution.
+ * The reference lists the same tables.
  */
 
 /**
- * `mapped`: it means here what it means there. `data`: it is for people or tools and stays in the file. `accepted`: what
- * it asks for is so anyway, or cannot matter. `code`: of another engine; see `unbound-tasks`. `listener`: code that runs beside an element; see `listeners`.
- * `refused`: it would change what runs; the note says what to do instead.
+ * How an extension is treated. `mapped`: it has its vendor's meaning. `data`: it is only for people or tools.
+ * `accepted`: it asks for the default, or cannot matter. `code`: it is another engine's code; see `unbound-tasks`.
+ * `listener`: it is code that runs beside an element; see `listeners`.
+ * `refused`: it would affect execution, and the note says what to do instead.
  */
 export type ExtensionStatus = 'mapped' | 'data' | 'accepted' | 'code' | 'listener' | 'refused';
 
 export interface ExtensionRow {
   readonly kind: 'attribute' | 'element';
   readonly name: string;
-  /** Local names of the elements, of BPMN or of the vendor, on or in which it may stand; null: any. */
+  /** The local names of the elements that may have the extension. Null allows any element. */
   readonly on: readonly string[] | null;
   readonly status: ExtensionStatus;
   /** The note says how the extension is translated, why it needs no translation, or what to write instead. */
@@ -25,15 +26,15 @@ export interface ExtensionRow {
 }
 
 export interface DialectRegistry {
-  /** `Camunda 8 (Zeebe)`. */
+  /** The vendor's display name, such as `Camunda 8 (Zeebe)`. */
   readonly name: string;
-  /** The prefix under which people know it. */
+  /** The usual XML prefix of the vendor's namespace. */
   readonly prefix: string;
   readonly namespaces: readonly string[];
   readonly rows: readonly ExtensionRow[];
 }
 
-/** `names`, separated by spaces, on elements separated by spaces; `*`: any. */
+/** Builds one row for each name. `names` and `on` are separated by spaces, and `*` in `on` allows any element. */
 export function rows(
   kind: ExtensionRow['kind'],
   status: ExtensionStatus,
@@ -45,7 +46,7 @@ export function rows(
   return names.split(' ').map((name) => ({ kind, name, on: owners, status, note }));
 }
 
-/** Attributes that are refused, except with one of the `harmless` values. */
+/** Builds the rows for attributes that are refused unless they have one of the `harmless` values. */
 export function refusedUnless(
   harmless: readonly string[],
   on: string,
@@ -55,7 +56,7 @@ export function refusedUnless(
   return rows('attribute', 'refused', on, names, note).map((row) => ({ harmless, ...row }));
 }
 
-/** The row of a name on an owner; `misplaced`: the name is known elsewhere. */
+/** Finds the row for an extension on an element. It returns `misplaced` if the name is known only on other elements. */
 export function findRow(
   { rows: all }: DialectRegistry,
   kind: ExtensionRow['kind'],

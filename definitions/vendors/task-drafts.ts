@@ -67,16 +67,16 @@ export function becomeTask(draft: ElementDraft, kind: string): void {
   );
 }
 
-/** One variable that is set when an activity begins, or when it is done. */
+/** A mapping that sets one variable when an activity begins or completes. */
 export interface VariableMapping {
   /** A variable or a dotted path into one. */
   readonly target: Written;
-  /** FEEL. */
+  /** The FEEL expression that gives the value. */
   readonly source: Written;
   readonly element: XmlElement;
 }
 
-/** Variables of the activity alone, set when it begins: data inputs, each filled by an assignment. */
+/** Adds input mappings as BPMN data inputs with assignments. They set local variables when the activity begins. */
 export function addInputs(
   context: DialectContext,
   draft: ElementDraft,
@@ -167,7 +167,7 @@ function addSpecification(
   draft.addChildren({ ...own, children: [...own.children, ...data] });
 }
 
-/** The variable at the root of a target; null when it is none, which was reported. */
+/** Returns the variable with which a target's path begins. It reports an invalid target and returns null. */
 function rootOf(context: DialectContext, { target, element }: VariableMapping): string | null {
   const path = target.text.trim().split('.');
   const [root = ''] = path;
@@ -176,7 +176,7 @@ function rootOf(context: DialectContext, { target, element }: VariableMapping): 
   return refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', target, message);
 }
 
-/** Ids of BPMN are XML names; the rest of an id is a variable's name. */
+/** Returns the prefix for the ids of generated data elements. It is never empty, because an id must be an XML name. */
 function idPrefix({ id }: ElementDraft): string {
   return id === '' ? 'data' : id;
 }

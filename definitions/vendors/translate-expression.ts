@@ -1,4 +1,4 @@
-/** Expressions of BPMN that are written in JUEL. */
+/** Translates BPMN's expression elements from JUEL or a script language into FEEL. */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { joined, trimmed, writtenText } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
@@ -21,7 +21,7 @@ const EXPRESSIONS: ReadonlySet<string> = new Set([
   'from',
 ]);
 
-/** `#{` is that of other engines too. */
+/** Whether the text begins with `${`. `#{` does not count, because other engines use it too. */
 export function startsAsJuel(text: string): boolean {
   return /^\s*\$\{/.test(text);
 }
@@ -50,11 +50,11 @@ export function translateExpression(
   const isCount =
     element.localName === 'loopCardinality' && translated !== null && !/^\d+$/.test(translated.text);
   const feel = isCount ? joined(translated, ['number(string(', translated, '))']) : translated;
-  // Reported: the reader need not say it again.
+  // A failed translation has been reported. The placeholder keeps the BPMN reader from reporting it again.
   return context.make.feel(element, feel ?? made(context, element, 'null'));
 }
 
-/** A condition of Camunda 7 that is a script. */
+/** Translates a Camunda 7 condition that is written as a script. */
 function translateCondition(placed: () => DialectContext, element: XmlElement): XmlElement | null {
   const language = attributeOf(element, 'language') ?? 'feel';
   if (!element.localName.startsWith('condition') || isFeelLanguage(language) || /xpath/i.test(language))

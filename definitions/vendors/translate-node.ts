@@ -39,7 +39,7 @@ import { addFirstEditionOutput, mapAdHoc, mapIo, mapZeebeLoop, useCamunda8Variab
 import { bindZeebeWork, mapZeebeCall, mapZeebeScript } from './zeebe/nodes.ts';
 import { mapTaskListeners } from './zeebe/task-listeners.ts';
 
-/** `around`: the elements around it, from the outermost. */
+/** Translates one element in place. `around` lists its ancestors, outermost first. */
 type Translator = (context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]) => void;
 
 const TRANSLATORS: Readonly<Record<string, Translator>> = {
@@ -129,7 +129,7 @@ function callAsInstance(context: DialectContext, draft: ElementDraft): void {
     draft.addExtension(context.make.semantics('calledInstance', at));
 }
 
-/** A task that calls: by a vendor's setting, or by BPMN's own `implementation`, or by its message. */
+/** Binds a task to the work that a vendor's setting, BPMN's `implementation` or its message names. */
 function bindTask(context: DialectContext, draft: ElementDraft): void {
   if (bindZeebeWork(context, draft) || bindCamundaWork(context, draft)) return;
   const attribute = draft.attribute('implementation');
@@ -170,7 +170,7 @@ function receive(context: DialectContext, draft: ElementDraft): void {
   }
 }
 
-/** A message start event has it beside its message. */
+/** Lets a start event of a process set initial values and register the business key. A message start registers the key elsewhere. */
 function beginWithKey(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {
   const scope = around.at(-1);
   const isOfProcess = scope?.localName === 'process';

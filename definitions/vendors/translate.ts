@@ -1,8 +1,8 @@
 /**
- * What vendors write into BPMN files, as what BPMN and the q: vocabulary have.
+ * Translates vendors' extensions into standard BPMN and the q: vocabulary.
  *
- * D1 What has no meaning of its own here stays as it is; what would change what runs is translated or refused.
- * D2 Every place in the result is one in the author's file.
+ * An extension that affects execution is translated or refused. Any other stays as it is.
+ * Every source position in the result points into the author's file.
  */
 import type { Finding } from '../../base/engine-error.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
@@ -43,7 +43,7 @@ export interface Translation {
   readonly channelRequests: readonly ChannelRequest[];
   readonly isCamunda7: boolean;
   readonly required: RequiredVariables;
-  /** Present if the file expects Camunda 7's rules of execution. */
+  /** The tasks for execution listeners. They are listed only if the file expects Camunda 7's rules of execution. */
   readonly listenerTasks?: ReadonlyMap<string, ListenerTask>;
 }
 
@@ -51,13 +51,13 @@ export interface Translation {
 export interface TranslateOptions {
   readonly unboundTasks?: UnboundTasks;
   readonly listeners?: Listeners;
-  /** `historyTimeToLive` of a process is its retention. */
+  /** Whether a process's `historyTimeToLive` sets its retention. */
   readonly usesTimeToLive?: boolean;
-  /** Default of both: `worker` if `unboundTasks` allows one, as before they had a translation. */
+  /** Scripts and connectors default to `worker` if `unboundTasks` allows one, as in the releases that did not translate them. */
   readonly scripts?: Runner | undefined;
   readonly connectors?: Runner | undefined;
   readonly codeChannel?: string | undefined;
-  /** Default: the current one. */
+  /** Default: the current edition. */
   readonly edition?: Edition;
 }
 
@@ -155,7 +155,7 @@ function withPoolsMarked(context: DialectContext, root: XmlElement): XmlElement 
     (process) => attributeOf(process, 'isExecutable') === null && pools.has(attributeOf(process, 'id')),
   );
   const isCamunda = hasBehaviour(context, 'unmarked-pools') && (context.isCamunda7 || context.isCamunda8);
-  // Activiti and Flowable execute them.
+  // Activiti and Flowable execute pools that lack `isExecutable`.
   const isFork = [...root.prefixes.values()].some((namespace) => /activiti|flowable/.test(namespace));
   if (!isCamunda || isFork || unmarked.length === 0) return root;
   if (!processes.some((process) => attributeOf(process, 'isExecutable') === 'true')) return root;
@@ -172,7 +172,7 @@ function withPoolsMarked(context: DialectContext, root: XmlElement): XmlElement 
   };
 }
 
-/** Event definitions beside the processes that vendors add to. */
+/** Matches the top-level event definitions that can have vendors' settings. */
 const ROOT_DEFINITIONS = /^(?:error|signal|terminate)EventDefinition$/;
 
 function rootsById(root: XmlElement): ReadonlyMap<string, XmlElement> {

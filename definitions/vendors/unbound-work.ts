@@ -1,6 +1,4 @@
-/**
- * Tasks whose work is code of another engine, or is not given: refused, or external tasks when package.yaml says so.
- */
+/** Handles tasks with no implementation, or with another engine's code. They are refused unless package.yaml makes them external. */
 import { shown } from '../data/xml/shown.ts';
 import { type Written, part, trimmed } from '../data/xml/source-text.ts';
 import { describeCode, type WrittenCode } from './camunda7/code-work.ts';
@@ -13,7 +11,7 @@ export interface UnboundWork {
   /** Findings name the work with this text, such as `class "org.example.Pay"`. */
   readonly what: string;
   readonly at: Written;
-  /** The channel on which a worker does it; null: one named after the process and the element. */
+  /** The worker's channel. If it is null, the channel is named after the process and the element. */
   readonly channel: Written | null;
   /** Describes the code to the worker. It is absent if the file names no code. */
   readonly code?: () => WrittenCode;
@@ -24,7 +22,7 @@ export interface UnboundWork {
 const REMEDY =
   'make it an external task (camunda:type="external" camunda:topic="…", or implementation="channel:…") and run its code in a worker';
 
-/** Refuses the task, or lets workers do it. True when it has become an external task. */
+/** Refuses the task or leaves it to workers. Returns whether it has become an external task. */
 export function bindUnbound(context: DialectContext, draft: ElementDraft, work: UnboundWork): boolean {
   const { report } = context;
   const place = { ...work.at.place(), ...(draft.id === '' ? {} : { elementId: draft.id }) };

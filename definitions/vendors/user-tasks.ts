@@ -164,7 +164,7 @@ function readSetting(
   return fault === null ? read : leaveOut(fault);
 }
 
-/** A method, or a function other than those that ask who is logged in, which no worker can know. */
+/** Matches a call of a method or function, except `currentUser` and `currentUserGroups`, which no worker can answer. */
 const OWN_CALL = /(?<!\w)(?!currentUser(?:Groups)?\()\w+\(/;
 
 /** Translates a setting's JUEL. With a `code-channel`, a worker computes a setting that needs the application's code. */

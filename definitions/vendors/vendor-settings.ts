@@ -6,7 +6,7 @@ import { camunda7 } from './camunda7/registry.ts';
 import type { DialectContext } from './dialect-context.ts';
 import { zeebe } from './zeebe/registry.ts';
 
-/** The attribute of Camunda 7 or a fork. */
+/** Reads an attribute in the namespace of Camunda 7 or one of its forks. */
 export function camundaAttribute(
   { document }: DialectContext,
   element: XmlElement,
@@ -16,7 +16,7 @@ export function camundaAttribute(
   return found === undefined ? null : writtenAttribute(document, element, found);
 }
 
-/** The trimmed text of such an attribute, for a reader that needs no place. It is null if the attribute is missing or blank. */
+/** Returns the trimmed text of a Camunda 7 attribute without its position, or null if it is missing or blank. */
 export function camundaValue(element: XmlElement | undefined, localName: string): string | null {
   const value = (element && findCamundaAttribute(element, localName))?.value.trim() ?? '';
   return value === '' ? null : value;
@@ -28,7 +28,7 @@ function findCamundaAttribute({ attributes }: XmlElement, name: string): XmlAttr
   );
 }
 
-/** The attribute of a vendor's own element: without a prefix, or with the vendor's. */
+/** Reads an attribute of a vendor's own element, with or without the vendor's prefix. */
 export function ownAttribute(
   { document }: DialectContext,
   element: XmlElement,
@@ -53,7 +53,7 @@ function inside(
     .filter((child) => child.localName === localName && namespaces.includes(child.namespace));
 }
 
-/** Camunda 7's elements of a name in the extensions of a BPMN element. */
+/** Returns a BPMN element's Camunda 7 extensions with this name. */
 export function camundaElements(element: XmlElement, localName: string): readonly XmlElement[] {
   return inside(element, localName, camunda7.namespaces);
 }
@@ -62,12 +62,12 @@ export function zeebeElements(element: XmlElement, localName: string): readonly 
   return inside(element, localName, zeebe.namespaces);
 }
 
-/** Zeebe's element of a name in the extensions of a BPMN element. */
+/** Returns a BPMN element's first Zeebe extension with this name. */
 export function zeebeElement(element: XmlElement, localName: string): XmlElement | null {
   return zeebeElements(element, localName)[0] ?? null;
 }
 
-/** The vendor's children of a name in its own element. */
+/** Returns the children with this name that are in the element's own namespace. */
 export function ownChildren(element: XmlElement, localName: string): readonly XmlElement[] {
   return element.children.filter(
     (child) => child.localName === localName && child.namespace === element.namespace,

@@ -8,7 +8,7 @@ import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY } from '../model/task-priority.ts'
 import { type DialectContext, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 
-/** @param feel the expression that `written` is, or null: it is a number */
+/** @param feel the translation of `written` if that is an expression, or null if it is a number */
 export function addPriority(
   context: DialectContext,
   draft: ElementDraft,
@@ -28,7 +28,7 @@ export function addPriority(
   channelRequests.push({ name: channel.text, use: 'work', place: channel.place(), hasPriority: true });
 }
 
-/** A header without a value is left out, and the task would have the priority of those that say nothing. */
+/** Turns null into the string "null". A null header would be left out, and the task would silently get the default priority. */
 function neverNull(feel: Written): Written {
   return joined(feel, ['(for p in [(', feel, ')] return if p = null then "null" else p)[1]']);
 }

@@ -1,4 +1,4 @@
-/** Camunda 7: data, calls and loops of activities. */
+/** Translates the mappings, calls and loops of Camunda 7 activities. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import {
@@ -43,7 +43,7 @@ import { hasDecisionResult } from './decision-rows.ts';
 import { takeEventInputs } from './event-inputs.ts';
 import { feelOfHolder } from './values.ts';
 
-/** `camunda:inputOutput` of an activity, and of an event that has become one. */
+/** Translates the `camunda:inputOutput` of an activity or event. */
 export function mapInputOutput(context: DialectContext, draft: ElementDraft, scope?: XmlElement): void {
   const [inputOutput] = camundaElements(draft.base, 'inputOutput');
   if (inputOutput === undefined) return;
@@ -62,7 +62,7 @@ export function mapInputOutput(context: DialectContext, draft: ElementDraft, sco
   addOutputs(context, draft, outputs);
 }
 
-/** @param node beside which a task may compute a value */
+/** Translates input or output parameters. @param node the element beside which a worker's task may compute a value */
 export function parameters(
   context: DialectContext,
   inputOutput: XmlElement,
@@ -106,7 +106,7 @@ export function mapCall(context: DialectContext, draft: ElementDraft): void {
   );
 }
 
-/** The binding of a call whose data follows our own rules. */
+/** Translates only the version binding, for a call whose variables follow Sutra's own rules. */
 export function mapCallBinding(context: DialectContext, draft: ElementDraft): void {
   const written = filled(camundaAttribute(context, draft.base, 'calledElementBinding'));
   if (written === null || draft.hasQ('call')) return;
@@ -115,7 +115,7 @@ export function mapCallBinding(context: DialectContext, draft: ElementDraft): vo
   draft.addExtension(context.make.q('call', written, camunda7Binding(context, draft.base, 'calledElement')));
 }
 
-/** A `calledElement` in JUEL. */
+/** Translates a `calledElement` that is a JUEL expression. */
 export function translateCalled(context: DialectContext, draft: ElementDraft): void {
   const called = draft.attribute('calledElement');
   if (called === null || !isJuel(called.value)) return;
@@ -174,7 +174,7 @@ function mapDirection(
   passInputs(context, draft, locals);
   if (hasAll) {
     const position = elements.findLastIndex((element) => all.includes(element));
-    // A business key is no variable there, so nothing overrides it.
+    // The business key is not a variable in Camunda 7, so `variables="all"` does not override it.
     const isUnder = ({ element }: VariableMapping): boolean =>
       elements.slice(0, Math.max(position, 0)).includes(element) &&
       attributeOf(element, 'businessKey') === null;
@@ -220,7 +220,7 @@ function isLocal(context: DialectContext, mapping: XmlElement): boolean {
   return local?.text === 'true' && isCorrected(context, 'vendor-settings', local, 'local is not read');
 }
 
-/** The variables of the call activity itself, but for those that a mapping sets. */
+/** Lists the call activity's local variables, except those that a mapping sets. */
 function localNames(
   context: DialectContext,
   { base }: ElementDraft,
@@ -258,7 +258,7 @@ function refuseLocal(context: DialectContext, { base }: ElementDraft): void {
   );
 }
 
-/** A flag of Activiti and Flowable on a call activity. */
+/** Whether a call activity has the named flag of Activiti or Flowable. */
 function isSet(context: DialectContext, { base }: ElementDraft, name: string): boolean {
   const flag = camundaAttribute(context, base, name);
   return flag?.text === 'true' && isCorrected(context, 'vendor-settings', flag, `${name} is not read`);
@@ -318,8 +318,8 @@ function variableOf(context: DialectContext, name: Written): Written | null {
 }
 
 /**
- * `camunda:collection` and `camunda:elementVariable` of a multi-instance loop. Beside them BPMN's own references say the
- * same once more, or the half of it.
+ * Translates `camunda:collection` and `camunda:elementVariable` of a multi-instance loop. BPMN's own references may repeat these
+ * settings, or supply the missing one.
  */
 export function mapLoop(context: DialectContext, draft: ElementDraft, node: XmlElement): void {
   const collection = camundaAttribute(context, draft.base, 'collection');
@@ -368,7 +368,7 @@ export function dropLoopMarker(context: DialectContext, draft: ElementDraft): vo
   draft.dropChildren((child) => child === marker);
 }
 
-/** `elementIndexVariable` of Activiti and Flowable. Called for the activity around the loop. */
+/** Translates `elementIndexVariable` of Activiti and Flowable. `draft` is the activity that has the loop. */
 export function addIndexVariable(context: DialectContext, draft: ElementDraft): void {
   for (const element of bpmnChildren(draft.base, 'multiInstanceLoopCharacteristics')) {
     const target = filled(camundaAttribute(context, element, 'elementIndexVariable'));
@@ -379,7 +379,7 @@ export function addIndexVariable(context: DialectContext, draft: ElementDraft): 
   }
 }
 
-/** FEEL; null for none, or for one without a translation, which was reported with the other expressions. */
+/** Returns a loop's cardinality as FEEL, or null if it is missing or has no translation. That error is reported elsewhere. */
 function cardinalityOf(context: DialectContext, { base }: ElementDraft): Written | null {
   const element = base.children.find(
     ({ namespace, localName }) => namespace === BPMN_NAMESPACE && localName === 'loopCardinality',
@@ -390,9 +390,9 @@ function cardinalityOf(context: DialectContext, { base }: ElementDraft): Written
   return typeof feel === 'string' ? null : feel;
 }
 
-/** Beside a collection the cardinality counts the instances, and each takes the item of its number, as there. */
+/** Builds the items of a loop with both a collection and a cardinality. As in Camunda 7, it takes the first `count` items. */
 function countedItems(at: Written, collection: Written, count: Written): Written {
-  // A range that goes down is no empty one in FEEL.
+  // In FEEL, `1..0` counts down instead of being empty.
   const pieces = [
     'if (',
     count,

@@ -1,4 +1,4 @@
-/** Expressions and scripts that do nothing but set variables: they become a script with a result. */
+/** Translates expressions and scripts that only set variables into FEEL script tasks. */
 import { joined, part, stringLiteral, type Written } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
 import type { DialectContext } from '../dialect-context.ts';

@@ -1,12 +1,12 @@
 /**
- * Which names of a Camunda 7 file are beans. `${stock.isOpen()}` does not tell, but the rest of the file often does.
- * Only a package with a `code-channel` asks: its one worker can serve any expression, and others may rely on a variable.
+ * Guesses which names of a Camunda 7 file are beans. `${stock.isOpen()}` does not tell, but the rest of the file often does.
+ * Only a package with a `code-channel` uses this: its worker can serve any expression, and other packages may mean a variable.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { XmlElement } from '../../data/xml/document.ts';
 import type { DialectContext } from '../dialect-context.ts';
 
-/** `${bean.method(…`. */
+/** Matches an expression that begins with `${bean.method(`. */
 export const BEAN_CALL = /^\s*[$#]\{\s*(?!execution\b)(\w+)\.\w+\(/;
 const DELEGATE = /^\s*[$#]\{\s*(\w+)\s*\}/;
 const NAMED_AS_BEAN = /(?:Bean|Service|Delegate|Helper|Utils?|Resolver|Repository)$/;

@@ -160,7 +160,7 @@ export function fieldOperands(context: DialectContext, holder: XmlElement): read
   });
 }
 
-/** A field or parameter whose value is inside it. */
+/** Reads a field or parameter as an operand for a worker's code. */
 export function operandOf(
   context: DialectContext,
   group: CodeOperand['group'],

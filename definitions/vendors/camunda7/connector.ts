@@ -1,7 +1,7 @@
 /**
- * `camunda:connector`. An HTTP or SOAP connector becomes a call of an outbound HTTP channel of its own.
+ * Translates `camunda:connector`. An HTTP or SOAP connector becomes a call of its own outbound HTTP channel.
  *
- * As in Camunda 7, every status is an answer, and the output parameters see `statusCode`, `headers` and `response`.
+ * As in Camunda 7, no status is an error, and the output parameters see `statusCode`, `headers` and `response`.
  */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { joined, type Written } from '../../data/xml/source-text.ts';

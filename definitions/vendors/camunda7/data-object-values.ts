@@ -20,7 +20,7 @@ const LITERALS: ReadonlyMap<string, RegExp> = new Map([
   ['boolean', /^(?:true|false)$/],
 ]);
 
-/** The values of a sub-process are its inputs. Those of a process are set by its start events. */
+/** Translates the initial values of data objects. A sub-process gets them as inputs, and a process from its start events. */
 export function mapDataObjects(context: DialectContext, draft: ElementDraft): void {
   const values = initialValues(context, draft.base);
   const [first] = values;

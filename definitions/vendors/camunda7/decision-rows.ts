@@ -15,7 +15,7 @@ export function hasDecisionResult(context: DialectContext, { base }: ElementDraf
   const reads = ({ text, children }: XmlElement): boolean =>
     /(?<![\w.])decisionResult\b/.test(text) || children.some(reads);
   const outputs = camundaElements(base, 'inputOutput').flatMap((io) => ownChildren(io, 'outputParameter'));
-  // A file may have a variable of that name, or say with `q:call` what the result is.
+  // The task may already use a variable named `decisionResult`, or define its result with `q:call`.
   const isTaken =
     base.attributes.some(
       ({ localName, value }) => localName.startsWith('resultVariable') && value === DECISION_RESULT,

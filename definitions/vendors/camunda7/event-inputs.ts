@@ -1,4 +1,4 @@
-/** Input parameters of events, which Camunda 7 makes local variables of the event. */
+/** Translates the input parameters of events, which Camunda 7 makes local variables of the event. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { type DialectContext, labelOf, made, readsAsCamunda7, warnOfDifference } from '../dialect-context.ts';
@@ -6,7 +6,7 @@ import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, type VariableMapping } from '../task-drafts.ts';
 import { enclose } from '../zeebe/listener-scope.ts';
 
-/** Takes the inputs that nothing reads, or that a sub-process around the event can hold, and gives the others. */
+/** Handles the inputs that nothing reads, or that a sub-process around the event can hold. Returns the remaining inputs. */
 export function takeEventInputs(
   context: DialectContext,
   draft: ElementDraft,
@@ -26,7 +26,7 @@ export function takeEventInputs(
     warnOfDifference(context, made(context, draft.base, ''), message);
     return [];
   }
-  // Such an output would end in the sub-process's own variable.
+  // An output with the name of an input would only set the sub-process's local variable.
   const isHidden = outputs.some(({ target }) => names.includes(target.text.trim()));
   if (!isIntermediate || isHidden || has('link') || has('compensate') || isInRace(draft, scope))
     return inputs;

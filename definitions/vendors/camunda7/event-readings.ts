@@ -1,4 +1,4 @@
-/** Timers and compensation events that Camunda 7 reads in a way of its own. */
+/** Translates the timers and compensation events that Camunda 7 reads differently from BPMN. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import {
@@ -12,7 +12,7 @@ import {
 import type { ElementDraft } from '../element-draft.ts';
 import { namesIn } from '../event-definitions.ts';
 
-/** `around`: the elements around the definition, from the outermost. */
+/** Applies Camunda 7's reading of a timer definition. @param around its ancestors, outermost first */
 export function mapTimer(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {
   if (!readsAsCamunda7(context)) return;
   draft.changeChildren((time) => {

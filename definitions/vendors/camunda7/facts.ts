@@ -7,7 +7,7 @@ import { camundaElements, ownChildren } from '../vendor-settings.ts';
 
 type Properties = Readonly<Record<string, string | null>>;
 
-/** @param root of the file as its author wrote it */
+/** @param root the root of the file as its author wrote it */
 export function withCamunda7Facts(
   processes: readonly ProcessDefinition[],
   root: XmlElement,

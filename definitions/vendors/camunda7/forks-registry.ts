@@ -1,5 +1,5 @@
 /**
- * What Activiti and Flowable write beyond Camunda 7's schema.
+ * Lists the extensions that Activiti and Flowable add to Camunda 7's schema.
  *
  * Source: BpmnXMLConstants and the XML converters of both projects.
  */

@@ -7,7 +7,7 @@ import type { ElementDraft } from '../element-draft.ts';
 
 export type Side = 'before' | 'after';
 
-/** `incoming`, `outgoing`: on each of those flows. */
+/** A listener's task stands before or after its element, or on each of the element's incoming or outgoing flows. */
 export type ListenerPlace = Side | 'incoming' | 'outgoing';
 
 /**
@@ -57,9 +57,9 @@ export function otherPlaceOf(scope: ElementDraft, node: XmlElement, event: strin
   const isCatch = node.localName === 'intermediateCatchEvent';
   if (isCatch && has('link')) return /^(?:start|end)$/.test(event) ? 'after' : null;
   if (event === 'start') {
-    // Each token that reaches a join starts it.
+    // A join runs its start listeners for each token that arrives.
     if (isJoin(scope, node)) return haveIds(incoming) ? 'incoming' : null;
-    // Such an event starts only once it has occurred.
+    // An event after an event-based gateway runs its start listeners only once it has occurred.
     return isCatch && incoming.some((flow) => leavesEventGateway(scope, flow)) ? 'after' : null;
   }
   if (event !== 'end') return null;

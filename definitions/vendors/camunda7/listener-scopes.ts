@@ -32,10 +32,10 @@ const ENCLOSED: ReadonlySet<string> = new Set([
   'intermediateCatchEvent',
   'intermediateThrowEvent',
 ]);
-/** A worker's `localVariables` and `decisionResult` exist only for the outputs of these. */
+/** Matches the elements whose outputs can read a worker's `localVariables` or `decisionResult`. */
 const HAS_LOCAL_RESULT = /^(?:(?:service|send|businessRule|script)Task|intermediateThrowEvent)$/;
 
-/** The process or sub-process, with a sub-process around each of its elements that needs one. */
+/** Returns the process or sub-process with a wrapper sub-process around each element that needs one. */
 export function withListenerScopes(context: DialectContext, base: XmlElement): XmlElement {
   if (!runsAllListeners(context)) return base;
   const scope = new ElementDraft(base, base.children);
@@ -95,7 +95,10 @@ function isCodeOver(context: DialectContext, output: XmlElement, inputs: readonl
   );
 }
 
-/** Under Camunda 7's rules of execution a worker's local variables reach the sub-process, so only these results stay inside. */
+/**
+ * Whether the node has a result that its wrapper cannot see. Under Camunda 7's rules, the wrapper sees a worker's local
+ * variables.
+ */
 function hasLocalResult(context: DialectContext, node: XmlElement): boolean {
   if (!runsAsCamunda7(context)) return HAS_LOCAL_RESULT.test(node.localName);
   return camundaElements(node, 'connector').length > 0 || mentions(textOf(node), 'decisionResult');
@@ -120,7 +123,7 @@ function canEnclose(
   keptOutputs: readonly XmlElement[],
 ): boolean {
   const names = new Set(inputs.map((input) => attributeOf(input, 'name')));
-  // Such an output would end in the sub-process's own variable.
+  // An output with the name of an input would only set the sub-process's local variable.
   const isHidden = keptOutputs.some((output) => names.has(attributeOf(output, 'name')));
   const hasLocalMapping = [...camundaElements(node, 'in'), ...camundaElements(node, 'out')].some(
     (mapping) => attributeOf(mapping, 'local') === 'true',

@@ -1,8 +1,8 @@
 /**
- * Camunda 7 and its forks take a reference for the code itself when the file has no error of that id.
+ * Camunda 7 and its forks use an `errorRef` as the error code when the file has no error with that id.
  *
- * Source: "Error Events" in the user guides of Activiti and its forks: an errorRef that matches no defined error is
- * used as the error code, by what throws and by what catches. Messages and signals must be declared there.
+ * Source: "Error Events" in the user guides of Activiti and its forks. The rule holds for throwing and for catching events.
+ * Messages and signals must be declared.
  */
 import { writtenAttribute } from '../../data/xml/source-text.ts';
 import type { DialectContext } from '../dialect-context.ts';
@@ -13,7 +13,7 @@ export function declareError(context: DialectContext, draft: ElementDraft): void
   const attribute = draft.attribute('errorRef');
   if (!context.isCamunda7 || attribute === null || attribute.value === '') return;
   const { roots, addedRoots, addedErrors, make } = context;
-  // They resolve no prefixes; a reference with one may still be that of another modeler.
+  // Camunda 7 and its forks resolve no prefixes, but another modeler may have written the reference with one.
   const found = roots.get(attribute.value) ?? roots.get(attribute.value.replace(/^[^:]*:/, ''));
   if (found?.localName === 'error') return;
   const code = writtenAttribute(context.document, draft.base, attribute);

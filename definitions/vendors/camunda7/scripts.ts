@@ -1,4 +1,4 @@
-/** Scripts of tasks and listeners: evaluated by the engine where they have a translation, and else work for a worker. */
+/** Binds the scripts of tasks and listeners. The engine evaluates translated scripts, and a worker runs the others. */
 import { shown } from '../../data/xml/shown.ts';
 import { trimmed, type Written, writtenAttribute, writtenText } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
@@ -26,7 +26,7 @@ export interface WrittenScript {
   readonly result: Written | null;
 }
 
-/** Script tasks of any file. */
+/** Binds a script task, whichever engine its file was made for. */
 export function bindScriptTask(context: DialectContext, draft: ElementDraft): void {
   const attribute = draft.attribute('scriptFormat');
   const resource = camundaAttribute(context, draft.base, 'resource');
@@ -45,7 +45,7 @@ export function bindScriptTask(context: DialectContext, draft: ElementDraft): vo
   }
 }
 
-/** Source: ScriptingEngines.DEFAULT_SCRIPTING_LANGUAGE. After `=` it is FEEL, as in a condition. */
+/** Whether a script without a language is JUEL. A leading `=` marks FEEL. Source: ScriptingEngines.DEFAULT_SCRIPTING_LANGUAGE. */
 function isDefaultJuel(context: DialectContext, draft: ElementDraft, script: Written): boolean {
   if (!context.isCamunda7 || script.text.startsWith('=') || draft.bpmn('script').length === 0) return false;
   if (!isCorrected(context, 'camunda7-readings', script, 'this script is read as FEEL')) return false;

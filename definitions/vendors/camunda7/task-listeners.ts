@@ -1,4 +1,4 @@
-/** Camunda 7's task listeners, as work for the worker that runs the code. See engine/core/semantics/task-changes.ts. */
+/** Translates Camunda 7's task listeners into tasks for a worker. They run in engine/core/semantics/task-changes.ts. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { trimmed, writtenText } from '../../data/xml/source-text.ts';
@@ -31,7 +31,6 @@ const DIFFERENCES: Readonly<Record<TaskListenerEvent, string>> = {
   canceling: 'cannot set variables, and the process does not wait for it',
 };
 
-/** @param around the elements around the task */
 export function mapCodeListeners(
   context: DialectContext,
   draft: ElementDraft,
@@ -58,7 +57,7 @@ export function mapCodeListeners(
   }
 }
 
-/** Even an expression or script that has a translation is the worker's: a task listener is always a call. */
+/** Binds a task listener to a worker, even if its expression or script could be translated. */
 function bindWork(context: DialectContext, job: ElementDraft, listener: XmlElement): void {
   const bind = (what: string, code: () => WrittenCode): void => {
     bindUnbound(context, job, { what, at: made(context, listener, ''), channel: null, code });

@@ -71,7 +71,7 @@ export function bindCamundaWork(context: DialectContext, draft: ElementDraft): b
   return bindCode(context, draft, holder);
 }
 
-/** Modelers leave a blank attribute behind when the kind of implementation is changed. */
+/** Treats a blank attribute as missing. Modelers leave one when the kind of implementation is changed. */
 function said(context: DialectContext, attribute: Written | null): Written | null {
   const isBlank = attribute !== null && attribute.text.trim() === '';
   return isBlank && isCorrected(context, 'camunda7-readings', attribute, 'this blank attribute counts')
@@ -173,7 +173,7 @@ function codeOf(context: DialectContext, value: Written): string | null {
   return typeof feel === 'string' ? feel : null;
 }
 
-/** `camunda:errorEventDefinition` of an external task: an answer for which it throws a BPMN error. */
+/** Translates an external task's `camunda:errorEventDefinition`, which throws a BPMN error if the result meets a condition. */
 function addThrows(context: DialectContext, draft: ElementDraft, holder: XmlElement): void {
   for (const definition of camundaElements(holder, 'errorEventDefinition')) {
     const reference = ownAttribute(context, definition, 'errorRef');
@@ -309,7 +309,7 @@ export function bindCode(
 
 const GETTER_CALL = /^\s*[$#]\{\s*(?!execution\b)\w+\.(?:get[A-Z]|is(?!Empty|Blank)[A-Z])\w*\(/;
 
-/** An expression that FEEL can say is evaluated; one that calls a bean is code. */
+/** Binds a task to its expression. The engine evaluates it if it can be translated; a call of a bean needs a worker. */
 export function bindExpression(
   context: DialectContext,
   draft: ElementDraft,
@@ -323,7 +323,7 @@ export function bindExpression(
     (result === null ? BEAN_CALL : GETTER_CALL).test(expression.text);
   const juel = callsBean || readsBean(context, expression.text) ? 'there are no beans here' : null;
   const feel = isJuel(expression.text) ? (juel ?? tryJuel(context, expression)) : stringLiteral(expression);
-  // A computed name had no translation before scripts had one.
+  // A computed variable name is translated only if scripts are, because earlier releases left both to a worker.
   if (
     typeof feel !== 'string' &&
     (context.translatesScripts || !feel.text.includes(`\`${ALL_VARIABLES}\``))
@@ -341,7 +341,7 @@ export function bindExpression(
   });
 }
 
-/** Without a result variable Camunda 7 keeps nothing, where our script would make variables of a context. */
+/** Makes the node a script task. As in Camunda 7, its value is discarded unless it has a result variable. */
 export function makeValue(
   context: DialectContext,
   draft: ElementDraft,

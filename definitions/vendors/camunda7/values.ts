@@ -1,4 +1,4 @@
-/** Values of Camunda 7's mappings as FEEL: texts, expressions, lists and maps. */
+/** Translates the values of Camunda 7's mappings into FEEL: strings, expressions, lists and maps. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import {
@@ -81,7 +81,7 @@ export function feelOfScript(
   return refuse(context, 'SUTRA.DIALECT.CODE_NOT_EXECUTED', script, message);
 }
 
-/** A task after the element sets a whole output, not a part of one. */
+/** Returns the context for an item of a list or map. A worker can compute only a whole output, not one of its items. */
 function inside(context: DialectContext): DialectContext {
   return context.site?.side === 'after' ? { ...context, site: null } : context;
 }

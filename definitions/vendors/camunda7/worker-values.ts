@@ -80,7 +80,10 @@ export function addValueTasks(context: DialectContext, scope: ElementDraft): voi
   }
 }
 
-/** An input of an activity with a loop. A sub-process takes the loop, so that the value's task runs for each item. */
+/**
+ * Whether the value is an input of a looping activity. A wrapper then takes the loop, so that the value is computed for each
+ * item.
+ */
 function isForEachItem(scope: ElementDraft, { site: { node, side, parameter } }: WorkerValue): boolean {
   const isLooped = bpmnChildren(node, LOOP).length > 0;
   return isLooped && side === 'before' && parameter !== undefined && scopeObstacleOf(scope, node) === null;
@@ -95,7 +98,7 @@ function taskOf(
   number: number,
 ): readonly XmlElement[] {
   const { code, format, variable, isOwn, site } = value;
-  // `mapTimer` has refused the timer of such an event.
+  // `mapTimer` has already refused a start timer that needs a worker.
   if (node.localName === 'startEvent' && scope.localName === 'process' && site.side === 'before') return [];
   const inputs = inputsFor(context, value);
   const obstacle =
@@ -123,7 +126,7 @@ function taskOf(
   });
   const message = `a worker computes this value in the task ${shown(taskId.text)}, each time ${site.side} ${labelOf(site.node)} and even if the value is not needed`;
   warnOfDifference(context, code, message);
-  // Runs of a sub-process must not share it.
+  // The variable is declared locally, so that parallel runs of the sub-process do not share it.
   if (isOwn && scope.localName !== 'process')
     scope.addChildren(
       context.make.bpmn('property', code, { id: plain(`${taskId.text}.variable`), name: plain(variable) }),
@@ -175,7 +178,7 @@ function inputsFor(
     : `it ${isResource ? 'may read' : 'reads'} ${shown(local ?? '')}, which exists only inside ${labelOf(node)}`;
 }
 
-/** The task stands outside the element, where its own variables do not exist. */
+/** Returns why a task outside the element cannot compute the value without the element's local variables, or null if it can. */
 function localObstacleOf(
   context: DialectContext,
   { site: { node, side, parameter }, code, isResource }: WorkerValue,

@@ -20,7 +20,7 @@ import type { WhenMissing } from '../../notations/bpmn/required-variables.ts';
 import { type DialectContext, isCorrected, adviseOfDifference, inElement } from '../dialect-context.ts';
 import { camundaAttribute } from '../vendor-settings.ts';
 
-/** `task` is not among them: outside of task listeners it is an ordinary variable. */
+/** Camunda 7's built-in names that are null here. `task` is not listed: outside task listeners it is an ordinary variable. */
 const NOT_PROVIDED = ['externalTask', 'authenticatedUserId'];
 
 /** Properties and methods of `execution` that work here, in lower case and without `get`. */

@@ -30,7 +30,7 @@ const WITH_BPMN_COUNTS: Replacements = new Map([
   ['nrOfActiveInstances', 'numberOfActiveInstances'],
   ['nrOfCompletedInstances', 'numberOfCompletedInstances'],
 ]);
-/** A process of Camunda 7 knows the counts by their own names, so those of BPMN are free for variables. */
+/** A Camunda 7 process keeps the names `nrOf…Instances`, so BPMN's names for these counts are free for variables. */
 const OF_CAMUNDA7: Replacements = new Map([...RENAMED, [ALL_VARIABLES, `\`${ALL_VARIABLES}\``]]);
 const AFTER_DECISION: Replacements = new Map([...OF_CAMUNDA7, [DECISION_RESULT, DECISION_RESULT]]);
 

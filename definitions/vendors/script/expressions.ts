@@ -1,4 +1,4 @@
-/** Expressions of a script as FEEL. The operators are those of the script's language (feel/camunda/script-operators.ts). */
+/** Translates a script's expressions into FEEL, with the operators of its language (feel/camunda/script-operators.ts). */
 import { shown } from '../../data/xml/shown.ts';
 import { DECISION_RESULT } from '../../feel/camunda/juel/decision-result.ts';
 import { getterOf } from '../../feel/camunda/juel/exact.ts';
@@ -25,7 +25,7 @@ type NodeOf<Kind extends JuelNode['kind']> = Extract<JuelNode, { readonly kind: 
 export interface ScriptState {
   readonly locals: ReadonlyMap<string, FeelText>;
   readonly variables: ReadonlyMap<string, FeelText>;
-  /** Variables that were set under a computed name. Nothing is read or set after one. */
+  /** The variable that the script has set under a computed name. No variable may be read or set afterwards. */
   readonly computed: readonly [name: FeelText, value: FeelText] | null;
 }
 
@@ -34,19 +34,19 @@ export interface ScriptSetting {
   readonly replacements: Replacements;
   /** Whether the translation has the behaviour `exact-translation`. */
   readonly isExact: boolean;
-  /** Is told why a result can still differ from the language's. */
+  /** Reports a reason why the result can differ from that of the script's language. */
   readonly differs: (why: string) => void;
-  /** Is told each node that reads a variable of the process. */
+  /** Reports a node that reads a variable of the process. */
   readonly reads: (node: JuelNode) => void;
   /** Counts work, and throws when there is too much: each use of a local variable copies its text. */
   readonly spend: (units: number, offset: number) => void;
 }
 
-/** The texts whose value, if it is a collection, the script has built itself. A local variable keeps its very text. */
+/** The expressions that may give a collection built by the script itself. A local variable reuses the same object. */
 const builtTexts = new WeakSet<FeelText>();
 
 const BOOLEAN = { kind: 'boolean', isTotal: true } as const;
-/** Classes, packages and objects of the script engine. */
+/** Matches the names of classes, packages and objects of the script engine. */
 const NO_VARIABLE = /^(?:\p{Lu}.*|java|javax|org|com|task|console|environment)$/u;
 const OF_EXECUTION =
   /^(?:get|has)Variable$|^(?:get)?(?:id|processInstanceId|currentActivityId|(?:process)?BusinessKey)$/i;
@@ -73,7 +73,7 @@ export class ScriptExpressions {
     return text;
   };
 
-  /** Whether the language takes the value for true. */
+  /** Translates a node as a condition, by its language's rules of truthiness. */
   truth(node: JuelNode): FeelText {
     const [left, right] = node.kind === 'function' && /^@(?:&&|\|\|)$/.test(node.name) ? node.args : [];
     if (node.kind === 'function' && left !== undefined && right !== undefined)
@@ -91,7 +91,7 @@ export class ScriptExpressions {
     if (node.kind === 'function' && node.name.startsWith('@')) return this.#operation(node);
     if (node.kind === 'method' || node.kind === 'property')
       return isExecution(node.base) ? this.#ofExecution(node) : this.#member(node);
-    // These are JUEL's own; a script has only Spin's.
+    // A script can call only Spin's functions. The others exist only in JUEL.
     if (node.kind === 'function' && !/^(?:S|JSON)$/.test(node.name))
       throw unsupported(`the function ${shown(node.name)}`, node.offset);
     return this.#asInJuel(node);
@@ -284,7 +284,7 @@ function mayBeNumberOrCharacter(node: JuelNode): boolean {
   return node.kind === 'string' ? node.value.length === 1 : node.kind !== 'null' && node.kind !== 'boolean';
 }
 
-/** The parser makes a sum of a string with variables in it, and gives its text parts the place of the whole. */
+/** Whether the node is an interpolated string, which the parser turns into a sum whose text parts have the string's own offset. */
 function isInterpolated(node: JuelNode): boolean {
   return node.kind === 'function' && node.name === '@+' && node.args[1]?.offset === node.offset;
 }

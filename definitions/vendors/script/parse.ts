@@ -1,6 +1,6 @@
 /**
- * Simple Groovy and JavaScript as statements over JUEL's tree, so that both share the translation of paths and methods.
- * What JUEL lacks or means otherwise is a function whose name begins with `@`, such as `@+`, `@list` and `@new`.
+ * Parses simple Groovy and JavaScript into statements over JUEL's tree, so that all share the translation of paths and methods.
+ * A construct that JUEL lacks or reads differently becomes a function whose name begins with `@`, such as `@+` or `@list`.
  */
 import { shown } from '../../data/xml/shown.ts';
 import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
@@ -18,7 +18,7 @@ export type Statement =
 
 export interface Script {
   readonly statements: readonly Statement[];
-  /** Each argument of a call has its start and end in the script's text here. */
+  /** The start and end offsets of each call argument in the script's text. */
   readonly spans: ReadonlyMap<JuelNode, readonly [start: number, end: number]>;
 }
 
@@ -46,7 +46,7 @@ class ScriptParser {
   readonly #isGroovy: boolean;
   #at = 0;
   #nesting = 0;
-  /** Open parentheses and square brackets, inside which a line break ends nothing. */
+  /** The number of open parentheses and square brackets. A line break inside them does not end a statement. */
   #bracketCount = 0;
 
   constructor(tokens: readonly ScriptToken[], language: ScriptLanguage) {
@@ -54,7 +54,7 @@ class ScriptParser {
     this.#isGroovy = language === 'groovy';
   }
 
-  /** @param close empty: the end of the script */
+  /** Parses statements up to the token `close`. An empty string stands for the end of the script. */
   statements(close: string): readonly Statement[] {
     const statements: Statement[] = [];
     while (!this.#takes(close)) if (!this.#takes(';')) statements.push(this.#statement());
@@ -175,7 +175,7 @@ class ScriptParser {
       : { kind: 'function', name: text, args, offset };
   }
 
-  /** The arguments of `@map` are keys and values in turn. */
+  /** Parses a list or map literal. The arguments of `@map` alternate between keys and values. */
   #collection(close: string, offset: number): JuelNode {
     const isEmptyMap = this.#isGroovy && this.#takes(':');
     const isMap = close === '}' || isEmptyMap || (this.#isGroovy && this.#token(1).text === ':');
@@ -233,7 +233,7 @@ class ScriptParser {
     return inner;
   }
 
-  /** Groovy begins a new statement there, and JavaScript does not. */
+  /** Refuses a line break before the next token, because Groovy begins a new statement there and JavaScript does not. */
   #refuseLineBreak(): void {
     if (this.#token().beginsLine && this.#bracketCount === 0) throw this.#unexpected();
   }

@@ -16,7 +16,7 @@ export interface ScriptToken {
   readonly parts: readonly StringPart[];
 }
 
-/** The tree is walked by recursion. */
+/** This limit protects the stack, because a script's tree is walked recursively. */
 const MAX_TOKENS = 3_000;
 
 const SPACE = /\s+|\/\/.*|\/\*[^]*?\*\//y;

@@ -1,8 +1,8 @@
 /**
- * A simple Groovy or JavaScript script as one FEEL expression. Nothing of it is ever run as code.
+ * Translates a simple Groovy or JavaScript script into one FEEL expression. The script itself is never executed.
  *
  * The statements are followed at deployment: a local variable is replaced by its value, and an `if` becomes a choice
- * between the rest of the script after each branch. What the script sets becomes a context.
+ * between the rest of the script after each branch. The variables that the script sets become a context.
  */
 import { rewritten, type Written } from '../../data/xml/source-text.ts';
 import { JuelFault } from '../../feel/camunda/juel/fault.ts';
@@ -29,7 +29,7 @@ import {
 import { parseScript, type Statement } from './parse.ts';
 import { scriptLanguageOf, unsupported } from './tokens.ts';
 
-/** `value`: of a parameter or condition. `event`: of a conditional event. A task gives the variables that it sets. */
+/** A script gives the `value` of a parameter or condition, the condition of an `event`, or the variables that a task sets. */
 export type ScriptUse = 'value' | 'event' | { readonly resultVariable: string | null };
 
 const MAX_UNITS = 500_000;

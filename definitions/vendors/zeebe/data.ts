@@ -1,4 +1,4 @@
-/** Zeebe: variable mappings and loops. The rules by which they run are in engine/core/data/camunda8-mappings.ts. */
+/** Translates Zeebe's variable mappings and loops. They run by the rules in engine/core/data/camunda8-mappings.ts. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, joined, stringLiteral, type Written } from '../../data/xml/source-text.ts';
@@ -22,7 +22,7 @@ export function useCamunda8Variables(context: DialectContext, draft: ElementDraf
   draft.addExtension(context.make.semantics('camunda8Variables', made(context, draft.base, '')));
 }
 
-/** `zeebe:ioMapping`. With output mappings nothing else leaves the activity. */
+/** Translates `zeebe:ioMapping`. If there are output mappings, no other variable leaves the activity. */
 export function mapIo(context: DialectContext, draft: ElementDraft): void {
   const io = zeebeElement(draft.base, 'ioMapping');
   if (io === null) return;
@@ -68,7 +68,7 @@ function throwsSignal(draft: ElementDraft): boolean {
   );
 }
 
-/** The mappings as one FEEL context, from segment `depth` of their targets on. */
+/** Builds one FEEL context from the mappings, ignoring the first `depth` segments of their targets. */
 function contextOf(at: Written, mappings: readonly VariableMapping[], depth: number): Written {
   const pathOf = ({ target }: VariableMapping): readonly string[] => target.text.trim().split('.');
   const keys = [...new Set(mappings.map((mapping) => pathOf(mapping)[depth] ?? ''))];
@@ -83,7 +83,6 @@ function contextOf(at: Written, mappings: readonly VariableMapping[], depth: num
   return joined(at, ['{', ...entries, '}']);
 }
 
-/** `zeebe:loopCharacteristics`. */
 export function mapZeebeLoop(context: DialectContext, draft: ElementDraft): void {
   const loop = zeebeElement(draft.base, 'loopCharacteristics');
   if (loop === null || draft.hasQ('loop')) return;
@@ -134,7 +133,7 @@ function addLoopOutput(
 
 const MADE_ITEM = 'outputElement';
 
-/** The variable that `outputElement` names. For any other expression edition 1 makes one. */
+/** Returns the variable that `outputElement` names, or a generated name if it is another kind of expression. */
 function collectedVariable(context: DialectContext, loop: XmlElement): Written | null {
   const element = ownAttribute(context, loop, 'outputElement');
   if (element === null) return null;
@@ -143,7 +142,7 @@ function collectedVariable(context: DialectContext, loop: XmlElement): Written |
   return isVariableName(name) ? { ...feel, text: name } : made(context, loop, MADE_ITEM);
 }
 
-/** Edition 1: fills the variable that is made for an `outputElement`. Called for the activity around the loop. */
+/** In edition 1, sets the generated variable of an `outputElement`. `draft` is the activity that has the loop. */
 export function addFirstEditionOutput(context: DialectContext, draft: ElementDraft): void {
   if (hasBehaviour(context, 'camunda8-variables')) return;
   for (const loop of bpmnChildren(draft.base, 'multiInstanceLoopCharacteristics')) {
@@ -156,7 +155,6 @@ export function addFirstEditionOutput(context: DialectContext, draft: ElementDra
   }
 }
 
-/** `zeebe:adHoc`. */
 export function mapAdHoc(context: DialectContext, draft: ElementDraft): void {
   const adHoc = zeebeElement(draft.base, 'adHoc');
   const active = adHoc === null ? null : filled(ownAttribute(context, adHoc, 'activeElementsCollection'));

@@ -1,4 +1,4 @@
-/** Zeebe's attribute values: FEEL after `=`, else plain text. */
+/** Reads Zeebe's attribute values, which are FEEL after a leading `=` and plain text otherwise. */
 import { part, stringLiteral, type Written } from '../../data/xml/source-text.ts';
 import { compileExpression, TurnBudget } from '../../feel.ts';
 

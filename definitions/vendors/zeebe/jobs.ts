@@ -1,4 +1,4 @@
-/** Zeebe: the job of a task, with its type, retries, headers and priority. */
+/** Translates the job of a Zeebe task: its type, retries, headers and priority. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, stringLiteral, trimmed, type Written } from '../../data/xml/source-text.ts';
@@ -75,7 +75,7 @@ function addHeaders(
     const value = isExact ? written : { ...written, text: written.text.replace(/[\t\n\r]/g, ' ') };
     const key = name.text.toLowerCase();
     const isPlain = !isExact && valueFault('header-name', name.text) === null && !plainNames.has(key);
-    // Reserved names go the ordinary way, where they are reported and left out.
+    // A reserved name becomes a `q:header` too, so that it is reported and left out like any other reserved header.
     if (isPlain || key.startsWith('sutra-park-')) {
       plainNames.add(key);
       draft.addExtension(context.make.q('header', name, { name, value: stringLiteral(value) }));

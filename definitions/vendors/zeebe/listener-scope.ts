@@ -26,7 +26,7 @@ export function isScopeOf(scope: ElementDraft, node: XmlElement): boolean {
   return scope.id === `${attributeOf(node, 'id') ?? ''}${SCOPE_SUFFIX}`;
 }
 
-/** The id of the element that the author wrote, for that of its sub-process. */
+/** Returns the id of the author's element for the id of its wrapper sub-process. Any other id is returned unchanged. */
 export function writtenIdOf(id: string): string {
   return id.endsWith(SCOPE_SUFFIX) ? writtenIdOf(id.slice(0, -SCOPE_SUFFIX.length)) : id;
 }
@@ -38,7 +38,7 @@ export function scopeObstacleOf(scope: ElementDraft, node: XmlElement): string |
     (io === null ? [] : ownChildren(io, kind)).map(
       (mapping) => attributeOf(mapping, 'target')?.trim().split('.')[0],
     );
-  // The output would end in the sub-process's own variable.
+  // An output with the name of an input would only set the sub-process's local variable.
   if (targets('output').some((name) => targets('input').includes(name)))
     return 'an input and an output mapping of the element set the same variable';
   const isCompensated = scope
@@ -93,7 +93,7 @@ export function enclose(
     ],
   );
   fill(inside);
-  // Copies of it, which have no origin, stand at the node too.
+  // The sub-process takes the node's offset, so that findings about its copies point to the node too.
   const subProcess = { ...inside.build(make, id), offset: node.offset };
   scope.changeChildren((child) => {
     if (attributeOf(child, 'id') === nodeId) return subProcess;

@@ -1,4 +1,4 @@
-/** Camunda 8's task listeners. They run as engine/core/semantics/task-changes.ts says. */
+/** Translates Camunda 8's task listeners. They run in engine/core/semantics/task-changes.ts. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import type { Written } from '../../data/xml/source-text.ts';
@@ -30,7 +30,6 @@ const DIFFERENCES: Readonly<Record<TaskListenerEvent, string | null>> = {
   canceling: "gets its job with the channel's retries, and the process does not wait for it",
 };
 
-/** @param around the elements around the task */
 export function mapTaskListeners(
   context: DialectContext,
   draft: ElementDraft,
@@ -69,7 +68,7 @@ export function addTaskListener(
   );
 }
 
-/** A cancellation must not fail, and does not read the instances of a parallel loop. */
+/** Returns why a cancel listener cannot run, or null. A cancellation must not fail, and does not read a parallel loop's instances. */
 export function cancelObstacleOf(
   context: DialectContext,
   listener: XmlElement,

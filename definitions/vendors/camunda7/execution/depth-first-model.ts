@@ -19,7 +19,7 @@ export function writtenElementsOf(root: XmlElement): WrittenElements {
   return new Map(elements.map((element) => [attributeOf(element, 'id') ?? '', element]));
 }
 
-/** @param listenerTasks those of the whole file */
+/** @param listenerTasks the tasks for the execution listeners of all processes in the file */
 export function depthFirstModelOf(
   process: ProcessDefinition,
   written: WrittenElements,

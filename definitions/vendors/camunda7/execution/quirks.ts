@@ -22,7 +22,7 @@ import {
   withAncestors,
 } from './surroundings.ts';
 
-/** Gives the rest of a sentence that begins with the node's id, or null. */
+/** Returns the text of a warning, which will follow the node's id, or null if the node needs none. */
 type Quirk = (node: FlowNode, process: ProcessDefinition, model: DepthFirstModel) => string | null;
 
 const QUIRKS: readonly Quirk[] = [
@@ -48,7 +48,7 @@ export function quirkFindings(process: ProcessDefinition, model: DepthFirstModel
   );
 }
 
-/** Camunda 7 asks an inclusive join only when a token arrives. */
+/** Camunda 7 checks an inclusive join only when a token arrives. */
 function abandonedJoin(node: FlowNode, process: ProcessDefinition): string | null {
   if (node.kind !== 'inclusiveGateway' || !isJoin(node)) return null;
   const upstream = upstreamOf(process, node.id);
@@ -68,7 +68,7 @@ function abandonedJoin(node: FlowNode, process: ProcessDefinition): string | nul
   return `goes on when the last token that it waits for takes another way at ${shown(writtenIdOf(exit.id))}; in Camunda 7 the join then waits for ever`;
 }
 
-/** In a cycle, Camunda 7 takes the tokens of the outer fork's other branches for ones that can still come. */
+/** In a cycle, an inner join of Camunda 7 also waits for the tokens on the outer fork's other branches. */
 function nestedJoinInCycle(node: FlowNode, process: ProcessDefinition): string | null {
   if (node.kind !== 'inclusiveGateway' || !isJoin(node)) return null;
   const upstream = upstreamOf(process, node.id);

@@ -1,4 +1,4 @@
-/** Answers what lies around a flow node, for the warnings about Camunda 7's rules. */
+/** Finds the scopes, events and branches around a flow node, for the warnings about Camunda 7's rules. */
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
 import { successorsOf } from '../../../model/paths.ts';
 

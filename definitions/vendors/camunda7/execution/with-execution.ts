@@ -1,4 +1,4 @@
-/** Gives the processes of a Camunda 7 file that engine's rules of execution, or tells an earlier edition where it lacks them. */
+/** Attaches Camunda 7's rules of execution to a file's processes. In an earlier edition, it warns where they would matter. */
 import type { Finding } from '../../../../base/engine-error.ts';
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { hasBehaviour } from '../../../edition.ts';
