@@ -19,7 +19,7 @@ function nested(depth: number): Value {
 }
 
 describe('the stored form of values', () => {
-  it('survives with its types, whatever the value (V2)', () => {
+  it('survives with its types, whatever the value', () => {
     fc.assert(
       fc.property(anyValue, (value) => {
         assert.deepStrictEqual(decodeValue(JSON.parse(encodeValue(value))), value);

@@ -57,7 +57,7 @@ describe('a character is found in', () => {
   }
 });
 
-test('S2: an index out of the value is at its start or end', () => {
+test('an index out of the value is at its start or end', () => {
   const text = 'a: "bcd"';
   const scalar = scalarOf(text);
   assert.deepEqual(
@@ -66,7 +66,7 @@ test('S2: an index out of the value is at its start or end', () => {
   );
 });
 
-test('S1: what is no white space is where it stands in the source, or at its escape', () => {
+test('what is no white space is where it stands in the source, or at its escape', () => {
   const unit = fc.oneof(
     fc.constantFrom(
       'a',
