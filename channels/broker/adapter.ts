@@ -1,26 +1,26 @@
 /**
- * What differs between RabbitMQ, NATS, MQTT and folders. An adapter opens one connection and translates messages. It never
- * reconnects, retries or decides what becomes of a message.
+ * An adapter holds the code that differs between Kafka, RabbitMQ, NATS, MQTT and folders. It opens one connection and translates
+ * messages. It never reconnects, retries or decides whether a message is accepted.
  */
 import { isError } from '../../base/as-error.ts';
 import type { BrokerAddress } from '../../base/broker-address.ts';
 
 /** This timeout applies to connecting, and to each answer of the broker during the set-up. It is a guess. */
 export const CONNECT_TIMEOUT_MS = 15_000;
-/** A connection that is silent for about twice as long counts as lost. */
+/** A connection counts as lost if it is silent for about two heartbeat intervals. */
 export const HEARTBEAT_SECONDS = 20;
 
-/** One attempt to connect, with its secrets resolved. */
+/** Describes one attempt to connect to a broker, with the channel's secrets resolved. */
 export interface Connection {
   readonly url: URL;
   readonly address: BrokerAddress;
   /** A null user means that the secret is a token. */
   readonly login: { readonly user: string | null; readonly secret: string } | null;
-  /** PEM texts. */
+  /** The certificates and the key are strings in PEM format. */
   readonly tls: BrokerAddress['tls'];
   /** Aborts when the connection is lost, or is about to be closed. */
   readonly ended: AbortSignal;
-  /** Aborts after the closing steps have run, or have taken too long: sockets are to be destroyed. */
+  /** Aborts after the closing steps have run or have taken too long. The adapter must then destroy its sockets. */
   readonly closed: AbortSignal;
   /** Returns why the operator does not allow another address of this broker, or null if it is allowed. */
   readonly refusalOf: (url: URL) => string | null;
@@ -35,23 +35,23 @@ export interface Connection {
 
 export interface OutgoingMessage {
   readonly id: string;
-  /** Where it goes, if the channel computes that from the data. */
+  /** The message goes to this routing key, subject or topic if the channel computes its target from the data. */
   readonly target?: string;
   readonly contentType: string;
-  /** Names in lower case. `correlation-id` and `reply-to` go where the protocol has a place for them. */
+  /** Header names are in lower case. `correlation-id` and `reply-to` use the protocol's own fields where it has them. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;
 }
 
-/** `dead-lettered`: the engine has kept it, and why. `rejected`: it is too large to be kept. */
+/** A `dead-lettered` message is stored with the reason for its refusal. A `rejected` message is too large to be stored. */
 export type Settlement =
   | { readonly kind: 'accepted' }
   | { readonly kind: 'dead-lettered' | 'rejected'; readonly reason: string };
 
 export interface IncomingMessage {
-  /** The sender's id for it. */
+  /** The sender gave the message this id. */
   readonly id: string | undefined;
-  /** The broker's id for it, which is the same when it is delivered again. */
+  /** The broker gave the message this id, which stays the same when the message is delivered again. */
   readonly storedId?: string;
   /** Messages with the same key are taken one after another, as those with the same alias value are. */
   readonly orderKey?: string;
@@ -63,15 +63,15 @@ export interface IncomingMessage {
   /** A later entry replaces an earlier one. Undefined values are left out. */
   readonly headers: readonly (readonly [name: string, value: unknown])[];
   readonly body: Uint8Array;
-  /** Acknowledges or rejects it. A message that is never settled is delivered again. */
+  /** Acknowledges or rejects the message. A message that is never settled is delivered again. */
   settle(settlement: Settlement): void | Promise<void>;
   /** Sends an answer to the message's `reply-to`. */
   reply?(to: string, message: OutgoingMessage): Promise<void>;
 }
 
 /**
- * To be called in the broker's order, without waiting for the call before. Messages may be settled in another order.
- * Resolves when the message is settled or left to the broker. Never rejects.
+ * An adapter calls this function for each message in the broker's order, without awaiting the previous call. Messages may be
+ * settled in another order. The promise resolves when the message is settled or left to the broker, and never rejects.
  */
 export type Receive = (message: IncomingMessage) => Promise<void>;
 
@@ -83,25 +83,25 @@ export type Flow = (isOpen: boolean) => Promise<unknown>;
 
 export interface BrokerAdapter {
   readonly name: string;
-  /** The optional packages that it imports. */
+  /** Loads the optional client library that the adapter needs, and says how to install it. */
   readonly client: { readonly install: string; load(): Promise<unknown> } | null;
   /** A channel deploys even without the client, and its deployment warns if it is down. */
   readonly warnsWhenDown?: true;
   /** The broker gives all messages of a key to one consumer, so replicas can share a channel and keep their order. */
   readonly keepsOrder?: true;
-  /** The id of the session in which it consumes, if the broker allows one client for each session. */
+  /** Returns the id of the consumer's session. Only brokers that allow one client for each session need this method. */
   sessionOf?(address: BrokerAddress): string;
   /**
-   * Resolves when messages flow. At most `address.prefetch` of them are unsettled at a time.
-   * @param isOrdered messages have keys and, unless `keepsOrder`, no other replica consumes. Those that the last one
-   *   left unsettled must come before newer ones.
+   * Subscribes, and resolves when messages can arrive. At most `address.prefetch` messages are unsettled at a time.
+   * @param isOrdered messages have keys and, unless `keepsOrder`, no other replica consumes. Messages that the previous consumer
+   * left unsettled must come before newer ones.
    * @returns a `Flow` if the broker takes back the messages that a consumer holds for too long
    */
   consume(connection: Connection, source: string, receive: Receive, isOrdered: boolean): Promise<Flow | void>;
   produce(connection: Connection, target: string): Promise<Publish>;
   /**
-   * Removes what `consume` made for an address that is no longer declared, and reports what stays with `differs`. It removes
-   * no message, and nothing that somebody else made. Every replica calls it.
+   * Removes the broker objects that `consume` created for an address that is no longer declared, and reports any that stay with
+   * `differs`. It removes no message, and no object that the engine did not create. Every replica calls it.
    * @param kept the addresses of this transport that are still consumed, on any broker
    */
   remove?(connection: Connection, source: string, kept: readonly BrokerAddress[]): Promise<void>;
@@ -112,7 +112,7 @@ export class UnsendableError extends Error {
   override readonly name = 'UnsendableError';
 }
 
-/** The `code` of a system's or a client library's error. */
+/** Returns the `code` of an error from the operating system or a client library. */
 export function codeOf(error: unknown): unknown {
   return isError(error) && 'code' in error ? error.code : undefined;
 }

@@ -2,8 +2,8 @@
  * A transport over a broker or a folder. It has one connection for each channel and direction, so that a channel's
  * credentials, failures and backlog are its own. Without such a channel it loads no library and opens nothing.
  *
- * B1 Versions of a module that declare a channel alike share its connections, so a deployment does not interrupt them.
- * B2 A request is not sent before its replies have a place to go.
+ * - Versions of a module that declare a channel alike share its connections, so a deployment does not interrupt them.
+ * - A request is not sent before its replies have a place to go.
  */
 import { TARGET_HEADER } from '../../base/broker-address.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
@@ -23,7 +23,7 @@ import { Leftovers, type LeftoverOptions } from './leftovers.ts';
 import { Link, missingClient, pause, reasonOf, unlessAborted, type BrokerEndpoint } from './link.ts';
 import { outgoing } from './messages.ts';
 
-/** How long a deployment waits to learn that a broker is down. A refused connection takes less. */
+/** A deployment waits at most this long to learn that a broker is down. A refused connection is noticed sooner. */
 const FIRST_ATTEMPT_MS = 1_000;
 
 interface Outlet {
@@ -85,7 +85,7 @@ export class BrokerTransport implements Transport {
     await Promise.all([this.#close(this.#producers.values()), this.#leftovers.stop()]);
   }
 
-  /** A broker that is down is down for every replica, and their other channels still work. */
+  /** The transport always reports that it is up, because a broker's outage hits every replica and leaves other channels working. */
   health(): ReturnType<Transport['health']> {
     return { isUp: true, detail: null };
   }
@@ -111,7 +111,7 @@ export class BrokerTransport implements Transport {
     const own = (): ConnectionStatus[] =>
       this.connections().filter(({ tenant, module }) => tenant === owner.tenant && module === owner.module);
     if (!this.#adapter.warnsWhenDown || !this.#isConsuming || own().length === 0) return [];
-    // Loading the library is no part of the time that the broker gets.
+    // The library is loaded first, so that loading does not count against the broker's timeout.
     await missingClient(this.#adapter);
     const waiting = AbortSignal.timeout(FIRST_ATTEMPT_MS);
     while (!waiting.aborted && own().some(({ state }) => state === 'connecting')) await pause(20, waiting);
@@ -199,7 +199,7 @@ export class BrokerTransport implements Transport {
     if (this.#isConsuming) for (const consumer of this.#consumers.values()) consumer.start();
   }
 
-  /** Also waits for those that an earlier call is still closing. */
+  /** Closes the links, and also waits for the links that an earlier call is still closing. */
   async #close(links: Iterable<{ stop(): Promise<void> }>): Promise<void> {
     for (const link of links) {
       const closing = link.stop().finally(() => this.#closing.delete(closing));
@@ -240,7 +240,7 @@ export class BrokerTransport implements Transport {
   }
 }
 
-/** Versions that have one of these in common share a consumer. A NATS consumer with a name of its own reads one subject. */
+/** Lists the keys by which versions of a channel share a consumer. A named NATS consumer reads only one subject. */
 function placesOf({ tenant, module, name, bind, broker }: BrokerEndpoint): string[] {
   const { source, stream, consumer } = broker;
   const places = [[source], ...(stream === null ? [] : [[name, stream, consumer]])];

@@ -1,16 +1,15 @@
 /**
  * Takes the messages of one channel from a broker into the engine.
  *
- * C1 A message is acknowledged only after its commit, or after it was stored as a dead letter or to wait for room.
- * C2 A message that cannot even be stored is held unacknowledged, and so consuming pauses. If the connection ends meanwhile,
- *    the next one waits until messages can be stored: brokers count each delivery against a message.
- * C3 A message that fails for a reason of its own is tried a few times and then becomes a dead letter, so it cannot block
- *    the others.
- * C4 `stop` lets commits under way finish and acknowledges them. Every other message is left to the broker.
- * C5 A message is tried only when the earlier ones that have one of its keys are committed or stored. So that this holds across
- *    replicas, one of them at a time consumes a channel that has keys.
- * C6 The messages of a partition are committed or stored in their order (`partition-order.ts`).
- * C7 While the database is down, a consumer does not take the messages that a broker has taken back from another replica.
+ * - A message is acknowledged only after its commit, or after it was stored as a dead letter or as a waiting message.
+ * - A message that cannot be stored is held unacknowledged, which pauses the consumer. If the connection ends meanwhile, the next
+ *   connection waits until messages can be stored, because brokers count each delivery of a message.
+ * - A message that keeps failing becomes a dead letter after a few attempts, so that it cannot block other messages.
+ * - `stop` lets running commits finish and acknowledges their messages. Every other message is left to the broker.
+ * - A message is tried only when all earlier messages that share a key with it are committed or stored. For that reason only one
+ *   replica at a time consumes a channel with keys, unless the broker gives each key to one consumer.
+ * - The messages of a partition are committed or stored in their order (`partition-order.ts`).
+ * - While the database is down, a consumer does not take the messages that a broker has taken back from another replica.
  */
 import { setMaxListeners } from 'node:events';
 import { backoffDelayMs } from '../../base/backoff.ts';
@@ -41,7 +40,7 @@ import { PartitionOrder, type PlaceInPartition } from './partition-order.ts';
 
 const RETRY_BACKOFF = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as const;
 const PROBE_INTERVAL_MS = 1_000;
-/** The largest body that is kept as a dead letter although it is over the engine's limit. A guess. */
+/** A body over the engine's limit is still stored as a dead letter up to this size, which is a guess. */
 export const MAX_KEPT_BYTES = 32 * 2 ** 20;
 const NO_ROOM = 'the channel has as many waiting messages as sutra.broker.max-waiting allows';
 
@@ -51,24 +50,24 @@ export interface ConsumerOptions {
   readonly database: StatementRunner;
   /** Bounds the bodies that are decoded at once, over all channels. */
   readonly memory: MemoryGate;
-  /** How long a message waits for its instance to reply. */
+  /** A message waits at most this long for its instance to reply. */
   readonly maxHoldMs: number;
   readonly maxPayloadBytes: number;
   readonly meter: Meter;
   readonly log: Log;
 }
 
-/** A message on its way through the consumer. */
+/** Holds the state of one message while the consumer handles it. */
 interface Arrival {
   readonly message: IncomingMessage;
-  /** It is replaced once the body is unpacked, so that a dead letter or a waiting message can be read by itself. */
+  /** The delivery is replaced once its body is unpacked, so that a stored message can be read without its encoding. */
   delivery: InboundDelivery;
   /** The content encoding that the body still has. */
   encoding: string | undefined;
   readonly halt: AbortSignal;
   readonly arrivedAt: number;
   readonly inPartition: PlaceInPartition | null;
-  /** Null until it is decoded. */
+  /** The message's place in the order of its keys is null until the message is decoded. */
   place: PlaceInOrder | null;
   keys: readonly string[];
   failures: number;
@@ -76,7 +75,7 @@ interface Arrival {
 
 type Outcome = Awaited<ReturnType<QueuedMessage['deliver']>>;
 
-/** `again`: it is held, and tried again. `left`: it is left to the broker. */
+/** `again` means that the message is held and retried, and `left` that it stays unsettled at the broker. */
 type Attempt = Settlement | 'again' | 'left';
 
 export class Consumer {
@@ -92,9 +91,9 @@ export class Consumer {
   readonly #partitions = new Map<number, PartitionOrder>();
   readonly #draining = new AbortController();
   readonly #underWay = new Set<Promise<void>>();
-  /** Why each held message is held. */
+  /** Maps each message that waits for a retry to the reason. */
   readonly #held = new Map<Arrival, string>();
-  /** Why the broker is told to send nothing. */
+  /** Describes the database outage during which the broker is told to send nothing, or is null. */
   #outage: string | null = null;
   #hasSubscribed = false;
 
@@ -132,7 +131,7 @@ export class Consumer {
             (message) => this.#receive(message, halt),
             isOrdered,
           );
-          // A replica that receives alone stays subscribed: that tells the next one to wait for its messages.
+          // An exclusive consumer stays subscribed during an outage, so that its successor knows to wait for its messages.
           if (flow && this.#session === null) this.#closeInOutages(flow, halt).catch(connection.lost);
         };
         await (this.#session?.open(connection, subscribe) ?? subscribe());
@@ -141,7 +140,7 @@ export class Consumer {
     });
   }
 
-  /** @param notesOf how the broker differs from the channel */
+  /** @param notesOf lists the differences between the broker's set-up and the channel's declaration */
   status(notesOf: (channel: ChannelName) => readonly (string | undefined)[]): ConnectionStatus {
     const stored = this.#options.inbound.waitingOn(this.#channel);
     const waiting = stored && { count: stored.count, oldestAt: new Date(Date.now() - stored.oldestAgeMs) };
@@ -153,7 +152,7 @@ export class Consumer {
     return { ...status, detail: all.filter(Boolean).join('; ') || null };
   }
 
-  /** Whether the broker keeps messages for this channel. It waits for the first attempt to connect. */
+  /** Returns whether the broker keeps messages for this channel, once the first attempt to connect is over. */
   async hasSubscribed(): Promise<boolean> {
     await this.#link.attempted();
     return this.#hasSubscribed || this.#session?.hasSubscribed === true;
@@ -174,7 +173,7 @@ export class Consumer {
     this.#outage = null;
     for (await pause(PROBE_INTERVAL_MS, halt); !halt.aborted; await pause(PROBE_INTERVAL_MS, halt)) {
       const outage = await unlessAborted(this.#options.inbound.outage(), halt).catch(() => this.#outage);
-      // A new subscription brings `prefetch` more messages, so the held ones go first.
+      // A new subscription brings `prefetch` more messages, so the held messages must be settled first.
       const isChange = this.#outage === null ? outage !== null : outage === null && this.#held.size === 0;
       if (!isChange) continue;
       await flow(outage === null);
@@ -199,7 +198,7 @@ export class Consumer {
       message.partition === undefined || !this.#endpoint.broker.isOrdered
         ? null
         : getOrAdd(this.#partitions, message.partition, () => new PartitionOrder()).join();
-    // A process that takes bytes gets those that were sent.
+    // A channel that takes raw bytes gets the body without unpacking.
     const isBytes =
       (this.#endpoint.codec ?? (content.contentType === 'application/octet-stream' && 'bytes')) === 'bytes';
     const arrival: Arrival = {
@@ -242,7 +241,7 @@ export class Consumer {
       const isAwaited = isRequest && performance.now() - arrival.arrivedAt < this.#options.maxHoldMs;
       return isAwaited ? this.#hold(arrival, outcome.obstacle) : this.#store(arrival, outcome);
     }
-    // Before the wait for a reply, which may need the next message.
+    // The message gives up its place before it waits for a reply, because the reply may depend on the next message.
     this.#leave(arrival);
     this.#count(outcome.isDuplicate ? 'duplicate' : 'accepted');
     const isLeft =
@@ -267,7 +266,7 @@ export class Consumer {
     }
   }
 
-  /** Returns null if the consumer has halted, or an earlier message has one of its keys. It is decoded again later, so that it holds no memory while it waits. */
+  /** Returns null if the consumer has halted or an earlier message shares a key. To save memory, a retry decodes the body again. */
   async #submit(arrival: Arrival, sequence: PlaceInSequence | undefined): Promise<Outcome | null> {
     const { inbound, memory, maxPayloadBytes } = this.#options;
     const letNextOpen = await this.#opening.enter(1);
@@ -327,7 +326,7 @@ export class Consumer {
     return 'again';
   }
 
-  /** False: the wait was cut short. The message will come again as a duplicate, and get its reply then. */
+  /** Sends the instance's reply. Returns false if the wait was interrupted; the redelivered message then gets the reply. */
   async #reply(
     message: IncomingMessage,
     { headers }: InboundDelivery,
@@ -346,7 +345,7 @@ export class Consumer {
     } catch (error) {
       this.#warn('broker.reply-not-sent', errorLabel(error));
     }
-    // Without an id it would be applied a second time.
+    // A message without an id must be acknowledged, because a redelivery would be applied a second time.
     return !halt.aborted || id === undefined;
   }
 

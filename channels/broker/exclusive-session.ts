@@ -1,9 +1,9 @@
 /**
  * Lets one replica at a time use a session of a broker, which would otherwise disconnect each client for the next.
  *
- * E1 The lock is released only after the connection has closed, so that the next holder finds all acknowledgements.
- * E2 A holder that cannot reach the database stays connected. It cannot commit either, and so acknowledges nothing.
- * E3 Two holders at once lose nothing: the broker disconnects the first, and sends its messages again.
+ * - The lock is released only after the connection has closed, so that the next holder finds all acknowledgements.
+ * - A holder that cannot reach the database stays connected. It cannot commit either, and so acknowledges nothing.
+ * - Two holders at once lose nothing: the broker disconnects the first, and sends its messages again.
  */
 import { newId } from '../../base/new-id.ts';
 import type { StatementRunner } from '../../engine/ports/statement-runner.ts';
@@ -26,7 +26,7 @@ export class ExclusiveSession {
     this.#claim = { name, holderId: newId(), hasSubscribed: false };
   }
 
-  /** On this replica or another. */
+  /** Is true once this replica or another has subscribed in the session. */
   get hasSubscribed(): boolean {
     return this.#claim.hasSubscribed;
   }

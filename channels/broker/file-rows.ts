@@ -1,9 +1,9 @@
 /**
  * Takes each row of a claimed CSV file as a message.
  *
- * R1 A row's id is its file's name and hash with its line, so a row that comes again is a duplicate.
- * R2 `.progress` in the claim has the line up to which all rows are settled. Whoever takes the claim over goes on from there.
- * R3 It is written every second, which also shows other replicas that this one lives.
+ * - A row's id consists of the file's name, the file's hash and the line, so a row that comes again is a duplicate.
+ * - The claim's file `.progress` has the line up to which all rows are settled. A replica that takes over continues there.
+ * - That file is written every second, which also shows other replicas that this replica is alive.
  */
 import { createHash } from 'node:crypto';
 import { readFile, rename, writeFile, type FileHandle } from 'node:fs/promises';
@@ -21,12 +21,12 @@ export interface RowFile {
   readonly claim: string;
   readonly name: string;
   readonly handle: FileHandle;
-  /** From its header file. */
+  /** The headers come from the header file beside the CSV file. */
   readonly headers: IncomingMessage['headers'];
   readonly options: NonNullable<BrokerAddress['rows']>;
 }
 
-/** False: rows are left, for whoever takes the claim over. @throws FormatError for the whole file, before any row */
+/** Returns false if rows are left for the replica that takes over. @throws FormatError for the whole file, before any row */
 export async function receiveRows(
   file: RowFile,
   { address, ended }: Connection,
@@ -89,7 +89,7 @@ async function* chunksOf(handle: FileHandle, ended: AbortSignal): AsyncGenerator
 }
 
 class Progress {
-  /** It cannot be written, mostly because another replica has finished the file. */
+  /** Is true if the progress file cannot be written, usually because another replica has finished the CSV file. */
   isLost = false;
   readonly #claim: string;
   #timer: NodeJS.Timeout | undefined;
@@ -99,7 +99,7 @@ class Progress {
   #saving: Promise<void> | null = null;
 
   static async open(claim: string): Promise<Progress> {
-    // Without it the file begins again, and the dedup keys protect.
+    // Without saved progress the file is read from its start, and the dedup keys prevent duplicates.
     const saved = await readFile(join(claim, PROGRESS_FILE), 'utf8').catch(() => '');
     const progress = new Progress(claim, /^\d+\n$/.test(saved) ? Number(saved) : 0);
     await progress.#write();
@@ -112,7 +112,7 @@ class Progress {
     this.#lastLine = lastLine;
   }
 
-  /** False: the row was settled earlier. */
+  /** Marks a row as unsettled. Returns false if the row was settled earlier. */
   begin(line: number): boolean {
     if (line <= this.#lastLine) return false;
     this.#open.add(line);

@@ -1,4 +1,4 @@
-/** A folder as a transport. A file that the engine writes appears whole, or not at all. */
+/** Adapts a folder as a transport. A file that the engine writes appears whole, or not at all. */
 import { constants } from 'node:fs';
 import { access, link, mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The KafkaJS client of one connection: its sockets, its login, and the compression formats that it lacks. */
+/** Sets up the KafkaJS client of one connection: its sockets, its login, and the compression formats that KafkaJS lacks. */
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type * as Library from 'kafkajs';
@@ -6,7 +6,7 @@ import { asError } from '../../base/as-error.ts';
 import { KAFKA_PORT } from '../../base/broker-address.ts';
 import { codeOf, CONNECT_TIMEOUT_MS, HEARTBEAT_SECONDS, type Connection } from './adapter.ts';
 
-/** Enough for the election of a partition's leader. After that the link connects again. */
+/** These retries outlast the election of a partition's leader. When they run out, the link reconnects. */
 export const RETRY = { retries: 5, initialRetryTime: 100, maxRetryTime: 1_000 };
 /** Java's client writes Snappy in blocks, after this mark and two version numbers. */
 const SNAPPY_BLOCKS = Buffer.from('82534e4150505900', 'hex');
@@ -16,7 +16,7 @@ type Exports = Pick<typeof Library, 'AssignerProtocol' | 'Kafka' | 'logLevel' | 
 export async function load(): Promise<Exports> {
   const { default: library } = await import('kafkajs');
   const { CompressionCodecs: codecs, CompressionTypes: types } = library;
-  // The table is global, and an embedding program may have filled it already.
+  // KafkaJS has one global table of compression codecs, which an embedding program may have filled already.
   for (const [type, name, decompress] of [
     [types.Snappy, 'snappyjs', unsnappy],
     [types.LZ4, 'lz4js', async (data: Buffer) => (await import('lz4js')).default.decompress(data)],
@@ -58,7 +58,7 @@ export class KafkaClient {
   readonly library: Exports;
   readonly #connection: Connection;
   readonly #sockets = new Set<Socket>();
-  /** The bootstrap servers that have not failed yet. Null once one has answered. */
+  /** Lists the bootstrap servers that have not failed yet. It is null once a server has answered. */
   #untried: Set<string> | null;
 
   static async of(connection: Connection): Promise<KafkaClient> {
@@ -82,7 +82,7 @@ export class KafkaClient {
       authenticationTimeout: CONNECT_TIMEOUT_MS,
       // Each attempt takes the next bootstrap server.
       retry: { ...RETRY, retries: Math.max(RETRY.retries, servers.length) },
-      // It would write to the console, and at some levels the records too.
+      // KafkaJS would log to the console, and at some levels it would log the records too.
       logLevel: library.logLevel.NOTHING,
     });
     closed.addEventListener('abort', () => {
@@ -137,13 +137,13 @@ export function causeOf(error: unknown): Error {
   return name.startsWith('KafkaJS') && cause instanceof Error ? causeOf(cause) : asError(error);
 }
 
-/** The name of the protocol's error code. Empty: the error is not a broker's answer. */
+/** Returns the name of Kafka's error code, or an empty string if the error did not come from a broker. */
 export function typeOf(error: unknown): string {
   const cause = causeOf(error);
   return 'type' in cause && typeof cause.type === 'string' ? cause.type : '';
 }
 
-/** A broker's answer does not say which topic it is about. */
+/** Adds the topic to an error, because a broker's response does not name it. */
 export function explained(error: unknown, topic: string): Error {
   return new Error(`topic ${topic}: ${`${typeOf(error)} ${causeOf(error).message}`.trim()}`, {
     cause: error,

@@ -2,12 +2,12 @@
  * One member of a consumer group. The library only fetches; records wait here, so that a slow one stops neither the
  * heartbeats nor the other partitions.
  *
- * K1 A committed offset is never past an unsettled record.
- * K2 The records of a partition are handed on in their order. Each partition has an equal share of `prefetch`, at least 1.
- * K3 A partition is paused while much of it waits, which bounds the memory.
- * K4 After each rebalance, every partition starts again at its committed offset. A partition without one gets one first,
- *    or `latest` would skip what arrives before the first commit.
- * K5 The connection's state says so if this member has no partition for a session's timeout, or if records expired unread.
+ * - A committed offset is never past an unsettled record.
+ * - The records of a partition are handed on in their order. Each partition has an equal share of `prefetch`, at least 1.
+ * - A partition is paused while much of it waits, which bounds the memory.
+ * - After each rebalance, every partition starts again at its committed offset. A partition without one gets one first,
+ *   or `latest` would skip the records that arrive before the first commit.
+ * - The connection's state says so if this member has no partition for a session's timeout, or if records expired unread.
  */
 import type { Admin, Batch, Consumer, KafkaMessage } from 'kafkajs';
 import { DEFAULT_SESSION_TIMEOUT_MS } from '../../base/broker-address.ts';
@@ -18,9 +18,9 @@ import { pause } from './link.ts';
 
 /** Records that are settled but not committed come again after a crash, as duplicates. The interval is a guess. */
 const COMMIT_INTERVAL_MS = 200;
-/** How long a broker holds an empty fetch. Stopping and resuming a partition wait for it. */
+/** A broker holds an empty fetch for this long, which delays stopping and resuming a partition. */
 const FETCH_WAIT_MS = 250;
-/** One fetch brings this many bytes of a partition. */
+/** A partition is paused when more than this many bytes wait. One fetch brings about as many. */
 const MAX_WAITING_BYTES = 2 ** 20;
 const REBALANCING = new Set(['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID']);
 
@@ -52,12 +52,12 @@ export class GroupMember {
   readonly #admin: Admin;
   readonly #isFromStart: boolean;
   readonly #sessionTimeoutMs: number;
-  /** When the group left this member without a partition, by the monotonic clock. */
+  /** The group left this member without a partition at this time of the monotonic clock. */
   #unassignedAt: number | null = null;
   #skippedCount = 0n;
   /** Each rebalance replaces the map. */
   #partitions = new Map<number, Partition>();
-  /** Unsettled records by partition, with those from before a rebalance. */
+  /** Counts the unsettled records of each partition, including records from before a rebalance. */
   readonly #heldCounts = new Map<number, number>();
 
   constructor(connection: Connection, client: KafkaClient, topic: string, take: Take) {
@@ -99,7 +99,7 @@ export class GroupMember {
       autoCommit: false,
       eachBatch: (fetched) => Promise.resolve(fetched.isStale() ? undefined : this.#add(fetched.batch)),
     });
-    // Until it has joined, the library cannot be stopped.
+    // A KafkaJS consumer cannot be stopped before it has joined its group, so a stop in that time is carried out here.
     if (this.#connection.ended.aborted) return consumer.disconnect();
     await started;
     this.#keepCommitting().catch(this.#fail);
@@ -246,7 +246,7 @@ export class GroupMember {
   }
 }
 
-/** With a guess for the object itself. */
+/** Estimates a record's memory in bytes. The 200 bytes for the object itself are a guess. */
 function sizeOf({ key, value, headers = {} }: KafkaMessage): number {
   return [key, value, ...Object.values(headers)].flat().reduce((sum, part) => sum + (part?.length ?? 0), 200);
 }

@@ -1,4 +1,4 @@
-/** Kafka: a consumer group whose offsets the engine commits, and a producer that waits for all replicas in sync. */
+/** Adapts Kafka with a consumer group whose offsets the engine commits, and a producer that waits for all in-sync replicas. */
 import { isUtf8 } from 'node:buffer';
 import type { KafkaMessage, Producer } from 'kafkajs';
 import { KEY_HEADER } from '../../base/broker-address.ts';
@@ -12,7 +12,7 @@ import {
 import { causeOf, explained, KafkaClient, load, typeOf } from './kafka-client.ts';
 import { GroupMember } from './kafka-group.ts';
 
-/** Error codes of the protocol after which sending the same record again cannot help. */
+/** After these Kafka error codes, sending the same record again cannot help. */
 const PERMANENT = new Set([
   'MESSAGE_TOO_LARGE',
   'RECORD_LIST_TOO_LARGE',

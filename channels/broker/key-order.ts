@@ -3,7 +3,7 @@
 export interface PlaceInOrder {
   /** Resolves when every earlier message with one of the keys has left. It is null if there is no such message. */
   readonly ahead: Promise<unknown> | null;
-  /** To be called after `ahead`. It may be called again. */
+  /** Lets later messages proceed. Call it only after `ahead` has resolved; repeated calls are harmless. */
   readonly leave: () => void;
 }
 

@@ -1,10 +1,10 @@
 /**
- * Removes from a broker what the engine made for channels that a later version no longer declares.
+ * Removes the broker objects that the engine created for channels that a later version no longer declares.
  *
- * V1 The places that channels consume are recorded in the database, so a removal outlasts a restart and a broker's outage.
- * V2 A place is removed only by a replica that runs the module's active deployment. One that lags removes nothing, and a
- *    module that is only undeployed keeps everything.
- * V3 A replica records again what it has just stopped using: it may have made it again after another one removed it.
+ * - The sources that channels consume are recorded in the database, so a removal outlasts a restart and a broker's outage.
+ * - Only a replica that runs the module's active deployment removes a source. A replica that lags removes nothing, and a module
+ *   that is only undeployed keeps everything.
+ * - A replica records a source again when it stops using it, because it may have recreated it after another replica's removal.
  */
 import { sha256 } from '../../base/sha256.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
@@ -20,11 +20,11 @@ import type { ConsumerOptions } from './consumer.ts';
 import { Link, type BrokerEndpoint } from './link.ts';
 
 const RETRY_MS = 10_000;
-/** The broker may be gone for good. */
+/** A removal is given up after this time, because the broker may be gone permanently. */
 const GIVE_UP_MS = 3_600_000;
 
 export interface LeftoverOptions extends Pick<ConsumerOptions, 'database' | 'access' | 'log'> {
-  /** Whether this replica runs the deployment as the active one. */
+  /** Returns whether this replica runs the deployment as its module's active version. */
   readonly isActive: (deploymentId: string) => boolean;
 }
 
@@ -35,7 +35,7 @@ export class Leftovers {
   /** This map and the next are keyed by `#keyOf`. */
   #wanted = new Map<string, BrokerEndpoint>();
   #unrecorded = new Map<string, BrokerEndpoint>();
-  /** This replica lacks a variable of theirs, so it cannot tell which places their modules want. */
+  /** These endpoints need an environment variable that this replica lacks, so it removes nothing of their modules. */
   #unresolved: readonly BrokerEndpoint[] = [];
   #closed: Promise<void> = Promise.resolve();
   #hasRows = true;
@@ -55,7 +55,7 @@ export class Leftovers {
     });
   }
 
-  /** @param endpoints those that consume, in order of preference @param closed resolves when the others have stopped */
+  /** @param endpoints the consuming endpoints, in order of preference @param closed resolves when dropped consumers have stopped */
   declare(endpoints: readonly BrokerEndpoint[], closed: Promise<void>): void {
     const known = endpoints.filter(({ unresolved }) => unresolved === undefined);
     const wanted = new Map(known.toReversed().map((each) => [this.#keyOf(each), each]));
@@ -100,7 +100,7 @@ export class Leftovers {
         )
       )
         continue;
-      // It may be the session of another replica.
+      // A row with a different key may describe another replica's session.
       if (this.loop.isStopping || this.#keyOf(endpoint) !== key) continue;
       if (await this.#remove(key, endpoint)) await forgetBrokerSource(database, transport, key);
       else isDone = false;
@@ -108,7 +108,7 @@ export class Leftovers {
     return isDone ? null : RETRY_MS;
   }
 
-  /** False: it is to be tried again. */
+  /** Removes a source from its broker. Returns false if the removal must be retried. */
   async #remove(key: string, endpoint: BrokerEndpoint): Promise<boolean> {
     const adapter = this.#adapter;
     const { tenant, module, name: channel, broker } = endpoint;
@@ -143,7 +143,7 @@ export class Leftovers {
     return isOver;
   }
 
-  /** Without the bind: two of them may lead to the same broker. */
+  /** The key leaves out the bind, because two binds may lead to the same broker. */
   #keyOf({ broker }: BrokerEndpoint): string {
     const { source, exchange, routingKey, stream, consumer } = broker;
     const names = [source, exchange, routingKey, stream, consumer, this.#adapter.sessionOf?.(broker)];

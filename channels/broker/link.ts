@@ -3,9 +3,9 @@
  *
  *   connecting --> up <--> down or standby        (any) --stop--> closed
  *
- * L1 No failure of a broker leaves this file as an exception. It becomes the state `down`, and another attempt follows.
- * L2 The destination and the secrets are checked for each attempt, so a rotated secret needs no restart.
- * L3 After `stop` there is no socket or timer left, even if the broker does not answer.
+ * - No failure of a broker leaves this file as an exception. It becomes the state `down`, and another attempt follows.
+ * - The destination and the secrets are checked for each attempt, so a rotated secret needs no restart.
+ * - After `stop` there is no socket or timer left, even if the broker does not answer.
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -26,7 +26,7 @@ const MAX_REASON_LENGTH = 300;
 
 export type BrokerEndpoint = ChannelEndpoint & { readonly broker: BrokerAddress };
 
-/** Another replica has the connection. This one keeps trying, in order to take over. */
+/** Reports that another replica has the connection. This replica keeps trying, in order to take over. */
 export class StandbyError extends Error {
   override readonly name = 'StandbyError';
 }
@@ -215,7 +215,7 @@ function whenAborted(signal: AbortSignal): Promise<void> {
   });
 }
 
-/** Closing what is already broken fails, and that changes nothing. */
+/** Runs the closing steps in reverse order. Their errors are ignored, because closing a broken connection fails. */
 async function runSteps(steps: (() => Promise<unknown>)[]): Promise<void> {
   for (let step = steps.pop(); step !== undefined; step = steps.pop())
     await Promise.resolve()

@@ -7,14 +7,14 @@ import { eventHeadersOf, isUntypedEvent, STRUCTURED_TYPE } from '../http/cloud-e
 import { inboundHeaders } from '../http/headers.ts';
 import { UnsendableError, type IncomingMessage, type OutgoingMessage } from './adapter.ts';
 
-/** The longest dedup key, and the longest short string of AMQP. */
+/** Both a dedup key and a short string of AMQP are limited to this length. */
 const MAX_SHORT = 255;
-/** Half of what amqplib can encode. */
+/** The limit is half of the header size that amqplib can encode. */
 export const MAX_HEADER_BYTES = 32_768;
 const HEADER_NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]{1,255}$/i;
 /** NATS cannot carry line breaks, and an MQTT broker disconnects a client that sends any of these. */
 const UNSENDABLE = /[\p{Cc}\p{Surrogate}\p{Noncharacter_Code_Point}]/u;
-/** These are commands to a broker, or the channel sets them itself. */
+/** A process may not set these headers, because they are commands to a broker or the channel sets them itself. */
 const RESERVED = /^(?:nats-.*|cc|bcc|content-type|idempotency-key)$/;
 
 export function contentOf(
@@ -64,7 +64,7 @@ export function outgoing(
   given: Readonly<Record<string, string>>,
 ): OutgoingMessage {
   const entries = Object.entries(given)
-    // AMQP's names have a case, and its binding of CloudEvents has a capital.
+    // AMQP's header names are case-sensitive, and its CloudEvents prefix has a capital letter.
     .map(([name, value]) => [name.toLowerCase().replace(/^cloudevents_/, 'cloudEvents_'), value] as const)
     .filter(([name]) => !RESERVED.test(name));
   let size = 0;

@@ -1,4 +1,4 @@
-/** MQTT 5 at QoS 1. The broker keeps messages in a persistent session while the engine is away. */
+/** Adapts MQTT 5 at QoS 1. The broker keeps messages in a persistent session while the engine is disconnected. */
 import { randomBytes } from 'node:crypto';
 import type { IClientOptions, IPublishPacket, MqttClient } from 'mqtt';
 import { hostOf } from '../../base/http/proxy.ts';
@@ -54,7 +54,7 @@ export function mqtt(replicaName: string | null): BrokerAdapter {
     async produce(connection, topic) {
       const session = { clientId: `sutra${randomBytes(9).toString('hex')}`, clean: true };
       const client = await connect(connection, session, null);
-      // The library hides this reason code from the publisher.
+      // The library does not tell a publisher that its message had no subscriber, so the acknowledgements are read here.
       const unheard = new Set<number | undefined>();
       client.on('packetreceive', (packet) => {
         if (packet.cmd === 'puback' && packet.reasonCode === NO_MATCHING_SUBSCRIBERS)

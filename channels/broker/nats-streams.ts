@@ -3,7 +3,7 @@ import type { ConsumerConfig, ConsumerInfo, JetStreamManager } from '@nats-io/je
 import { OWN_NAME, type BrokerAddress } from '../../base/broker-address.ts';
 import { codeOf, type Connection } from './adapter.ts';
 
-/** How long the messages of a replica that has died wait before another one gets them. */
+/** The messages of a replica that has died wait this long before another replica gets them. */
 export const ACK_WAIT_MS = 10_000;
 export const NANOS_PER_MS = 1_000_000;
 const MARK = 'Created by Sutra';
@@ -29,7 +29,7 @@ export function ensureStream(
   differs: Connection['differs'],
 ): Promise<void> {
   const change = async (): Promise<void> => {
-    // It is found if it stores any part of the subject.
+    // The search finds any stream that stores a part of the subject.
     const holder = await streamOf(manager, subject);
     if (holder !== undefined && holder !== name)
       throw new Error(`subject ${subject} is in stream ${holder}, not in ${name}`);
@@ -74,7 +74,7 @@ export async function ensureConsumer(
       filter_subject: subject,
       ack_policy: 'explicit',
       ack_wait: ACK_WAIT_MS * NANOS_PER_MS,
-      // Each replica bounds its own messages.
+      // The server needs no limit, because each replica bounds its own unacknowledged messages.
       max_ack_pending: -1,
       ...(!isWorkQueue && deliverPolicyOf(startFrom)),
     });
@@ -88,7 +88,7 @@ export async function ensureConsumer(
     return info;
   };
   if (description !== MARK || !mayCreate) return report();
-  // Messages of the old subject would never be read.
+  // Changing the filter would leave the pending messages of the old subject unread.
   if (info.num_pending + info.num_ack_pending > 0) return report();
   return manager.consumers.update(stream, name, { filter_subject: subject }).catch(report);
 }
@@ -106,7 +106,7 @@ export async function removeConsumer(
   const { name } = info;
   const { config } = await manager.streams.info(stream);
   if (info.config.description !== MARK && !OWN_NAME.test(name)) return;
-  // Such a stream drops the messages of a consumer that goes.
+  // A stream with interest retention drops a consumer's messages when the consumer is deleted.
   if (config.retention === 'interest' && info.num_pending + info.num_ack_pending > 0)
     return differs(`consumer ${name} of stream ${stream} is no longer read, and has messages`);
   await manager.consumers.delete(stream, name).catch(ifMissing);
@@ -128,7 +128,7 @@ async function streamOf(manager: JetStreamManager, subject: string): Promise<str
   return name;
 }
 
-/** Whether `wide` matches every subject that `narrow` matches. */
+/** Returns whether the pattern `wide` matches every subject that `narrow` matches. */
 function covers(wide: string, narrow: string): boolean {
   const [own, other] = [wide.split('.'), narrow.split('.')];
   const fits = own.every(

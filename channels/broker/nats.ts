@@ -1,4 +1,4 @@
-/** NATS JetStream: a durable pull consumer with explicit acknowledgements, and publishing with `Nats-Msg-Id`. */
+/** Adapts NATS JetStream. It reads by a durable pull consumer with explicit acknowledgements, and publishes with `Nats-Msg-Id`. */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type { Consumer, JetStreamManager, JsMsg } from '@nats-io/jetstream';
@@ -84,7 +84,7 @@ export const nats: BrokerAdapter = {
 
 async function connect({ url, login, tls, lost, onClose }: Connection): Promise<Client> {
   const [core, { jetstreamManager }] = await load();
-  // Given an address, the library would check the certificate against the name localhost.
+  // For an IP address, the library would check the certificate against the name localhost.
   const secure = {
     ...tls,
     checkServerIdentity: (_: string, cert: PeerCertificate) => checkServerIdentity(hostOf(url), cert),
@@ -126,11 +126,11 @@ interface Reading {
   readonly client: Client;
   readonly consumer: Consumer;
   readonly ackWaitMs: number;
-  /** How many messages an earlier reader has left unacknowledged, and must come first. */
+  /** An earlier reader left this many messages unacknowledged, and they must be handled first. */
   readonly owedCount: number;
 }
 
-/** The server sends those that a dead reader held only after `ack_wait`, and newer ones meanwhile. Gives all in their order. */
+/** Fetches a dead reader's messages, which the server resends only after `ack_wait`, and sorts them with any newer ones. */
 async function catchUp(
   { consumer, ackWaitMs, owedCount }: Reading,
   held: Set<JsMsg>,

@@ -1,10 +1,10 @@
 /**
- * Lets the messages of one partition take effect in their order, and still share commits. They go in rounds. A round is
- * one `PlaceInSequence` id: the engine takes its messages from the first on, up to one that it cannot take.
+ * Lets the messages of one partition take effect in their order and still share commits. Messages are submitted in rounds, each
+ * with one `PlaceInSequence` id. The engine takes a round's messages in order until it meets one that it cannot take.
  *
- * P1 A round begins with the oldest message and has no gap. It begins when the last one is over.
- * P2 A message keeps its turn until it leaves or passes. So the first one holds up the others while it is tried again.
- * P3 A round is at most twice as long as what the last one got through, which bounds the attempts in vain.
+ * - A round begins with the oldest message and has no gap. It begins when the previous round is over.
+ * - A message keeps its turn until it leaves or passes, so the first message holds up the others while it is retried.
+ * - A round has at most twice as many messages as the previous round completed, which bounds the wasted attempts.
  */
 import { newId } from '../../base/new-id.ts';
 import type { PlaceInSequence } from '../../engine/ports/transport.ts';
@@ -12,20 +12,20 @@ import type { PlaceInSequence } from '../../engine/ports/transport.ts';
 export interface PlaceInPartition {
   /** Resolves in the message's round, and at once while it has its turn. */
   turn(): Promise<PlaceInSequence>;
-  /** It was not taken, and will ask for another turn. */
+  /** Ends the turn of a message that the engine did not take. The message will ask for another turn. */
   pass(): void;
-  /** It may be called again. */
+  /** Removes the message from the partition's order. Repeated calls are harmless. */
   leave(): void;
 }
 
 interface Member {
-  /** It is null until the message has asked for a turn. */
+  /** Starts the message's turn. It is null until the message has asked for a turn. */
   begin: ((sequence: PlaceInSequence) => void) | null;
   turn: Promise<PlaceInSequence> | null;
 }
 
 export class PartitionOrder {
-  /** Oldest first. */
+  /** The members are in order of arrival. */
   readonly #members = new Set<Member>();
   readonly #round = new Set<Member>();
   #maxLength = Infinity;
@@ -54,7 +54,7 @@ export class PartitionOrder {
     };
   }
 
-  /** A moment later, so that the round has all messages for which one commit has made room. */
+  /** Starts the next round a moment later, so that it includes all messages for which one commit has made room. */
   #schedule(): void {
     if (this.#isScheduled || this.#round.size > 0) return;
     this.#isScheduled = true;

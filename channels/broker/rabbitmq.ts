@@ -1,4 +1,4 @@
-/** RabbitMQ over AMQP 0-9-1: durable queues, persistent messages, publisher confirms and manual acknowledgements. */
+/** Adapts RabbitMQ (AMQP 0-9-1) with durable queues, persistent messages, publisher confirms and manual acknowledgements. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Channel, ChannelModel, ConfirmChannel, Message } from 'amqplib';
 import { OWN_NAME, type BrokerAddress } from '../../base/broker-address.ts';
@@ -109,8 +109,8 @@ function boundExchange({ exchange, target }: BrokerAddress): string | null {
 }
 
 /**
- * A replica that has vanished keeps its messages until the broker misses its heartbeats. A consumer that stays for longer
- * is somebody else's.
+ * Waits until the queue has no consumer, because a dead replica keeps its messages until the broker misses its heartbeats. A
+ * consumer that stays longer belongs to another application.
  */
 async function untilUnused({ ended, differs }: Connection, channel: Channel, queue: string): Promise<void> {
   const deadline = performance.now() + 3_000 * HEARTBEAT_SECONDS;
@@ -121,7 +121,7 @@ async function untilUnused({ ended, differs }: Connection, channel: Channel, que
   }
 }
 
-/** A refusal closes the AMQP channel and also rejects the question, so each question has its own. */
+/** Runs one request on a new AMQP channel, because the broker closes the channel when it refuses a request. */
 async function ask(model: ChannelModel, question: (channel: Channel) => Promise<unknown>): Promise<void> {
   const channel = await model.createChannel();
   channel.on('error', () => {});
@@ -143,14 +143,14 @@ async function connect(connection: Connection): Promise<{ model: ChannelModel; c
   model.on('error', lost).on('close', lost);
   onClose(() => model.close());
   const channel = await model.createConfirmChannel();
-  // A moment later, so that the messages under way fail with their own reasons first.
+  // The loss is reported a moment later, so that the messages under way first fail with their own reasons.
   channel.on('error', (error) => setImmediate(lost, error));
   // Closing the connection alone would drop acknowledgements that are not written yet.
   onClose(() => channel.close());
   return { model, channel };
 }
 
-/** It checks before it declares, because declaring fails if the operator chose other arguments, such as a quorum queue. */
+/** Declares a queue or exchange only if it is missing. Declaring fails if the operator chose other arguments, such as quorum. */
 async function ensure(
   model: ChannelModel,
   mayCreate: boolean,

@@ -3,10 +3,10 @@
  *
  *   <name> --unchanged for `settle`--> .taken/<id>/<name> --> done/<name>, or failed/<name>
  *
- * S1 A file is claimed by a rename, so one replica gets it, and a new file of the same name cannot be mistaken for it.
- * S2 A claim that stays for a while is taken over, as its replica may have died. If it lives, the dedup key protects.
- * S3 Only regular files are read, never a link.
- * S4 Files are read side by side, and handed over in the order of their claims.
+ * - A file is claimed by a rename, so one replica gets it, and a new file of the same name cannot be mistaken for it.
+ * - A claim that stays for a while is taken over, as its replica may have died. Dedup keys prevent duplicates.
+ * - Only regular files are read, never a link.
+ * - Files are read side by side, and handed over in the order of their claims.
  */
 import { isUtf8 } from 'node:buffer';
 import { constants, type Stats } from 'node:fs';
@@ -25,9 +25,9 @@ import { MAX_HEADER_BYTES } from './messages.ts';
 /** The folder is polled, because change notifications do not work on network file systems. */
 const POLL_MS = 250;
 const TAKE_OVER_MS = 5_000;
-/** Files whose size is watched at a time. The others wait. */
+/** At most this many files are watched for changes at a time. Further files wait. */
 const MAX_WATCHED = 1_000;
-/** Names under which programs write before they rename, and files that desktops leave behind. */
+/** Matches the temporary names under which programs write before they rename, and the files that desktops create. */
 const IGNORED = /^[.~]|~$|\.(?:tmp|temp|part|partial|filepart|crdownload)$|^(?:thumbs\.db|desktop\.ini)$/i;
 const CLAIMED_HEADERS = '.headers';
 
@@ -56,7 +56,7 @@ export class Spool {
   /** Holds each entry that the last scan saw, with the time since which it has been unchanged. */
   #seen = new Map<string, number>();
 
-  /** @param isAlone no other replica takes files, so the claims that it finds are left over */
+  /** @param isAlone no other replica takes files, so any claim in the folder is abandoned */
   constructor(folder: string, connection: Connection, receive: Receive, maxBytes: number, isAlone: boolean) {
     this.#takeOverMs = isAlone ? 0 : TAKE_OVER_MS;
     this.#folder = folder;
@@ -65,14 +65,14 @@ export class Spool {
     this.#maxBytes = maxBytes;
   }
 
-  /** Until the connection ends. */
+  /** Polls the folder until the connection ends. */
   async run(): Promise<void> {
     const { ended } = this.#connection;
     while (!ended.aborted) if (!(await this.#scan())) await pause(POLL_MS, ended);
     await Promise.all(this.#held.values());
   }
 
-  /** Whether it took a file. */
+  /** Scans the folder once, and returns whether a file was taken. */
   async #scan(): Promise<boolean> {
     const { address, ended } = this.#connection;
     const [before, taken] = [this.#seen, join(this.#folder, '.taken')];
@@ -101,7 +101,7 @@ export class Spool {
       .sort((one, other) => (one.name < other.name ? -1 : 1));
     let hasTaken = false;
     for (const { name, bytes } of files.slice(0, MAX_WATCHED)) {
-      // The file is looked at after the wait for room, in which it may have grown.
+      // The file is inspected only after the wait for room, because it may grow meanwhile.
       if (!(await this.#hasRoom()) || ended.aborted) break;
       const path = Buffer.concat([Buffer.from(this.#folder + sep), bytes]);
       const stats = await lstat(path).catch(ifGone);
@@ -113,16 +113,16 @@ export class Spool {
     return hasTaken;
   }
 
-  /** It changes while a replica takes the rows of its file. */
+  /** Returns a fingerprint of a claim, which changes while a replica works through the rows of the claimed file. */
   async #lookOfClaim(claim: string): Promise<string> {
     const stats = this.#connection.address.rows && (await lstat(join(claim, PROGRESS_FILE)).catch(ifGone));
     return stats === undefined ? claim : lookOf(claim, stats);
   }
 
-  /** Waits for room. False: the connection has ended. */
+  /** Waits until another file may be taken. Returns false if the connection has ended. */
   async #hasRoom(): Promise<boolean> {
     const { rows, prefetch } = this.#connection.address;
-    // The rows of one file fill the room.
+    // Files that are split into rows are taken one at a time, because one file's rows use up `prefetch`.
     while (this.#held.size >= (rows === undefined ? prefetch : 1)) await Promise.race(this.#held.values());
     return !this.#connection.ended.aborted;
   }
@@ -156,7 +156,7 @@ export class Spool {
     if (name === undefined) {
       for (const own of await readdir(claim))
         if (own.startsWith('.')) await rm(join(claim, own), { force: true });
-      // Not recursive: another replica may be about to move a file in.
+      // The removal is not recursive, because another replica may be about to move a file in.
       return rmdir(claim).catch(() => {});
     }
     const settle = (settlement: Settlement): Promise<void> =>
@@ -164,7 +164,7 @@ export class Spool {
     let headers: IncomingMessage['headers'];
     let body: Buffer;
     try {
-      // The headers first: they are removed last, so a body that can still be read proves that none were missed.
+      // Headers are read first. They are removed last, so a body that can still be read proves that none were missed.
       headers = this.#connection.address.hasHeaderFiles ? await this.#headersOf(claim, name) : [];
       const { rows: options } = this.#connection.address;
       if (options !== undefined) {
@@ -205,7 +205,7 @@ export class Spool {
     try {
       parsed = JSON.parse(decodeFileText(bytes) ?? '');
     } catch {
-      // Refused below. The parser's message would quote the file.
+      // Invalid JSON is refused below, because the parser's message would quote the file.
     }
     if (typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed))
       return Object.entries(parsed);
@@ -215,7 +215,7 @@ export class Spool {
   async #settle(claim: string, name: string, settlement: Settlement): Promise<void> {
     const folder = join(this.#folder, settlement.kind === 'accepted' ? 'done' : 'failed');
     await mkdir(folder, { recursive: true });
-    // An earlier file of this name stays, and there must be room in the name for an ending.
+    // The file gets a new name if an earlier file has its name, or if the name is too long for a suffix.
     const isFree = Buffer.byteLength(name) <= 240 && !(await exists(join(folder, name)));
     const path = join(folder, isFree ? name : `${newId()}-${name.slice(-60).toWellFormed()}`);
     await rename(join(claim, name), path);

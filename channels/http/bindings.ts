@@ -1,4 +1,4 @@
-/** Which channel a path or a delivery belongs to, computed once for each set of live deployments. */
+/** Maps paths and deliveries to their channels. The maps are computed once for each set of live deployments. */
 import { isBelow } from '../../base/destination-pattern.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
@@ -17,14 +17,14 @@ export type PathBinding =
 
 const PATH_BIND = /^POST +(\/\S*)$/;
 
-/** The path of an inbound bind (`POST /channels/orders`), or null for any other bind. */
+/** Returns the path of an inbound bind (`POST /channels/orders`), or null for any other bind. */
 export function inboundPathOf(bind: string): string | null {
   return PATH_BIND.exec(bind.trim())?.[1] ?? null;
 }
 
 /**
- * Inbound endpoints by path. `endpoints` come in order of preference (active before draining, newer before
- * older), so that the first of a module on a path decides its cap and acknowledgement.
+ * Maps each path to its inbound endpoint. `endpoints` come in order of preference (active before draining, newer before older),
+ * so a module's first endpoint on a path decides the size limit and the acknowledgement mode.
  */
 export function bindPaths(
   endpoints: readonly ChannelEndpoint[],
@@ -58,7 +58,7 @@ export function bindPaths(
   return bindings;
 }
 
-/** The credentials that a message needs, by qualified name. A channel's preferred version decides. */
+/** Maps each channel's qualified name to the credentials that its preferred version requires. */
 export function bindGuards(
   endpoints: readonly ChannelEndpoint[],
   access: PackageAccess,
@@ -73,13 +73,13 @@ export function qualifiedName(endpoint: Pick<ChannelEndpoint, 'tenant' | 'module
   return `${endpoint.tenant}/${endpoint.module}/${endpoint.name}`;
 }
 
-/** Where an outbound channel's deliveries go. */
+/** Describes the remote service to which an outbound channel sends its deliveries. */
 export interface Peer {
   readonly url: URL;
   readonly endpoint: ChannelEndpoint;
 }
 
-/** Peers are keyed by deployment and channel, because two versions of a module may send to different services. */
+/** Remote services are keyed by deployment and channel, because two versions of a module may send to different services. */
 export function bindPeers(endpoints: readonly ChannelEndpoint[]): ReadonlyMap<string, Peer> {
   const peers = new Map<string, Peer>();
   for (const endpoint of endpoints) {
@@ -92,8 +92,8 @@ export function bindPeers(endpoints: readonly ChannelEndpoint[]): ReadonlyMap<st
 }
 
 /**
- * The URL of one request. A connector's delivery has its own, made from `base`. If the environment has changed the
- * bind since then, the request follows it.
+ * Returns the URL of one request. A connector's delivery has its own URL, which was built from `base`. If the environment has
+ * changed the bind since then, the request goes to the new bind.
  */
 export function targetOf({ url: bind }: Peer, target: string | undefined, base: string | undefined): URL {
   const url = new URL(target ?? bind);

@@ -1,6 +1,6 @@
 /**
- * What outbound channels keep between requests: connections with their own certificates, and access tokens. Secrets are
- * read for each request, so a replaced certificate takes effect without a restart.
+ * Keeps the connections and access tokens of outbound channels between requests. Secrets are read for each request, so a replaced
+ * certificate takes effect without a restart.
  */
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
@@ -13,15 +13,15 @@ import { refused, retry, type Failure } from './responses.ts';
 
 export interface ClientOptions {
   readonly access: PackageAccess;
-  /** `nodeFetch`, or a scenario's scripted answers. It follows no redirect. */
+  /** Sends a request without following redirects. It is `nodeFetch`, or returns a scenario's scripted responses. */
   readonly fetch: typeof fetch;
-  /** The same with other certificates. Absent in a scenario, which then reads no certificate and asks for no token. */
+  /** Creates a `fetch` with other certificates. A scenario has none, so it reads no certificate and asks for no token. */
   readonly fetchWith?: ((secureContext: SecureContext) => typeof fetch) | undefined;
 }
 
 type Pems = NonNullable<ChannelEndpoint['tls']>;
 
-/** All channels of a module that have the same `tls` and `auth` share one of these. */
+/** All channels of a module that have the same `tls` and `auth` share these connections and tokens. */
 interface Kept {
   /** The key says whether the usual certificate authorities are trusted too. */
   readonly fetches: Map<boolean, { readonly pems: string; readonly fetch: typeof fetch | Failure }>;
@@ -36,19 +36,19 @@ export class Clients {
     this.#options = options;
   }
 
-  /** Forgets what no live channel uses. Idle connections close by themselves. */
+  /** Drops the clients that no live channel uses. Idle connections close by themselves. */
   keepOnly(endpoints: readonly ChannelEndpoint[]): void {
     const live = new Set(this.#kept.size === 0 ? [] : endpoints.map(keyOf));
     for (const key of this.#kept.keys()) if (!live.has(key)) this.#kept.delete(key);
   }
 
-  /** Null in a scenario. */
+  /** Returns the endpoint's token cache, or null in a scenario. */
   tokensOf(endpoint: ChannelEndpoint, client: OAuthClient): TokenCache | null {
     if (this.#options.fetchWith === undefined) return null;
     return (this.#of(endpoint).tokens ??= new TokenCache(client));
   }
 
-  /** @param trustsPublic besides the channel's own authority: a private API may have a public token endpoint */
+  /** @param trustsPublic also trusts the public certificate authorities, since a private API may have a public token endpoint */
   fetchOf(endpoint: ChannelEndpoint, trustsPublic = false): typeof globalThis.fetch | Failure {
     const { access, fetchWith } = this.#options;
     if (endpoint.tls === undefined || fetchWith === undefined) return this.#options.fetch;
@@ -76,11 +76,11 @@ function keyOf({ tenant, module, tls, auth }: ChannelEndpoint): string {
   return JSON.stringify([tenant, module, tls, auth]);
 }
 
-/** A string says what is wrong. It may pass: a certificate and its key are not replaced at the same moment. */
+/** Returns a TLS context or an error message. The error may be temporary, as a certificate and its key are replaced separately. */
 function contextOf({ ca, ...client }: Pems, trustsPublic: boolean): SecureContext | string {
   let part = 'ca of tls is no certificate';
   try {
-    // Node would ignore such a text, and then trust nobody.
+    // Node would silently ignore a `ca` that is no certificate, and then trust no server.
     if (ca !== undefined) new X509Certificate(ca).toString();
     part = 'cert and key of tls are no certificate and its unencrypted key';
     const trusted = ca === undefined ? {} : { ca: [ca, ...(trustsPublic ? rootCertificates : [])] };

@@ -1,6 +1,6 @@
 /**
- * CloudEvents on the wire. Inside the engine, attributes are `ce-*` headers: plain text in a delivery, and as HTTP writes
- * them in a message that has come in. Source: the protocol bindings of CloudEvents 1.0, and its JSON event format §3.1.
+ * Maps CloudEvents to each transport's headers. Inside the engine, attributes are `ce-*` headers: plain text in a delivery, and
+ * encoded as in HTTP in an inbound message. Source: the protocol bindings of CloudEvents 1.0, and its JSON event format §3.1.
  */
 import { isUtf8 } from 'node:buffer';
 import { charsetOf } from '../../base/http/charset.ts';
@@ -12,7 +12,7 @@ interface Binding {
   readonly isPercentEncoded: boolean;
   /** `datacontenttype` is a header like the other attributes. */
   readonly hasTypeAttribute?: true;
-  /** Release 0.2.0 sent HTTP's headers here, and its consumers read those. */
+  /** Release 0.2.0 sent the HTTP binding's headers on this transport, and existing consumers still read them. */
   readonly hasHttpHeadersToo?: true;
   /** Older versions of the protocol have no headers, so a structured event may have no content type. */
   readonly mayBeUntyped?: true;
@@ -66,7 +66,7 @@ function percentEncoded(value: string): string {
   return value.toWellFormed().replaceAll(/[^!#$&-~]/gu, (each) => encodeURIComponent(each));
 }
 
-/** JSON goes in as its text, so that every number keeps its digits. */
+/** A JSON body is embedded without parsing, so that every number keeps its digits. */
 function dataMember({ contentType, body }: Delivery): string {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
   if (bytes.length === 0) return '';
@@ -77,7 +77,7 @@ function dataMember({ contentType, body }: Delivery): string {
   return `,"data_base64":"${bytes.toString('base64')}"`;
 }
 
-/** The `ce-*` headers of a binary event in its transport's own binding. Empty: it is none. @param headers in lower case */
+/** Converts a binary event's headers to `ce-*` headers. The result is empty for other messages. @param headers in lower case */
 export function eventHeadersOf(
   transport: string,
   headers: Readonly<Record<string, string>>,
@@ -98,7 +98,7 @@ export function eventHeadersOf(
   return found;
 }
 
-/** Whether a body without a content type is a structured event. */
+/** Returns whether a body without a content type is a structured event. */
 export function isUntypedEvent(transport: string, body: Uint8Array): boolean {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
   if (BINDINGS[transport]?.mayBeUntyped !== true || !bytes.includes('"specversion"')) return false;

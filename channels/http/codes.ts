@@ -1,4 +1,4 @@
-/** Codes of the HTTP channel. */
+/** Lists the error codes of the HTTP channel. */
 import type { CodeTable } from '../../base/engine-error.ts';
 
 export const httpChannelCodes = {

@@ -15,7 +15,7 @@ const DECODERS: ReadonlyMap<string, (bytes: Buffer, options: object) => Promise<
   ['br', promisify(brotliDecompress)],
 ]);
 
-/** One body at a time, because each may grow to its limit, however small it came. */
+/** Bodies are unpacked one at a time, because even a tiny body may expand to the size limit. */
 const turns = new MemoryGate(0);
 
 /** @throws EngineError SUTRA.HTTP.CONTENT_ENCODING_UNSUPPORTED, SUTRA.HTTP.BODY_TOO_LARGE, SUTRA.CODEC.PAYLOAD_INVALID, SUTRA.INTAKE.CAPACITY */

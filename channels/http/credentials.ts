@@ -1,4 +1,4 @@
-/** How a sender proves to an inbound channel who it is, and how an outbound channel does to its peer. */
+/** Checks the credentials of senders on inbound channels, and adds credentials to the requests of outbound channels. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
@@ -11,7 +11,7 @@ import { isSigned, signatureHeaders, signingKey, type SigningKey } from './signa
 /** Carries a channel's credentials when their usual header is taken by the caller's own key. */
 export const CHANNEL_AUTHORIZATION = 'sutra-channel-authorization';
 
-/** Unless the channel names another. */
+/** Each kind of credential uses this header, unless the channel names another. */
 const HEADERS = {
   bearer: 'authorization',
   basic: 'authorization',
@@ -33,7 +33,7 @@ export type Credentials =
       readonly client: OAuthClient;
       readonly secret: string;
     }
-  /** Its secret is not set or not allowed: nobody is let in, nothing is sent. `reason` is for the operator. */
+  /** The channel's secret is not set or not allowed, so nothing is received or sent. `reason` is meant for the operator. */
   | {
       readonly kind: 'unresolved';
       readonly headerName: string;
@@ -44,9 +44,9 @@ export type Credentials =
       readonly kind: 'bearer' | 'basic' | 'api-key';
       /** The name is in lower case. */
       readonly headerName: string;
-      /** The whole value of the header as it is on the wire: UTF-8, one character a byte. */
+      /** Holds the header's whole value as it is sent: UTF-8, with one character for each byte. */
       readonly headerValue: string;
-      /** Further values that a sender may use. */
+      /** A sender may also use any of these header values. */
       readonly others?: readonly string[];
     };
 
@@ -100,7 +100,7 @@ export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAcc
   }
 }
 
-/** The headers by which a request with this body and id proves itself. */
+/** Returns the headers that authenticate a request with this body and id. */
 export function credentialHeaders(
   credentials: Credentials,
   body: Uint8Array,
@@ -110,7 +110,7 @@ export function credentialHeaders(
   return 'headerValue' in credentials ? { [credentials.headerName]: credentials.headerValue } : {};
 }
 
-/** The secret in each form in which a request shows it. */
+/** Lists every form in which the secret appears in a request. */
 export function secretsIn(credentials: Credentials): readonly string[] {
   if (!('headerValue' in credentials)) return [];
   const { kind, headerValue } = credentials;
@@ -172,7 +172,7 @@ function normalised(given: string, kind: 'bearer' | 'basic' | 'api-key'): string
   return `${scheme} ${match[2] ?? ''}`;
 }
 
-/** Digests first: the comparison then takes as long whatever the lengths are. */
+/** Compares hashes of the strings, so that the time does not depend on their lengths. */
 function equalsInConstantTime(given: string, expected: string): boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
   return timingSafeEqual(digest(given), digest(expected));

@@ -1,4 +1,4 @@
-/** Which headers cross the boundary between HTTP and a message, in each direction. */
+/** Decides which headers pass between HTTP and a message, in each direction. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { CHANNEL_AUTHORIZATION } from './credentials.ts';
 
@@ -18,7 +18,7 @@ const HOP_BY_HOP: ReadonlySet<string> = new Set([
 /** These headers say how one request was framed and where it was sent. */
 const FRAMING: ReadonlySet<string> = new Set(['host', 'content-length', 'expect', 'content-encoding']);
 
-/** Proof of who the sender is; it must not become data that a process stores and sends on. */
+/** These headers authenticate the sender, so they must not become data that a process stores and sends on. */
 const CREDENTIALS: ReadonlySet<string> = new Set([
   'authorization',
   CHANNEL_AUTHORIZATION,
@@ -26,14 +26,14 @@ const CREDENTIALS: ReadonlySet<string> = new Set([
   'set-cookie',
 ]);
 
-/** Stamped by the engine alone; from outside they have no effect. */
+/** Only the engine sets headers with this prefix. They are ignored when they come from outside. */
 const RESERVED_PREFIX = 'sutra-park-';
 
 const TOKEN = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]{1,256}$/;
 /** A header value may hold visible ASCII, Latin-1, space and tab, but never CR, LF or NUL. */
 const VALUE = /^[\t\u0020-\u007e\u0080-\u00ff]*$/;
 
-/** A header that cannot go on the wire as it is. */
+/** Reports a header whose name or value HTTP cannot carry. */
 export class HeaderUnsendableError extends Error {
   override readonly name = 'HeaderUnsendableError';
 }
@@ -44,7 +44,7 @@ function isDropped(name: string): boolean {
   );
 }
 
-/** The headers of a message that came in: names in lower case, one string each. */
+/** Returns the headers of an inbound message, with names in lower case and one string for each name. */
 export function inboundHeaders(
   headers: IncomingHttpHeaders,
   credentialHeader: string | null,
@@ -64,16 +64,16 @@ function namedByConnection(connection: string | undefined): readonly string[] {
   return connection?.split(',').map((name) => name.trim().toLowerCase()) ?? [];
 }
 
-/** Headers of an answer that came back from a peer, for the message that re-enters. */
+/** Returns the headers of a remote service's response that its instance may see. */
 export function answerHeaders(headers: Headers): Readonly<Record<string, string>> {
   return Object.fromEntries([...headers].filter(([name]) => !isDropped(name)));
 }
 
-/** Author's headers that may not go out: the channel sets them itself. */
+/** A process cannot send these headers, because the channel sets them itself. */
 const SET_BY_CHANNEL: ReadonlySet<string> = new Set(['content-type', 'idempotency-key', 'user-agent']);
 
 /**
- * The author's headers of a delivery, without those that the channel sets.
+ * Returns the headers that a process gave a delivery, without those that the channel sets.
  * @throws HeaderUnsendableError naming the header whose name or value HTTP cannot carry.
  */
 export function outboundHeaders(
@@ -96,7 +96,7 @@ export function outboundHeaders(
   return kept;
 }
 
-/** Headers of our answers that a reply of the model must not take over. */
+/** A process's reply cannot override these response headers. */
 const SET_BY_SERVER: ReadonlySet<string> = new Set([
   'content-type',
   'date',
@@ -105,16 +105,16 @@ const SET_BY_SERVER: ReadonlySet<string> = new Set([
   'sutra-instance-id',
 ]);
 
-/** These tell a browser what to trust, for the answer or for our whole origin. They are the operator's to decide. */
+/** These headers set a browser's security policy for the response or the whole origin, so only the operator may set them. */
 const BROWSER_POLICY =
   /^(?:(?:content-security-policy|access-control-|cross-origin-).*|x-frame-options|strict-transport-security|clear-site-data|alt-svc|nel|report-to|refresh)$/;
 
-/** The type of a reply, or plain bytes when it has characters that a header cannot carry. */
+/** Returns the reply's content type, or that of plain bytes if it is empty or a header cannot carry it. */
 export function replyContentType(contentType: string): string {
   return contentType !== '' && VALUE.test(contentType) ? contentType : 'application/octet-stream';
 }
 
-/** The model's headers for the answer to a held request; what cannot be sent is left out. */
+/** Returns the headers of a process's reply to a held request, without those that cannot be sent. */
 export function replyHeaders(headers: Readonly<Record<string, string>>): Record<string, string> {
   const kept: [string, string][] = [];
   for (const [given, value] of Object.entries(headers)) {

@@ -1,4 +1,4 @@
-/** The HTTP transport: requests on bound paths come in, deliveries to bound URLs go out. */
+/** The HTTP transport receives requests on bound paths, and sends deliveries to bound URLs. */
 import { connectionless, type ChannelEndpoint, type Transport } from '../../engine/ports/transport.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
 import { resolveCredentials } from './credentials.ts';

@@ -1,11 +1,10 @@
 /**
- * The inbound half of the HTTP channel: a request on a bound path becomes a delivery, and its outcome
- * becomes an answer. It knows paths and headers, and nothing of the server that reads and writes them.
+ * Turns a request on a bound path into a delivery, and its outcome into a response. It is independent of the HTTP server.
  *
- * H1 Order: channel known, authenticated, room for it, body within the cap, delivered. What is refused early reads no
- *    body, so that an overloaded engine spends little on saying so. Only a signature is verified after the body.
- * H2 Credentials are compared in constant time, and never reach the delivery, a log or an answer.
- * H3 A channel whose secret cannot be resolved lets nobody in.
+ * - A request is checked in this order: its channel, its credentials, the engine's capacity, and the size of its body. An early
+ *   refusal reads no body, so it costs an overloaded engine little. Only a signature is verified after the body.
+ * - Credentials are compared in constant time, and never reach the delivery, a log or a response.
+ * - A channel whose secret cannot be resolved refuses every request.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
@@ -32,7 +31,7 @@ export interface HttpIntakeRequest {
   readonly headers: IncomingHttpHeaders;
   /** Aborts when the sender hangs up. */
   readonly signal: AbortSignal;
-  /** The body, refused with the server's own code when it has more than `maxBytes`. `unpacked` makes it of the bytes that came. */
+  /** Reads the body, and throws the server's error if it exceeds `maxBytes`. `unpacked` decompresses the received bytes. */
   readBody(maxBytes: number, unpacked?: Unpack): Promise<Uint8Array>;
   /** Gives the body's room in the heap to the next request. */
   releaseBody?(): void;
@@ -52,7 +51,7 @@ export type HttpIntakeAnswer =
       readonly body: Uint8Array;
       readonly headers: Readonly<Record<string, string>>;
     }
-  /** `code` may be one that the author's model throws: no table has to hold it. */
+  /** A problem's `code` may be thrown by the user's model, so it need not be in a table of codes. */
   | {
       readonly kind: 'problem';
       readonly status: number;
@@ -66,15 +65,15 @@ export type HttpIntake = Pick<BoundHttpIntake, 'match' | 'handle' | 'checkSender
 type ChannelAddress = Pick<InboundDelivery, 'tenant' | 'module' | 'channel'>;
 
 export interface HttpIntakeOptions {
-  /** How long an on-complete request is held: `sutra.http.max-hold`. */
+  /** An on-complete request is held for at most this long (`sutra.http.max-hold`). */
   readonly maxHoldMs: number;
-  /** The cap of every channel; one may declare a smaller one. */
+  /** This size limit applies to every channel. A channel may declare a smaller limit. */
   readonly maxPayloadBytes: number;
   readonly meter: Meter;
   readonly access: PackageAccess;
 }
 
-/** Labels of `sutra_http_channel_messages_total`. */
+/** These are the labels of the metric `sutra_http_channel_messages_total`. */
 const ACCEPTED = Object.freeze({ result: 'accepted' });
 const DUPLICATE = Object.freeze({ result: 'duplicate' });
 
@@ -148,7 +147,7 @@ export class BoundHttpIntake implements Source {
     });
   }
 
-  /** A method of its own, so that a request that is held for its reply does not keep its body in memory. */
+  /** This is a separate method, so that a request that is held for its reply does not keep its body in memory. */
   async #deliver(
     binding: PathBinding,
     request: HttpIntakeRequest,
@@ -207,7 +206,7 @@ function plainAnswer(text: string, headers: Readonly<Record<string, string>>): H
   };
 }
 
-/** Whatever the channel's `ack-mode`: there is no instance whose end the request could wait for. */
+/** A buffered message gets 202 in every `ack-mode`, because it has no instance to wait for. */
 function buffered({ messageId, isDuplicate }: BufferedOutcome): HttpIntakeAnswer {
   const value = { instanceId: null, buffered: true, messageId, duplicate: isDuplicate };
   return { kind: 'json', status: 202, value, headers: {} };
@@ -227,7 +226,7 @@ function settledAnswer(
   const marks: Record<string, string> = isDuplicate ? { 'sutra-duplicate': 'true' } : {};
   switch (settled.kind) {
     case 'replied':
-      // The body is the author's: the mark of a duplicate can only be a header.
+      // The process wrote the body, so only a header can mark a duplicate.
       return {
         kind: 'reply',
         status: 200,

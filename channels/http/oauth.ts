@@ -1,9 +1,9 @@
 /**
  * Access tokens by the OAuth 2 client credentials grant (RFC 6749 §4.4).
  *
- * A1 A replica keeps one token for each client, in memory only. Channels of a module that name the same client share it.
- * A2 One request for a token runs at a time, and every delivery that needs the token waits for it.
- * A3 A failure is not kept: the next attempt of a delivery asks again.
+ * - A replica keeps one token for each client, in memory only. Channels of a module that name the same client share it.
+ * - One request for a token runs at a time, and every delivery that needs the token waits for it.
+ * - A failure is not kept: the next attempt of a delivery asks again.
  */
 import type { OAuthClient } from '../../base/http/channel-auth.ts';
 import {
@@ -17,7 +17,7 @@ import {
   type Failure,
 } from './responses.ts';
 
-/** Most of a delivery's default time is left for the request itself. */
+/** This timeout leaves most of a delivery's default time for the request that uses the token. */
 const TOKEN_TIMEOUT_MS = 15_000;
 const MAX_ANSWER_BYTES = 65_536;
 /** A token is renewed this early, so that it does not expire on its way. */
@@ -54,12 +54,12 @@ export class TokenCache {
     return this.#held !== null && performance.now() < this.#held.renewAt ? this.#held : null;
   }
 
-  /** The API has refused it. A newer token stays. */
+  /** Forgets a token that the API has refused, unless a newer token has replaced it. */
   discard(token: Token): void {
     if (this.#held === token) this.#held = null;
   }
 
-  /** Never rejects, and ends early when `signal` aborts. The request goes on for the others who wait. */
+  /** Gets a new token. It never rejects, and ends early when `signal` aborts; the request continues for other callers. */
   async obtain(secret: string, send: typeof fetch, signal: AbortSignal): Promise<Token | Failure> {
     const asking = (this.#asking ??= requestToken(this.#client, secret, send, this.#hasWorked).then(
       (result) => {
@@ -91,7 +91,7 @@ async function requestToken(
     ...(audience !== null && { audience }),
     ...(isSecretInBody && { client_id: clientId, client_secret: secret }),
   });
-  // §2.3.1: both parts are encoded before they are joined.
+  // The client's id and secret are each encoded before they are joined (RFC 6749 §2.3.1).
   const basic = btoa(`${encodeURIComponent(clientId)}:${encodeURIComponent(secret)}`);
   const headers = {
     accept: 'application/json',

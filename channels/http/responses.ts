@@ -6,16 +6,16 @@ import type { DeliveryResult } from '../../engine/ports/transport.ts';
 
 export type Failure = Extract<DeliveryResult, { kind: 'retry' | 'refused' }>;
 
-/** Statuses below 500 that say "not now" rather than "never". */
+/** These statuses below 500 report a temporary failure. */
 const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
 
 /** A failure quotes at most this many characters of a response. */
 export const MAX_QUOTED_LENGTH = 1_000;
-/** Far more than is shown, because half of a secret could no longer be recognised. */
+/** Far more bytes are read than are quoted, because a secret that is cut in half could not be recognised and hidden. */
 const MAX_QUOTED_BYTES = 65_536;
 /** The status has decided already, so a slow body is not waited for. */
 const QUOTE_WAIT_MS = 1_000;
-/** A shorter text is a part of too many words. A guess. */
+/** A shorter secret is not hidden, because it would match too many words. The length is a guess. */
 const MIN_HIDDEN_LENGTH = 4;
 
 export function plainRuleOf(status: number): 'accept' | 'wait' | 'retry' | 'fail' {
@@ -31,7 +31,7 @@ export function refused(error: string): Failure {
   return { kind: 'refused', error };
 }
 
-/** The status, and the beginning of the body if that is text. @param secrets of the request, which a service may echo */
+/** Describes a failure by its status and the start of its body. @param secrets are hidden, because a service may echo them */
 export async function failureOf(
   who: string,
   response: Response,
@@ -54,7 +54,7 @@ export function retryAsAsked(error: string, response: Response): Failure {
   };
 }
 
-/** The quoted text is for operators. A sender whose instance has failed by it gets only the status. */
+/** Removes a remote service's quoted response from a message. Operators may see the quote, but a sender gets only the status. */
 export function withoutQuote(message: string): string {
   return message.replace(/(the (?:peer|token endpoint) answered \d{3}): .*/s, '$1');
 }
@@ -93,7 +93,7 @@ function quoted(body: string, secrets: readonly string[]): string {
   return text.length > MAX_QUOTED_LENGTH ? `${text.slice(0, MAX_QUOTED_LENGTH).toWellFormed()} […]` : text;
 }
 
-/** Null when the body is longer than `maxBytes`; what was read of it is dropped. */
+/** Reads a response's body. Returns null if the body is longer than `maxBytes`. */
 export async function readBounded(response: Response, maxBytes: number): Promise<Uint8Array | null> {
   if (response.body === null) return new Uint8Array(0);
   const chunks: Uint8Array[] = [];
@@ -107,7 +107,7 @@ export async function readBounded(response: Response, maxBytes: number): Promise
   return Buffer.concat(chunks, size);
 }
 
-/** The end of a sentence, with the system's code (`ECONNREFUSED`), which names no address. */
+/** Describes a network error as the end of a sentence. It gives the system's code (`ECONNREFUSED`), but no address. */
 export function networkReason(error: unknown, signal: AbortSignal): string {
   if (signal.aborted) return 'did not answer in time';
   const code = isError(error) && 'code' in error ? error.code : null;

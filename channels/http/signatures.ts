@@ -1,6 +1,6 @@
 /**
- * Webhook signatures: an HMAC-SHA256 over the body's bytes, in the form of each sender. All but GitHub's also sign the time,
- * which stops replays. While a secret is being replaced, either side may have several.
+ * Signs and verifies webhooks with an HMAC-SHA256 of the body, in each provider's format. All providers but GitHub also sign the
+ * time, which stops replays. While a secret is being replaced, either side may have several secrets.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
@@ -8,12 +8,12 @@ import { EngineError } from '../../base/engine-error.ts';
 
 interface Scheme {
   readonly digest: 'hex' | 'base64';
-  /** Comes before each signature in its header. */
+  /** This label comes before each signature in the header. */
   readonly label: string;
-  /** Between several signatures. Absent: there is one. */
+  /** Separates several signatures in the header. A scheme without a separator has only one signature. */
   readonly separator?: string;
   readonly idHeader?: string;
-  /** Where the time is: a header, or the entry `t` among the signatures. Absent: none is signed. */
+  /** Names the header that holds the signed time, or is `t` for an entry among the signatures. It is absent if no time is signed. */
   readonly time?: string;
   /** Gives the text that is signed before the body. */
   readonly prefix: (id: string, time: string) => string;
@@ -43,7 +43,7 @@ const SCHEMES = {
 
 export interface SigningKey {
   readonly kind: keyof typeof SCHEMES;
-  /** The header with the signature, in lower case. */
+  /** Names the header with the signature, in lower case. */
   readonly headerName: string;
   readonly keys: readonly Uint8Array[];
   readonly toleranceSeconds: number;
@@ -55,7 +55,7 @@ export interface Signed {
   readonly time: string;
 }
 
-/** How far the signed time may be from ours, either way, unless the channel says. */
+/** The signed time may differ from the engine's clock by this much in either direction, unless the channel sets a tolerance. */
 export const TIMESTAMP_TOLERANCE_SECONDS = 300;
 
 export function isSigned(kind: string): boolean {
@@ -87,7 +87,7 @@ function signaturesOf({ kind, keys }: SigningKey, { id, time }: Signed, body: Ui
   );
 }
 
-/** The headers that sign a request. */
+/** Returns the headers that sign a request. */
 export function signatureHeaders(signing: SigningKey, body: Uint8Array, id: string): Record<string, string> {
   const { separator, idHeader, time: timeHeader }: Scheme = SCHEMES[signing.kind];
   const time = String(Math.floor(Date.now() / 1000));
@@ -132,7 +132,7 @@ function readSigned(
   return { id, time, given };
 }
 
-/** Before the body is read. @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED, CREDENTIALS_INVALID */
+/** Checks the signature's headers before the body is read. @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_* */
 export function requireSignature(signing: SigningKey, headers: IncomingHttpHeaders): void {
   const { kind, toleranceSeconds } = signing;
   const ageSeconds = Date.now() / 1000 - Number(readSigned(signing, headers).time || NaN);

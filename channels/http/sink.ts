@@ -1,11 +1,10 @@
 /**
- * The outbound half of the HTTP channel: one request a delivery. It is a POST to the bind, unless the channel is a connector.
+ * Sends one HTTP request for each delivery. The request is a POST to the bind, unless the channel is a connector.
  *
- * K1 `deliver` never throws for what a peer does, and is bounded by the relay's signal in time and by
- *    `maxPayloadBytes` in memory.
- * K2 No redirect is followed: a peer cannot send the engine, with its credentials, elsewhere.
- * K3 An error may quote the beginning of a failed response, without the request's secrets. It has nothing of the request itself.
- * K4 The destination and the secret are checked for each request: the settings may have changed since the deployment.
+ * - No behaviour of a remote service makes `deliver` throw. The relay's signal bounds its time, and `maxPayloadBytes` its memory.
+ * - No redirect is followed, so a remote service cannot send the engine and its credentials elsewhere.
+ * - An error may quote the beginning of a failed response, without the request's secrets. It never quotes the request.
+ * - The destination and the secret are checked for each request, because the settings may have changed since the deployment.
  */
 import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
@@ -104,7 +103,7 @@ export class HttpSink implements NetworkSink {
     }
   }
 
-  /** A token may be revoked before its time. So a 401 to one that was kept is followed by one request with a new one. */
+  /** A token may be revoked before it expires, so a 401 for a cached token is retried once with a new token. */
   async #sendWithToken(
     { endpoint, url }: Peer,
     { client, secret, headerName }: Extract<Credentials, { kind: 'oauth2' }>,

@@ -6,11 +6,11 @@ import type { Signed, SigningKey } from './signatures.ts';
 type Fields = Readonly<Record<string, unknown>>;
 
 interface Sender {
-  /** How long after its arrival a request is answered at the latest, if its message is committed by then. */
+  /** A request is answered at most this long after its arrival, provided that its message is committed by then. */
   readonly holdMs: number;
-  /** It shows the answer to a person, and takes only 200 for success. */
+  /** The provider shows the response to a person, and takes only 200 for success. */
   readonly showsAnswer?: true;
-  /** The message's id and its type, each the first of its list that is a short text. */
+  /** Lists the candidates for the message's id and for its type. The first short string of each list is used. */
   readonly factsOf?: (body: Fields) => readonly [ids: readonly unknown[], types: readonly unknown[]];
 }
 
@@ -51,7 +51,7 @@ export function readWebhook(
     return { challenge };
   if (kind === 'slack' && fields['ssl_check'] === '1') return { challenge: '' };
   const [ids, types] = factsOf?.(fields) ?? [[], kind === 'github' ? [headers['x-github-event']] : []];
-  // Without an id, a recorded request must still not count twice.
+  // A request without an id is identified by its time and hash, so that a replay counts as a duplicate.
   const hash = (): string => `${signed.time} ${sha256(body).toString('hex')}`;
   const id = signed.id || (ids.find(isShortText) ?? (factsOf && hash()));
   const type = types.find(isShortText);
@@ -62,7 +62,7 @@ function isShortText(value: unknown): value is string {
   return typeof value === 'string' && /^[^\p{Cc}\p{Surrogate}]{1,255}$/u.test(value);
 }
 
-/** Lenient, because the channel's codec reports what is wrong with a body. */
+/** Reads the fields of a JSON or form body. An invalid body has none, and the channel's codec reports the error later. */
 function fieldsOf(text: string): Fields {
   const form = /^\s*\{/.test(text) ? null : new URLSearchParams(text);
   if (form !== null && !form.has('payload')) return Object.fromEntries(form);

@@ -1,6 +1,6 @@
 /**
- * The loopback transport: what is sent on a `local` channel comes in on the same channel of the same engine.
- * The relay does the work; each delivery becomes a turn that deletes its outbox row in its own commit.
+ * The loopback transport: a message that is sent on a `local` channel arrives on the same channel of the same engine. The relay
+ * does the work; each delivery becomes a turn that deletes its outbox row in its own commit.
  */
 import { connectionless, type Transport } from '../../engine/ports/transport.ts';
 

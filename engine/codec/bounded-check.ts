@@ -7,12 +7,12 @@
  */
 import { createContext, Script, type Context } from 'node:vm';
 
-/** The check of a form or of a worker's result may take this long. */
+/** The check of a form, or the search for secrets in a worker's result, may take this long. */
 const CHECK_MS = 250;
 
 /** Up to these sizes a check runs without the timeout. */
 const SMALL = { bodyBytes: 8_192, depth: 8, stringLength: 1_024 } as const;
-/** Steps of backtracking that one string may cause without the timeout. */
+/** One string may cause this many steps of backtracking before its check needs the timeout. */
 const SAFE_STEPS = 100_000;
 
 /** Returns null if the check took too long, or if a pattern overflowed its stack. */
@@ -32,7 +32,7 @@ export function boundedCheck(
       : withinProcessorTime(limitMs * (1 + bodyBytes / 2 ** 20), () => check(data));
 }
 
-/** The longest string on which every pattern of the schema is quick. Infinity: the schema always takes linear time. */
+/** Returns the string length up to which every pattern of the schema is quick, or Infinity if the check is always linear. */
 function safeStringLength(schema: unknown): number {
   if (typeof schema !== 'object' || schema === null) return Infinity;
   let length = Infinity;
@@ -40,7 +40,7 @@ function safeStringLength(schema: unknown): number {
     const patterns =
       key === 'patternProperties' ? Object.keys(value ?? {}) : key === 'pattern' ? [value] : [];
     for (const pattern of patterns) length = Math.min(length, safeLengthOfPattern(String(pattern)));
-    // The pattern behind `url` has nested repetitions.
+    // The pattern of the format `url` has nested repetitions.
     if (key === 'format' && value === 'url') length = 0;
     if (key === 'format' || /^\$(?:ref|\w+Ref)$/.test(key)) length = Math.min(length, SMALL.stringLength);
     length = Math.min(length, safeStringLength(value));

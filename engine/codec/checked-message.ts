@@ -1,4 +1,4 @@
-/** Decodes and validates a message. Where an element of the package decides about invalid ones, their issues go with them. */
+/** Decodes and validates a message. If the package handles invalid messages itself, the message carries its issues along. */
 import { EngineError } from '../../base/engine-error.ts';
 import { namedCharset } from '../../base/http/charset.ts';
 import { bodyText } from '../../definitions/data/formats/body-text.ts';
@@ -13,7 +13,7 @@ import { issuesOf, validatePayload } from './validate.ts';
 
 export type CheckedChannel = DecodedChannel & Pick<ChannelDefinition, 'routesIssues' | 'keepsText'>;
 
-/** @param model undefined: it is not at hand, so JSON Schemas are not checked @throws EngineError */
+/** @param model if it is undefined, JSON Schemas are not checked @throws EngineError */
 export function checkedMessage(
   model: Pick<PackageModel, 'schemas'> | undefined,
   channel: CheckedChannel,

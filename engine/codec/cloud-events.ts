@@ -10,7 +10,7 @@ import { codecFor, decodeBody, type DecodedChannel } from './codec.ts';
 
 export const STRUCTURED_TYPE = 'application/cloudevents+json';
 
-/** The attributes of a binary-mode event. Empty: the message is none. @throws EngineError */
+/** Returns the attributes of a binary-mode event, or an empty context for any other message. @throws EngineError */
 function binaryAttributes({ headers, contentType }: InboundDelivery): Context {
   const event: Record<string, Value> = {};
   for (const name of Object.keys(headers)) {
@@ -20,7 +20,7 @@ function binaryAttributes({ headers, contentType }: InboundDelivery): Context {
   return event;
 }
 
-/** The attributes of a message that is not a structured event, by its channel's `cloudevents-mode`. @throws EngineError */
+/** Returns the event attributes of a message that is no structured event, as `cloudevents-mode` says. @throws EngineError */
 export function attributesOf({ name, eventMode }: DecodedChannel, delivery: InboundDelivery): Context {
   if (eventMode === 'none') return {};
   const event = binaryAttributes(delivery);
@@ -54,12 +54,12 @@ function headerText(name: string, written: string): string {
     const decoded = text.replaceAll(/(?:%[0-9A-Fa-f]{2})+/g, (escapes) => decodeURIComponent(escapes));
     if (!decoded.includes('\u0000')) return decoded;
   } catch {
-    // Refused below.
+    // An invalid escape is refused below.
   }
   throw invalid(`The header ${name} has percent escapes that are not UTF-8 text.`);
 }
 
-/** @param messageType that a header names @throws EngineError SUTRA.CODEC.* */
+/** @param messageType the type that the message's header names, if any @throws EngineError SUTRA.CODEC.* */
 export function structuredEvent(
   channel: DecodedChannel,
   { contentType, body }: InboundDelivery,
@@ -78,7 +78,7 @@ export function structuredEvent(
     decodeBody(channel, declared, bytes, messageType ?? type);
   const codec = codecFor(channel, dataType);
   if (data !== null || base64 === null) {
-    // JSON holds such data as a string, which has no charset of its own any more.
+    // CSV, XML and forms arrive here as a decoded JSON string, so a byte order mark overrides any charset that they declare.
     const isText = typeof data === 'string' && (codec === 'csv' || codec === 'xml' || codec === 'form');
     return { event, payload: isText ? decode(Buffer.from(`\ufeff${data}`), dataType) : data };
   }

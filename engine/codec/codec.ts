@@ -1,8 +1,8 @@
 /**
- * Bytes to values and back, by the channel's codec or the content type.
+ * Converts between bytes and values, by the channel's codec or the content type.
  *
- * K1 A number is kept exactly or the payload is refused; text that PostgreSQL cannot store (NUL, lone
- *    surrogates) is refused. Nothing is repaired.
+ * A payload is refused if a number cannot be kept exactly, or if it has text that PostgreSQL cannot store (NUL, lone surrogates).
+ * Nothing is repaired.
  */
 import { isUtf8 } from 'node:buffer';
 import { EngineError } from '../../base/engine-error.ts';
@@ -27,7 +27,7 @@ export type DecodedChannel = Pick<
 > &
   Partial<Pick<ChannelDefinition, 'auth'>>;
 
-/** The media type without parameters, in lower case. */
+/** Returns the media type without parameters, in lower case. */
 export function mediaType(contentType: string | null): string | null {
   if (contentType === null || contentType === 'application/json') return contentType;
   const end = contentType.indexOf(';');
@@ -50,7 +50,7 @@ export function codecFor(channel: DecodedChannel, contentType: string | null): C
   return type === 'application/octet-stream' ? 'bytes' : null;
 }
 
-/** `curl -d` labels everything as a form, also JSON. */
+/** Looks at the body as well as the content type, because `curl -d` labels even JSON as a form. */
 function isForm(contentType: string | null, body: Uint8Array): boolean {
   if (mediaType(contentType) === 'multipart/form-data') return true;
   return (
@@ -72,7 +72,7 @@ function codecOf(channel: DecodedChannel, contentType: string | null, body: Uint
   );
 }
 
-/** @throws EngineError SUTRA.CODEC.* when the body is not what the codec reads. */
+/** @throws EngineError SUTRA.CODEC.* if the codec cannot read the body */
 export function decodeBody(
   channel: DecodedChannel,
   contentType: string | null,
@@ -95,7 +95,7 @@ export function decodeBody(
     channel.name,
   );
   if (codec === 'json') {
-    // An empty body carries no payload: the message is the mere fact.
+    // An empty body is a valid message without a payload.
     if (body.length === 0) return null;
     return decodeJson(body, `the body on channel ${channel.name}`);
   }
@@ -119,7 +119,7 @@ function inUtf8(body: Uint8Array, contentType: string | null, channel: string): 
   throw new EngineError(code, `The body on channel ${channel} ${read.reason}.`, { attributes: { channel } });
 }
 
-/** Values for variables, by name. @throws EngineError SUTRA.CODEC.* when `json` is not the bytes of an object. */
+/** Decodes a JSON object of variables. @throws EngineError SUTRA.CODEC.* if `json` is not an object */
 export function decodeVariables(json: Uint8Array): Context {
   const value = decodeJson(json, 'the variables');
   if (isContext(value)) return value;

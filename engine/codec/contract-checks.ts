@@ -11,7 +11,7 @@ import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
 import { decodeMessage } from './decode.ts';
 import { validatePayload } from './validate.ts';
 
-/** Why the channel's contract rules the body out; null: it does not. The schema sees the JSON that a worker would get. */
+/** Returns why the channel's contract refuses the input, or null. The schema checks the JSON that a worker would get. */
 export function inputViolation(model: PackageModel, name: string, body: Value): string | null {
   const schemaName = channelOfTask(model, name)?.task?.contract?.inputSchemaName ?? null;
   if (schemaName === null) return null;
@@ -44,8 +44,8 @@ function searchesOf(folder: Folder): ReadonlyMap<string, BoundedCheck> {
 }
 
 /**
- * Whether the output has a value in a field that the channel's schema marks secret. `unchecked`: the search took too long.
- * Bytes that cannot be decoded have no fields.
+ * Searches the output for a value in a field that the channel's schema marks as secret. Returns `unchecked` if the search took
+ * too long, and `none` if the output cannot be decoded.
  */
 export function findSecret(
   model: PackageModel,

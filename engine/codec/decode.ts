@@ -1,4 +1,4 @@
-/** From a delivery as it came in to a decoded message: payload, CloudEvent attributes, message type and headers. */
+/** Decodes an inbound delivery into a message, with its payload, CloudEvent attributes, message type and headers. */
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
@@ -6,7 +6,7 @@ import { attributesOf, STRUCTURED_TYPE, structuredEvent } from './cloud-events.t
 import { decodeBody, mediaType, type DecodedChannel } from './codec.ts';
 import { decodeByXsd, formatIn, valueByXsd } from './folder-codec.ts';
 
-/** Never given to a process, whoever sends them. */
+/** A process never sees these headers, regardless of their sender. */
 const reservedHeaders: ReadonlySet<string> = new Set([
   'sutra-park-deployment',
   'sutra-park-instance',

@@ -1,6 +1,6 @@
 /**
- * The dedup key of a message. Order: the start event's own expression, the channel's expression, the
- * `Idempotency-Key` header, the CloudEvent's source and id, else none.
+ * Finds the dedup key of a message. The first of these applies: the start event's expression, the channel's expression, the
+ * `Idempotency-Key` header, and the CloudEvent's source and id. Otherwise the message has no key.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { sha256 } from '../../base/sha256.ts';
@@ -67,7 +67,7 @@ export function dedupKeyOf(
   const { source, id } = message.event;
   if (typeof id === 'string') {
     const key = typeof source === 'string' ? `${source} ${id}` : id;
-    // The specification gives neither a maximal length.
+    // A long key is hashed, because CloudEvents limits the length of neither the source nor the id.
     return checkKey(
       key.length > maxKeyLength ? `sha256:${sha256(key).toString('hex')}` : key,
       "The CloudEvent's source and id",
@@ -76,7 +76,7 @@ export function dedupKeyOf(
   return null;
 }
 
-/** The message with what its turn's history says of its key. */
+/** Returns the message with its dedup key and the key's expression, which the history records. */
 export function withKey(
   { payload, headers, event, messageType, qualifiedTypes, check }: InboundMessage,
   text: string | null,
@@ -93,7 +93,7 @@ export function withKey(
   return check === undefined ? message : { check, ...message };
 }
 
-/** The key in the channel's own header, else in `Idempotency-Key`. @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */
+/** Reads the key from the channel's own header, or else `Idempotency-Key`. @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */
 export function headerKeyOf(
   { keyHeader }: ChannelDefinition,
   headers: InboundMessage['headers'],
@@ -103,7 +103,7 @@ export function headerKeyOf(
     : idempotencyKeyOf(headers['idempotency-key']);
 }
 
-/** The key of an `Idempotency-Key` header. @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */
+/** Validates the key of an `Idempotency-Key` header. @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */
 export function idempotencyKeyOf(header: string | undefined, name = 'Idempotency-Key'): string | null {
   if (header === undefined) return null;
   // A header arrives with one character for each byte. Its length counts in characters, as that of a key in JSON does.

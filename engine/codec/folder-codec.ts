@@ -43,7 +43,7 @@ export function decodeByXsd(
   );
 }
 
-/** @param value text is XML; anything else is what JSON or YAML gave @throws EngineError SUTRA.CODEC.* */
+/** @param value a string of XML, or a value that was decoded from JSON or YAML @throws EngineError SUTRA.CODEC.* */
 export function valueByXsd(channel: DecodedChannel, xsd: XsdCodec, value: Value): Content {
   const read = (): XsdMessage =>
     typeof value === 'string' ? xsd.readXml(value, MAX_ISSUES) : xsd.readValue(value, MAX_ISSUES);

@@ -1,9 +1,9 @@
 /**
- * Checks what a person submits against the form of a user task. A browser checks too, but a request need not come from one.
+ * Checks a submission against the form of a user task. A browser checks too, but a request need not come from a browser.
  *
- * F1 Only what the form lets a person edit is written. Any other variable is refused, and so is a changed read-only field.
- * F2 A field with a dotted key changes that property and keeps the others of its variable.
- * F3 A row of a list keeps the properties that the form does not show, wherever the row has moved.
+ * - Only editable fields are written. Any other variable is refused, and so is a changed read-only field.
+ * - A field with a dotted key changes that property, and keeps the other properties of its variable.
+ * - A row of a list keeps the properties that the form does not show, wherever the row has moved.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
@@ -52,7 +52,7 @@ function checkJsonSchema(schema: Context, submitted: Context, data: FormBase): C
 interface Edited {
   /** These values are written to the instance. */
   readonly variables: Context;
-  /** The schema sees the read-only properties as they are, and no empty field, which a browser submits as null or ''. */
+  /** The schema checks these values. They include read-only properties, but no empty fields, which a browser sends as null or ''. */
   readonly checked: Context;
 }
 
@@ -106,7 +106,7 @@ function editable(
   return { variables: Object.fromEntries(variables), checked: Object.fromEntries(checked) };
 }
 
-/** Only for a list whose origins the request names. Any other list is replaced as a whole. */
+/** Merges submitted rows with the stored rows that the request names as their origins. Other lists are replaced as a whole. */
 function editableRows(
   items: Context,
   rows: Value,

@@ -19,19 +19,19 @@ import {
 import { isBlank, isShownValue, valueFault, type Resolve } from './form-values.ts';
 
 export interface FieldError {
-  /** Its dotted path. */
+  /** The field is named by its dotted path. */
   readonly field: string;
   readonly message: string;
 }
 
-/** The variables that the task sees. */
+/** Holds the variables that the user task sees. */
 export interface FormData {
-  /** Without the sensitive ones, as the person got them. */
+  /** The person was shown these variables, which leave out the sensitive ones. */
   readonly shown: Context;
   readonly stored: Context;
 }
 
-/** The variables that the task sees, and where the rows of the submitted lists were in them. */
+/** Adds to the task's variables the stored position of each submitted row. */
 export interface FormBase extends FormData {
   readonly origins: RowOrigins;
 }
@@ -68,7 +68,7 @@ interface Walked extends FormBase {
   readonly budget: TurnBudget;
 }
 
-/** Over the form, or over one row of a dynamic list. */
+/** Checks the fields of a form, or of one row of a dynamic list. */
 class FieldWalk {
   readonly #of: Walked;
   readonly #errors: FieldError[] = [];

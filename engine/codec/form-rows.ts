@@ -1,4 +1,4 @@
-/** Finds the stored row that each row of a submitted list stands for, so that it keeps what the form does not show of that row. */
+/** Matches each row of a submitted list to its stored row, so that the row keeps the properties that the form does not show. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
@@ -33,8 +33,8 @@ export function originsFault(origins: Origins, shownCount: number): string | nul
 }
 
 /**
- * For a request that names no origins. Rows are matched by position, unless their values show that they have shifted.
- * Null: they have shifted and changed too, so any match would be a guess.
+ * Infers the origins of rows when the request names none. Rows are matched by position, unless their values show that they have
+ * shifted. Returns null if they have both shifted and changed, because any match would be a guess.
  */
 export function recogniseRows(
   list: Context,
@@ -43,7 +43,7 @@ export function recogniseRows(
 ): Origins | null {
   const [isShorter, positions] = [rows.length < shown.length, rows.map((_, index) => index)];
   if (!isShorter && list['allowAddRemove'] !== true) return positions;
-  // A number or a choice often equals that of another row by chance, so only a shorter list is searched for those.
+  // Numbers and choices often match another row by chance, so they identify a row only if the list has become shorter.
   const paths = fieldsOf(list, [])
     .filter(({ isName }) => isName || isShorter)
     .map(({ path }) => path)
@@ -65,7 +65,7 @@ export function recogniseRows(
   return isInPlace && (!isShorter || found.at(-1) !== null) ? positions : null;
 }
 
-/** The fields of a row, without those of its own lists. */
+/** Lists the fields of a row, without the fields of its nested lists. */
 function fieldsOf({ components }: Context, around: readonly string[]): { path: string[]; isName: boolean }[] {
   return rowsOf(components).flatMap((component) => {
     const { type, key = component['path'] } = component;
@@ -82,7 +82,7 @@ function positionsBy(rows: readonly Context[], printOf: (row: Context) => string
   return positions;
 }
 
-/** Whether writing `submitted` over `stored` leaves nothing of it. */
+/** Returns whether writing `submitted` would replace every part of `stored`. */
 export function isCoveredBy(stored: Value | undefined, submitted: Value | undefined): boolean {
   if (Array.isArray(stored)) return submitted !== undefined && !stored.some(isContext);
   if (!isContext(stored)) return submitted !== undefined;

@@ -1,4 +1,4 @@
-/** The rules of form-js for the value of one field. Source: form-js, Validator. */
+/** Checks the value of one field by the rules of form-js. Source: form-js, Validator. */
 import { readNumberLiteral } from '../../definitions/data/values/number-literal.ts';
 import { toText } from '../../definitions/data/values/number-text.ts';
 import { compare, isFeelNumber, toDecimal, type FeelNumber } from '../../definitions/data/values/number.ts';
@@ -18,7 +18,7 @@ export function isBlank(value: Value): boolean {
   return value === null || value === '';
 }
 
-/** Whether a browser may submit `value` for a field that shows `shown` and was not edited. */
+/** Returns whether a browser may submit `value` for a field that shows `shown` and was not edited. */
 export function isShownValue(value: Value, shown: Value): boolean {
   if (isBlank(value) || (shown === null && (value === false || (Array.isArray(value) && value.length === 0))))
     return true;

@@ -37,7 +37,7 @@ export function decodeTextFormat(
   });
 }
 
-/** @param format as a refusal names it @throws EngineError SUTRA.CODEC.* for a `FormatError` */
+/** Runs `read`, and rethrows a `FormatError` as EngineError SUTRA.CODEC.*. @param format names the format in the message */
 export function asCodecErrors<Result>({ name }: FormatChannel, format: string, read: () => Result): Result {
   try {
     return read();
@@ -62,7 +62,7 @@ function csvValue(channel: FormatChannel, shape: Shape, contentType: string | nu
     : readCsv(text, csv, csv.columns ?? shape.items);
 }
 
-/** RFC 7303 §3.2: the content type wins over the declaration. @param charset the channel's @throws FormatError */
+/** Decodes XML by the charset of its content type (RFC 7303 §3.2), its declaration or else its channel. @throws FormatError */
 export function xmlText(body: Uint8Array, contentType: string | null, charset?: string): string {
   const declared = xmlEncodingOf(Buffer.from(body.subarray(0, 200)).toString('latin1'));
   // A declaration that could be read as ASCII is not in UTF-16.

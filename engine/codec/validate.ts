@@ -1,8 +1,8 @@
 /**
- * JSON Schema validation of payloads, compiled once a deployment and schema.
+ * Validates payloads against JSON Schemas. Each schema is compiled once for each deployment.
  *
- * A schema folder holds one file per message type, and `default.json` for the rest; a folder with a
- * single file uses it for every message.
+ * A schema folder holds one file per message type, and `default.json` for the rest; a folder with a single file uses it for every
+ * message.
  */
 import type { ValidateFunction } from 'ajv';
 import { EngineError } from '../../base/engine-error.ts';
@@ -23,7 +23,7 @@ export interface Validator {
 
 export function compileValidator(schema: unknown, limitMs?: number): Validator {
   const compiled = schemaCompiler(schema, useExactNumbers)();
-  // The value is put into a list, because an exact number is found through whatever holds it.
+  // The value is wrapped in a list, because the exact keywords find a number through its parent.
   const checkFirst = boundedCheck(
     schema,
     (list) => {

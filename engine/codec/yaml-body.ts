@@ -1,8 +1,8 @@
 /**
- * YAML bodies as JSON text, so that they meet the same rules for keys, texts, numbers and depth as JSON.
+ * Converts YAML bodies to JSON text, so that the rules for JSON's keys, strings, numbers and depth apply to them.
  *
- * Y1 What JSON has no form for is refused: tags, anchors and aliases, infinity, keys that are no texts.
- * Y2 A number stays the one that is written.
+ * - Features that JSON lacks are refused: tags, anchors, aliases, infinity, and keys that are not scalars.
+ * - Numbers keep their exact value.
  */
 import { isMap, isScalar, isSeq, type ParsedNode, type Scalar } from 'yaml';
 import { EngineError } from '../../base/engine-error.ts';
@@ -66,10 +66,10 @@ function scalarJson({ value, source }: Scalar.Parsed, channel: string): string {
   );
 }
 
-/** No number that is kept has more octal digits; to convert them takes long. */
+/** No supported number has more octal digits than this, and converting a longer literal would be slow. */
 const MAX_RADIX_CHARACTERS = 7_000;
 
-/** YAML's spellings beyond JSON's: `+1`, `007`, `.5`, `5.`, `0x1F`, `0o17`. `.inf` and `.nan` are no numbers of JSON. */
+/** Also reads the spellings that only YAML has: `+1`, `007`, `.5`, `5.`, `0x1F`, `0o17`. Returns null for `.inf` and `.nan`. */
 function readNumber(source: string): FeelNumber | null {
   if (/^0[xo]/.test(source)) {
     return source.length > MAX_RADIX_CHARACTERS ? null : readNumberLiteral(BigInt(source).toString());

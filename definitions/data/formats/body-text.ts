@@ -2,7 +2,7 @@ import { decodeFileText } from '../../../base/file-text.ts';
 import { toUtf8 } from '../../../base/http/charset.ts';
 import { FormatError } from './format-error.ts';
 
-/** The characters of a CSV or XML body. A byte order mark wins over `charset`. @throws FormatError */
+/** Decodes the bytes of a CSV or XML body to a string. A byte order mark wins over `charset`. @throws FormatError */
 export function bodyText(body: Uint8Array, charset: string | null): string {
   if (body[0] === 0x50 && body[1] === 0x4b && body[2] === 3)
     throw new FormatError('it is a zip archive, such as an Excel workbook');

@@ -25,7 +25,7 @@ const drafts: ReadonlyMap<string, (options: Options) => Ajv> = new Map([
   ],
 ]);
 
-/** One for each draft checks schemas against its meta-schema, which takes 30 ms to compile. */
+/** Each draft has one shared validator for schemas, because a meta-schema takes 30 ms to compile. */
 const checkers = new Map<unknown, Ajv>();
 
 /** People write these addresses with either scheme, and with or without the `#`. */
@@ -66,7 +66,7 @@ function extended(ajv: Ajv): Ajv {
     .addKeyword({ keyword: 'uniqueItems', type: 'array', schemaType: 'boolean', validate: uniqueItems });
 }
 
-/** Takes linear time. ajv's own compares every pair of objects. */
+/** Checks `uniqueItems` in linear time. The keyword of ajv compares every pair of objects. */
 const uniqueItems: SchemaValidateFunction = (isWanted: boolean, items: readonly unknown[]) => {
   const indexOf = new Map<string, number>();
   for (const [index, item] of isWanted ? originalOf(items).entries() : []) {
@@ -98,7 +98,7 @@ export function schemaFault(schema: unknown): string | null {
   ) {
     return 'it must be an object or a boolean';
   }
-  // An asynchronous validator answers a promise, which would pass for "valid".
+  // An asynchronous validator returns a promise, which would pass for "valid".
   if (typeof schema === 'object' && Object.hasOwn(schema, '$async')) return '$async is not supported';
   const compile = schemaCompiler(schema);
   try {

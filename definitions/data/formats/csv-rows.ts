@@ -10,13 +10,13 @@ import { FormatError } from './format-error.ts';
 export const MAX_COLUMNS = 1_000;
 
 export interface CsvRow {
-  /** Where it begins, from 1. */
+  /** The row begins in this line, counted from 1. */
   readonly line: number;
-  /** Without the spaces around an unquoted one. */
+  /** Unquoted cells are trimmed. */
   readonly cells: readonly string[];
-  /** How many of them are not empty. */
+  /** Counts the cells that are not empty. */
   readonly filledCount: number;
-  /** The offset after its line end, which is beyond the text if it has none. */
+  /** This is the offset after the row's line end. It lies beyond the text if the last row has no line end. */
   readonly end: number;
 }
 
@@ -80,7 +80,7 @@ class CellScan {
     return quoted.replaceAll('""', '"');
   }
 
-  /** Whether the row has another cell. */
+  /** Skips a delimiter or line end, and returns whether the row has another cell. */
   passSeparator(): boolean {
     const isDelimiter = this.#text[this.#at] === this.#delimiter;
     if (!isDelimiter) this.line += 1;

@@ -15,7 +15,7 @@ export class Totals {
     this.#width = width;
   }
 
-  /** Takes the rows in order. @param values of its cells @returns the refusal, if it is a row of totals */
+  /** Returns an error if the row is a row of totals. Call it for each row in order. @param values the values of the row's cells */
   check(row: CsvRow, values: readonly unknown[], isLast: boolean): FormatError | null {
     const amounts = values.map((value) => (typeof value === 'boolean' ? NaN : Number(value ?? 0)));
     if (this.#isLabelled(row, amounts) || (isLast && this.#isClosing(row, amounts))) {
@@ -32,7 +32,7 @@ export class Totals {
     return null;
   }
 
-  /** Anywhere in the body, such as `Subtotal` or `Total May`. */
+  /** Recognises a row of totals anywhere in the body by a sum and a label, such as `Subtotal` or `Total May`. */
   #isLabelled(row: CsvRow, amounts: readonly number[]): boolean {
     const label = labelOf(row);
     if (!LABEL.test(label)) return false;
@@ -40,14 +40,14 @@ export class Totals {
     return this.#rowCount >= (label.replace(LABEL, '') === '' ? 1 : 2) && this.#sumCount(amounts) > 0;
   }
 
-  /** The last row needs less: a bare label and an empty cell, or nothing but sums. */
+  /** The last row also counts as totals if it has a bare label and an empty cell, or holds nothing but sums. */
   #isClosing(row: CsvRow, amounts: readonly number[]): boolean {
     if (this.#rowCount > 0 && row.filledCount < this.#width && labelOf(row).replace(LABEL, '') === '')
       return true;
     return this.#rowCount > 1 && row.cells[0] === '' && this.#sumCount(amounts) === row.filledCount;
   }
 
-  /** How many of the amounts are the sum of the column above them. */
+  /** Counts the amounts that equal the sum of the column above them. */
   #sumCount(amounts: readonly number[]): number {
     const isSum = (amount: number, index: number): boolean =>
       [this.#sums, this.#sectionSums].some((sums) => Math.abs((sums[index] ?? 0) - amount) < 0.005);

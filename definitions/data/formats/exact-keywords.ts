@@ -20,7 +20,7 @@ export function withNumberStandIns(data: unknown): unknown {
   if (typeof data !== 'object' || data === null || data instanceof Temporal) return data;
   if (data instanceof Decimal) {
     const double = withDoubles(data);
-    // `type: integer` cannot be replaced, so a number with a fraction needs a stand-in with one.
+    // ajv's own check of `type: integer` cannot be replaced, so a number with a fraction needs a stand-in with a fraction.
     return Number.isInteger(double) && !data.isInteger() ? 0.5 : double;
   }
   return copyOf(data, withNumberStandIns);

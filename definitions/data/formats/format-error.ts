@@ -1,7 +1,7 @@
-/** Why a CSV, XML or form body cannot be read, or a value cannot be written as one. The message names places, never data. */
+/** Reports that a CSV, XML or form body cannot be read or written. The message names places, and never quotes data. */
 export class FormatError extends Error {
   override readonly name = 'FormatError';
-  /** It is over a limit, not malformed. */
+  /** Is true if the body exceeds a limit, and false if it is malformed. */
   readonly isTooLarge: boolean;
 
   constructor(message: string, isTooLarge = false) {

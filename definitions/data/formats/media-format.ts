@@ -1,6 +1,6 @@
 export type MediaFormat = 'csv' | 'xml' | 'form' | 'multipart';
 
-/** Returns the format of this folder that a content type names, or null if it names none of them. */
+/** Returns the CSV, XML or form format that a content type names, or null for any other type. */
 export function formatOf(contentType: string | null): MediaFormat | null {
   if (contentType === null || contentType === 'application/json') return null;
   if (/^(?:(?:text|application)\/csv|text\/tab-separated-values)\s*(?:;|$)/i.test(contentType)) return 'csv';

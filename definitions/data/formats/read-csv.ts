@@ -1,8 +1,8 @@
 /**
  * Reads CSV as spreadsheets save it, into a list with a context for each row.
  *
- * C1 The delimiter and the header row are found from the first rows, unless the channel names them.
- * C2 Where two readings are possible, or a row does not fit the header, the body is refused with its line.
+ * - The delimiter and the header row are found from the first rows, unless the channel names them.
+ * - Where two readings are possible, or a row does not fit the header, the body is refused with its line.
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import { ownProperty, setProperty, type Context, type Value } from '../values/value.ts';
@@ -20,7 +20,7 @@ export interface CsvOptions {
   readonly decimal: '.' | ',' | null;
   readonly hasHeader: boolean;
   readonly charset: string | null;
-  /** The shape of a row. */
+  /** Holds the names and types of the declared columns. */
   readonly columns: Shape | null;
   /** Each row of a file is a message. */
   readonly isPerRow?: true;
@@ -34,7 +34,7 @@ export const defaultCsvOptions: CsvOptions = {
   columns: null,
 };
 
-/** Rows that are looked at for the delimiter and the header. A guess. */
+/** The delimiter and the header are detected from this many rows. The number is a guess. */
 const SAMPLE_ROWS = 50;
 export const SAMPLE_CHARACTERS = 262_144;
 const NUMERIC = /^[-+]?\d[\d.,]*$/;
@@ -59,7 +59,7 @@ export interface CsvLayout {
   readonly header: CsvRow | null;
   /** The columns have these names, in this order. */
   readonly names: readonly string[];
-  /** Excel's first line `sep=;`, with its line end. Empty: there is none. */
+  /** Holds Excel's first line `sep=;` with its line end, or is empty if the file has no such line. */
   readonly hint: string;
 }
 
@@ -90,7 +90,7 @@ export function layoutOf(
   const delimiter = hinted ?? dialect.delimiter ?? findDelimiter(text, dialect.decimal);
   const header = chooseHeader(sampleOf(text, delimiter, firstLine), known);
   if (header === null) {
-    // This reports a fault that has ended the sample.
+    // Scanning the whole text throws any syntax error that has cut the sample short.
     Array.from(csvRows(text, delimiter, firstLine), () => null);
     throw new FormatError('it is empty, or has no header');
   }
@@ -100,7 +100,7 @@ export function layoutOf(
   return { delimiter, header, names, hint };
 }
 
-/** Exports that were joined repeat their header, and one may come although none was expected. */
+/** Recognises a header among the data. Joined exports repeat their header, and a file may have a header that was not expected. */
 export function isHeaderAgain({ cells }: CsvRow, { header, names }: CsvLayout): boolean {
   if (names.length < 2) return false;
   if (header !== null) return header.cells.every((cell, index) => cell === cells[index]);
@@ -142,10 +142,10 @@ export function readCsv(
   return records;
 }
 
-/** Begins the first line of a row's body, before the reason why its row is refused. */
+/** The body of a refused row begins with this mark, followed by the reason. */
 export const REFUSAL_MARK = 'refused=';
 
-/** Reads a body that `splitCsv` has made. Its lines are not those of the file, so no message names one. @throws FormatError */
+/** Reads a one-row body from `splitCsv`. Errors name no line, because its lines are not the file's. @throws FormatError */
 export function readCsvRow(text: string, options: CsvOptions, row: Shape): Context {
   if (text.startsWith(REFUSAL_MARK))
     throw new FormatError(text.slice(REFUSAL_MARK.length, 300).replace(/\n.*/s, ''));
@@ -161,7 +161,7 @@ export function readCsvRow(text: string, options: CsvOptions, row: Shape): Conte
   throw new FormatError(`it has ${records.length} rows, and a message of this channel is one row`);
 }
 
-/** The first rows that are not empty. A fault ends the sample; the real scan reports it. */
+/** Returns the first rows that are not empty. A syntax error ends the sample, and the full scan reports it later. */
 function sampleOf(text: string, delimiter: string, firstLine: number): readonly CsvRow[] {
   const sample: CsvRow[] = [];
   try {
@@ -174,7 +174,7 @@ function sampleOf(text: string, delimiter: string, firstLine: number): readonly 
   return sample;
 }
 
-/** Without a header, the one that gives the most rows with a cell for each column. */
+/** Chooses the delimiter of a file without a header, so that the most rows have a cell for each column. */
 function delimiterForWidth(text: string, width: number, decimal: Dialect['decimal']): string {
   if (width === 1) return decimal === ',' ? ';' : ',';
   const counts = CSV_DELIMITERS.map(
@@ -186,7 +186,7 @@ function delimiterForWidth(text: string, width: number, decimal: Dialect['decima
   return CSV_DELIMITERS[counts.indexOf(Math.max(1, ...counts))] ?? findDelimiter(text, decimal);
 }
 
-/** The one that gives the most rows of one width. A decimal comma gives one less than the delimiter, for the header has none. */
+/** Chooses the delimiter that gives the most rows of equal width. A decimal comma loses by one row, as the header has none. */
 function findDelimiter(text: string, decimal: Dialect['decimal']): string {
   const scored = CSV_DELIMITERS.map((delimiter) => {
     const widths = sampleOf(text, delimiter, 1).map(({ cells }) => cells.length);
@@ -205,7 +205,7 @@ function findDelimiter(text: string, decimal: Dialect['decimal']): string {
     .filter(({ count, isInFirstRow }) => count > 1 || isInFirstRow)
     .toSorted((one, other) => other.count - one.count || other.width - one.width);
   if (decimal !== ',') return best?.delimiter ?? ',';
-  // One column of amounts is not two.
+  // A single column of amounts with decimal commas must not be split into two columns.
   const isAmounts =
     best === undefined ||
     (best.delimiter === ',' && best.width === 2 && !best.isInFirstRow && !text.includes('"'));
@@ -228,7 +228,7 @@ function findHeader(sample: readonly CsvRow[], known: readonly string[]): CsvRow
   const width = Math.max(...sample.map(({ filledCount }) => filledCount));
   const isTitle = ({ cells, filledCount, line }: CsvRow, index: number): boolean => {
     const next = sample[index + 1];
-    // Alone in its row, or narrow and set apart by an empty one.
+    // A title is alone in its row, or is narrow and followed by an empty row.
     const isApart = next !== undefined && next.line > line + 1 && filledCount * 2 <= width;
     return filledCount < width && cells[0] !== '' && (filledCount === 1 || isApart);
   };
@@ -254,7 +254,7 @@ function folded(name: string): string {
     .replaceAll(/[\s_-]+/g, ' ');
 }
 
-/** A declared column gets its declared spelling. Empty: a column without a name. */
+/** Returns the column names. A declared column gets its declared spelling, and an unnamed column an empty string. */
 function namesOf({ cells, line }: CsvRow, known: readonly string[]): readonly string[] {
   const spelling = new Map(known.map((name) => [folded(name), name]));
   const names = cells.map((cell) =>

@@ -1,4 +1,4 @@
-/** Reads a form as a context. Source: the URL Standard §5.1 and RFC 7578. Unlike a browser, it refuses what is not text. */
+/** Reads a form as a context. Unlike a browser, it refuses bytes that are not text. Source: URL Standard §5.1, RFC 7578. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { charsetOf, toUtf8 } from '../../../base/http/charset.ts';
 import { readMultipart, textOf } from '../../../base/http/multipart.ts';
@@ -15,7 +15,7 @@ type Field = readonly [name: string, value: string | Context];
 
 /** @throws FormatError */
 export function readForm(body: Uint8Array, contentType: string, shape: Shape): Context {
-  // A line break in a value is escaped, so this one is an editor's.
+  // Line breaks in values are escaped, so a raw line break at the end was added by an editor.
   const text = Buffer.from(body)
     .toString('latin1')
     .replace(/\r?\n$|\r$/, '');
@@ -58,10 +58,10 @@ function percentDecoded(text: string): Uint8Array {
   return bytes.subarray(0, length);
 }
 
-/** A file has the form in which `writeMultipart` takes one. @throws FormatError; EngineError SUTRA.COMPAT.* */
+/** An uploaded file becomes a context of the form that `writeMultipart` takes. @throws FormatError; EngineError SUTRA.COMPAT.* */
 export function readMultipartForm(body: Uint8Array, contentType: string, shape: Shape): Context {
   const fields = readMultipart(contentType, body)
-    // A browser sends this for a file that was not chosen.
+    // A browser sends an empty part with an empty file name if no file was chosen.
     .filter(({ fileName, content }) => fileName !== '' || content.length > 0)
     .map((part): Field => {
       const { name, fileName: filename, contentType: type, content } = part;

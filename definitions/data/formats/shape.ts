@@ -14,7 +14,7 @@ export class Shape {
   /** The names of the declared properties, in their order. */
   readonly names: readonly string[];
   readonly root: unknown;
-  /** The schemas that apply here, with those behind `$ref`, `allOf`, `anyOf` and `oneOf`. */
+  /** Holds the schemas that apply to this shape, including those that `$ref`, `allOf`, `anyOf` and `oneOf` lead to. */
   readonly #parts = new Set<Schema>();
   readonly #types: ReadonlySet<unknown>;
   readonly #properties = new Map<string, Shape>();
@@ -22,11 +22,11 @@ export class Shape {
   /** All shapes of the root schema, by their first schema. The shapes below this one share the map. */
   #known = new Map<Schema | undefined, Shape[]>();
 
-  /** @param names their order, where that of an object's keys will not do: it puts numbers first */
+  /** @param names gives the order of the properties, which an object cannot keep because it puts numeric keys first */
   constructor(root: unknown, schemas: readonly unknown[] = [root], names?: readonly string[]) {
     this.root = root;
     for (const schema of schemas.filter(isSchema)) this.#parts.add(schema);
-    // The iterator of a set also visits what is added meanwhile.
+    // A set's iterator also visits the entries that are added during the loop.
     for (const { $ref, allOf, anyOf, oneOf } of this.#parts) {
       for (const inner of [referred(root, $ref), allOf, anyOf, oneOf].flat().filter(isSchema))
         this.#parts.add(inner);

@@ -1,9 +1,9 @@
 /**
  * Splits a CSV file of any size into one small CSV body for each row: the delimiter, the header and the row.
  *
- * P1 Rows keep their bytes, so one that is not in the file's charset is refused alone, by the codec.
- * P2 A row that cannot be told from its neighbours ends at its first line end. The next row begins there.
- * P3 A row with a fault that only the whole file shows says so in its first line, and the codec refuses it.
+ * - Rows keep their bytes, so one that is not in the file's charset is refused alone, by the codec.
+ * - A row that cannot be told from its neighbours ends at its first line end. The next row begins there.
+ * - A row with an error that only the whole file shows says so in its first line, and the codec refuses it.
  */
 import { namedCharset, toUtf8 } from '../../../base/http/charset.ts';
 import { bodyText } from './body-text.ts';
@@ -30,7 +30,7 @@ export interface SplitOptions extends Dialect {
 }
 
 export interface RowBody {
-  /** Where it begins in the file, from 1. */
+  /** The row begins in this line of the file, counted from 1. */
   readonly line: number;
   readonly contentType: string;
   readonly body: Buffer;
@@ -38,7 +38,7 @@ export interface RowBody {
 
 interface Found {
   readonly line: number;
-  /** With a character for each byte, as all text in this file. */
+  /** The text has one character for each byte, like all strings in this file. */
   readonly text: string;
   readonly row: CsvRow | FormatError;
 }
@@ -67,7 +67,7 @@ export async function* splitCsv(
   for await (const found of file.rows(layout)) {
     const { line, text, row } = found;
     if (line === header?.line && !(row instanceof FormatError)) {
-      // Otherwise every row would be refused.
+      // A header that cannot be decoded refuses the whole file, because it would otherwise refuse every row.
       bodyText(Buffer.from(text, 'latin1'), file.charset);
       [head, header] = [head + text, row];
     }
@@ -80,7 +80,7 @@ export async function* splitCsv(
   if (held !== null) yield bodyOf(held, true);
 }
 
-/** Only to find totals, so a guess will do: three digits after the last separator are a fraction only after the decimal sign. */
+/** Guesses a cell's amount, only to find totals. Three final digits count as a fraction only after the decimal sign. */
 function amountOf(cell: string, decimal: Dialect['decimal']): number {
   const [, whole, sign = '', last = ''] =
     (cell.length < 40 && /^([-+]?\d[\d.,' ]*?)(?:([.,])(\d+))?$/.exec(cell)) || [];
@@ -103,7 +103,7 @@ class FileWindow {
     this.charset = charset.toLowerCase();
   }
 
-  /** Until it holds more than the longest row, or the rest of the file. */
+  /** Reads until the window holds more than the longest allowed row, or the rest of the file. */
   async fill(): Promise<void> {
     while (!this.#isAtEnd && this.#text.length <= 2 * MAX_ROW_BYTES) {
       const next = await this.#chunks.next();
@@ -114,7 +114,7 @@ class FileWindow {
     }
   }
 
-  /** The beginning as characters. @throws FormatError unless it is text */
+  /** Returns the beginning of the file, decoded. @throws FormatError if the file is not text */
   sample(): string {
     const start = this.#text.slice(0, SAMPLE_CHARACTERS);
     if (start.startsWith('PK\u0003') || start.slice(0, 4).includes('\u0000'))

@@ -4,7 +4,7 @@ import type { Value } from '../values/value.ts';
 import { FormatError } from './format-error.ts';
 import type { Shape } from './shape.ts';
 
-/** The decimal sign. `usually-point`: a point, unless a comma cannot be anything else. `unknown`: either. `xml`: a point, and no comma at all. */
+/** `usually-point` takes a decimal comma only where it is unambiguous, `unknown` takes either sign, and `xml` allows no comma. */
 export type DecimalSign = '.' | ',' | 'usually-point' | 'unknown' | 'xml';
 
 const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
@@ -12,14 +12,14 @@ const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
   ...['false', 'no', '0'].map((text) => [text, false] as const),
 ]);
 
-/** Far more than 34 digits with their separators need. */
+/** This length is far more than 34 digits and their separators need. */
 const MAX_NUMBER_LENGTH = 100;
 const NUMBER = {
   '.': /^([-+]?)(\d*|[1-9]\d{0,2}(?:[, '’]\d{3})+)(?:\.(\d*))?(e[-+]?\d+)?$/i,
   ',': /^([-+]?)(\d*|[1-9]\d{0,2}(?:[. '’]\d{3})+)(?:,(\d*))?(e[-+]?\d+)?$/i,
 };
 
-/** Text stays text unless the shape rules a string out. @param place for a message @throws FormatError */
+/** Text stays text unless the shape rules a string out. @param place names the value in an error @throws FormatError */
 export function typedValue(text: string, shape: Shape, decimal: DecimalSign, place: () => string): Value {
   if (shape.is('string') || !(shape.is('number') || shape.is('boolean'))) return text;
   const trimmed = text.trim();

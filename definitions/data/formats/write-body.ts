@@ -1,4 +1,4 @@
-/** Gives a value the form that its content type names. A string is that form already. */
+/** Serialises a value in the format that its content type names. A string counts as serialised already. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { charsetOf, encodeIn, encodeText, namedCharset, withCharset } from '../../../base/http/charset.ts';
 import { toPlainJson } from '../values/plain-json.ts';
@@ -10,7 +10,7 @@ import { writeCsv } from './write-csv.ts';
 import { writeForm, writeMultipart, type Encoded } from './write-form.ts';
 import { writeXmlValue } from './xml-value.ts';
 
-/** The body's text. A multipart body is no text, so it is only checked, and other types are left to the codec. @throws FormatError */
+/** Serialises CSV, XML and forms. A multipart value is only checked, and other types are left to the codec. @throws FormatError */
 export function writeBody(contentType: string, value: Value, csv: CsvOptions = defaultCsvOptions): Value {
   const format = formatOf(contentType);
   if (format === 'multipart') {
@@ -37,7 +37,7 @@ export function multipartBody(contentType: string, value: Value): Encoded {
   });
 }
 
-/** A file has no content type, so the text names its charset. A character that the charset lacks becomes a reference. */
+/** Declares the charset in the XML, since a file has no content type. Characters outside the charset become references. */
 function xmlIn(xml: string, charset: string): string {
   if (/^utf-?8$/.test(charset)) return xml;
   const known = new Map<string, string>();
@@ -50,7 +50,7 @@ function xmlIn(xml: string, charset: string): string {
   const text = xml.replaceAll(/<[^>]*>|[^<]+/g, (part) =>
     part.startsWith('<') ? part.replaceAll(/"[^"]*"/g, referred) : referred(part),
   );
-  // A name can have no reference.
+  // An XML name cannot contain a character reference, so the text may still not fit the charset.
   return encodeIn(text, charset) === null
     ? xml
     : `<?xml version="1.0" encoding="${charset.toUpperCase()}"?>${text}`;

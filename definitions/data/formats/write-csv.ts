@@ -8,11 +8,11 @@ import type { CsvOptions } from './read-csv.ts';
 
 /** A spreadsheet would run such a cell as a formula, even in quotes. An apostrophe before it keeps it text. */
 const FORMULA = /^(?:[\t\r]|\s*[=+\-@＝＋－＠])/;
-/** An amount such as `-1.200,50` is none. A plus needs a fraction, or a spreadsheet would take a phone number for an amount. */
+/** An amount such as `-1.200,50` is no formula. With a plus it needs a fraction, so that a phone number stays text. */
 const AMOUNT =
   /^(?:-|\+(?=.*[.,]\d+$))(?:\d+(?:[.,'’ \u00a0\u202f]\d{3})*(?:[.,]\d+)?|[.,]\d+)(?:e[-+]?\d+)?$/i;
 const isFormula = (text: string): boolean => FORMULA.test(text) && !(text.length < 100 && AMOUNT.test(text));
-/** Rows with different keys make a table much larger than the value. */
+/** The cells are limited, because rows with different keys make a table much larger than its value. */
 export const MAX_WRITTEN_CELLS = 2_000_000;
 
 /** @throws FormatError */

@@ -20,10 +20,10 @@ export interface Encoded {
   readonly body: Uint8Array;
 }
 
-/** The bytes of a file's `content` under its content type. */
+/** Encodes a file's `content` as its content type requires. */
 type EncodeContent = (contentType: string, content: Value) => Encoded;
 
-/** A context inside it gives names such as `items[0][price]`, as Stripe, Rails and PHP read them. @throws FormatError */
+/** A nested context gives names such as `items[0][price]`, as Stripe, Rails and PHP read them. @throws FormatError */
 export function writeForm(value: Value, charset: string | null): string {
   const pairs: string[] = [];
   const count = sizeCounter();
@@ -53,7 +53,7 @@ function percentEncoded(text: string, charset: string | null): string {
     .replaceAll(/[^\w.~-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`);
 }
 
-/** A context with `filename` is a file, and any other is a part of JSON. @throws FormatError */
+/** A context with `filename` is written as a file, and any other context as a JSON part. @throws FormatError */
 export function writeMultipart(value: Value, encode: EncodeContent): Encoded {
   const count = sizeCounter();
   const parts = fieldsOf(value).flatMap(([name, inner]) =>
@@ -66,7 +66,7 @@ export function writeMultipart(value: Value, encode: EncodeContent): Encoded {
         return Buffer.concat([head, content]);
       }),
   );
-  // No part can hold the hash of all parts.
+  // The hash of all parts is a safe boundary, because no part can contain it.
   const boundary = sha256(Buffer.concat(parts)).toString('hex', 0, 20);
   const [before, after] = [Buffer.from(`--${boundary}\r\n`), Buffer.from('\r\n')];
   const body = Buffer.concat([

@@ -1,6 +1,6 @@
 /**
- * XML as a value, and back. An element is a property; one that repeats is a list. An attribute is `@name`, and text beside
- * attributes or elements is `#text`. The reader of models does the parsing, with its limits and without DTDs.
+ * Converts between XML and values. An element becomes a property, and a repeated element a list. An attribute is `@name`, and
+ * text beside attributes or elements is `#text`. The parser is that of models, with its limits and without DTDs.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -16,7 +16,7 @@ import { typedValue } from './typed-text.ts';
 
 export const SCHEMA_INSTANCE = 'http://www.w3.org/2001/XMLSchema-instance';
 const TEXT = '#text';
-/** An element that repeats is two levels of a value, and values may have 200. */
+/** A repeated element takes two levels of a value, and a message's value may have 200 levels. */
 export const MAX_XML_BODY_DEPTH = 90;
 
 /** Tells the reader which types a schema gives to an element and its content. */
@@ -26,7 +26,7 @@ export interface XmlShape {
   property(name: string, namespace?: string): XmlShape;
   /** Returns the element with its defaults filled in and the shape of the type that it chooses, or null if it is nil. */
   resolve?(element: XmlElement): readonly [XmlElement, XmlShape] | null;
-  /** @param place for a message @throws FormatError */
+  /** Converts text to the element's type. @param place names the value in an error @throws FormatError */
   typed(text: string, place: () => string): Value;
 }
 
@@ -46,7 +46,7 @@ function byJsonSchema(shape: Shape): XmlShape {
   };
 }
 
-/** The content of the element, without its name. @throws FormatError */
+/** Returns the content of the element as a value, without the element's name. @throws FormatError */
 export function elementValue(element: XmlElement, shape: XmlShape): Value {
   return valueOf(element, shape, '', 1);
 }
@@ -107,7 +107,7 @@ function valueOf(element: XmlElement, declared: XmlShape, path: string, depth: n
   const own = attributes.filter(({ namespace }) => namespace !== SCHEMA_INSTANCE);
   if (own.length + children.length === 0 && !shape.is('object')) return typed(text, shape);
   const value: Record<string, Value> = {};
-  // Only then do the prefixes stay.
+  // Attributes keep their prefixes only if two of them have the same local name.
   const hasClash = new Set(own.map(({ localName }) => localName)).size < own.length;
   for (const { name, namespace, localName, value: found } of own) {
     const key = `@${hasClash ? name : localName}`;
@@ -118,11 +118,11 @@ function valueOf(element: XmlElement, declared: XmlShape, path: string, depth: n
 }
 
 const NAME = /^[\p{L}_][\p{L}\p{Nd}_.-]*(?::[\p{L}_][\p{L}\p{Nd}_.-]*)?$/u;
-/** Source: XML 1.0 §2.2. No escape can stand for any other character. */
+/** Matches the characters that XML cannot carry, even when escaped. Source: XML 1.0 §2.2. */
 const FORBIDDEN = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u;
 const ESCAPES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
 
-/** Without a declaration, so that only the content type names the charset. Null is left out. @throws FormatError */
+/** Writes XML without a declaration, so that only the content type names the charset. Null is left out. @throws FormatError */
 export function writeXmlValue(value: Value): string {
   const [root, ...others] = isContext(value) ? Object.entries(value) : [];
   if (root === undefined || others.length > 0 || Array.isArray(root[1]))

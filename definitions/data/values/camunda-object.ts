@@ -19,25 +19,25 @@ export function isCamundaObject(value: unknown): value is CamundaObject {
   return typeof value === 'object' && value !== null && TYPE_TAG in value && value[TYPE_TAG] === 'Object';
 }
 
-/** The deserialised value. Undefined: it is not JSON, so only Java can read it. */
+/** Returns the deserialised value, or undefined if the object is not serialised as JSON and only Java can read it. */
 export function contentOf(object: CamundaObject): Value | undefined {
   const value = ownProperty(object, 'value') ?? null;
   if (value === null) return null;
   if (!JSON_FORMAT.test(infoOf(object, 'serializationDataFormat'))) return undefined;
   if (typeof value !== 'string') return value;
   const parsed = parseExactJsonText(value);
-  // The reader gives nothing but values.
+  // The cast is safe, because the JSON reader produces only values.
   return parsed.ok ? (parsed.value as Value) : undefined;
 }
 
-/** Such as `java.util.ArrayList<com.example.Parcel>`. Empty if the client gave none. */
+/** Returns the Java class, such as `java.util.ArrayList<com.example.Parcel>`, or an empty string if the client named none. */
 export function classOf(object: CamundaObject): string {
   return infoOf(object, 'objectTypeName');
 }
 
 /**
- * A list or map from inside an `Object`, as an `Object` of its own: a Java client would get a string for `Json`.
- * @param className default: the class that Java reads untyped JSON into
+ * Wraps a list or map from inside an `Object` as an `Object` of its own, because a Java client reads type `Json` as a string.
+ * @param className defaults to the class that Java reads untyped JSON into
  */
 export function asObject(part: Value, className?: string): Value {
   if (!Array.isArray(part) && !isContext(part)) return part;
@@ -46,7 +46,7 @@ export function asObject(part: Value, className?: string): Value {
   return { [TYPE_TAG]: 'Object', value: toPlainJson(part), valueInfo };
 }
 
-/** The class of a list's elements, if the list's class names it. */
+/** Returns the class of a list's elements, if the list's class names it. */
 export function elementClassOf(list: CamundaObject): string | undefined {
   const name = classOf(list);
   const [, generic, array] = /^(?:[^<]+<(.+)>|\[L(.+);)$/.exec(name) ?? [];

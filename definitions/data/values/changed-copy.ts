@@ -1,8 +1,4 @@
-/**
- * Lists and contexts with some of their elements changed: a copy if there are any, else the very same object.
- *
- * C1 `__proto__` is a key like any other: a copy defines its properties, it does not assign them.
- */
+/** Maps the elements of a list or context. The result is a copy if an element changes, and otherwise the same object. */
 
 type Entries = Readonly<Record<string, unknown>>;
 
@@ -26,6 +22,6 @@ export function changedEntries(entries: Entries, depth: number, change: Change):
     const result = change(element, depth + 1);
     if (result !== element) (changes ??= []).push([key, result]);
   }
-  // Spread and `fromEntries` define properties; an assignment would run the `__proto__` setter (C1).
+  // Spread and `fromEntries` define properties, so `__proto__` stays an ordinary key. An assignment would run its setter.
   return changes === null ? entries : { ...entries, ...Object.fromEntries(changes) };
 }

@@ -1,14 +1,12 @@
 /**
- * JSON bytes to a value, with nothing lost on the way: the reader for all that comes from outside.
+ * Parses JSON from outside the engine without losing anything.
  *
- * J1 Accepted means exact: every number is the one that its literal spells (value.ts, V4), every key occurs once, every
- *    text can be stored (no NUL, no half surrogate pair). Otherwise the fault is named with its path; nothing is
- *    repaired. A `-0` is read as 0, which it equals.
- * J2 The usual body costs one native parse and one pass over its characters. One with long numbers is written anew for
- *    that parse, and searched after it (json-decimals.ts). Only a body that will be refused, or that looks like it, is
- *    read again by `json-faults.ts`.
- * J3 `__proto__` is an own key like any other. Depth is bounded before anything recursive runs.
- * J4 A text whose values would not fit into the heap is refused before they are made.
+ * - In accepted JSON every number is exact, every key occurs once, and every string can be stored (no NUL, no half of a surrogate
+ *   pair). Other JSON is refused with the path of its error, and never repaired. `-0` is read as 0.
+ * - A usual body costs one native parse and one scan. A body with long numbers is rewritten for that parse (json-decimals.ts).
+ *   Only a body that looks invalid is read again, by `json-faults.ts`.
+ * - `__proto__` is an own key like any other. Depth is bounded before anything recursive runs.
+ * - JSON whose values would not fit into the heap is refused before they are created.
  */
 import { decodeFileText } from '../../../base/file-text.ts';
 import { heapLimits, makeRoom } from '../../../base/heap-limits.ts';
@@ -28,7 +26,7 @@ export type ExactJsonResult =
   | { readonly ok: true; readonly value: unknown }
   | ({ readonly ok: false } & JsonFault);
 
-/** Strict about UTF-8; a byte order mark at the beginning is passed over. */
+/** The decoder refuses invalid UTF-8, and skips a leading byte order mark. */
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
 const NOT_UTF8: ExactJsonResult = {
@@ -46,7 +44,7 @@ function tooMany(message: string): ExactJsonResult {
   return { ok: false, code: 'SUTRA.CODEC.TOO_MANY_VALUES', message, line: 1, column: 1 };
 }
 
-/** Returns null if the values of the text fit into the heap (J4). */
+/** Returns null if the values of the text fit into the heap. */
 function sizeRefusal(text: string, traits: Traits, { isOnlyCopy }: JsonLimits): ExactJsonResult | null {
   const { jsonKeyCount } = heapLimits;
   const jsonBytes = isOnlyCopy === true ? heapLimits.jsonBytes : heapLimits.copiedJsonBytes;
@@ -69,7 +67,7 @@ function sizeOf({ collectionCount, numberedKeyCount, spans }: Traits): number {
   );
 }
 
-/** The memory that the objects, lists and long numbers of a JSON text would take, estimated without making them. */
+/** Estimates the memory that the objects, lists and long numbers of a JSON text would take, without creating them. */
 export function jsonSize(text: string): number {
   return sizeOf(scan(text, defaultJsonLimits));
 }
@@ -156,16 +154,16 @@ function refused(text: string, limits: JsonLimits): ExactJsonResult {
 }
 
 interface Traits {
-  /** A number that cannot be kept, or an escape that may spell NUL or half a pair. */
+  /** Is true if the text has a number that cannot be kept, or an escape that may spell NUL or half of a surrogate pair. */
   isSuspect: boolean;
   isTooDeep: boolean;
-  /** Objects and lists. */
+  /** Counts the objects and lists. */
   collectionCount: number;
-  /** Literals that the runtime's reader may make another number of: where one starts, where it ends, and so on. */
+  /** Holds the start and end offsets, in pairs, of the number literals that `JSON.parse` may misread. */
   readonly spans: number[];
-  /** Colons outside strings: the number of keys written. */
+  /** Counts the colons outside strings, which is the number of keys in the text. */
   colonCount: number;
-  /** Keys that begin with a digit, or with an escape that may spell one. */
+  /** Counts the keys that begin with a digit, or with an escape that may spell a digit. */
   numberedKeyCount: number;
 }
 
@@ -180,7 +178,7 @@ const LOWER_U = 0x75;
 /** Any decimal of up to 15 significant digits is a JS number; with an exponent the range matters. */
 const SAFE_LITERAL_LENGTH = 15;
 
-/** One pass over the characters. On text that is no JSON the answer means nothing, and the parse refuses it. */
+/** Scans the characters once. The result is meaningless for invalid JSON, which the parser refuses afterwards. */
 function scan(text: string, { maxDepth, numbers }: JsonLimits): Traits {
   const traits: Traits = {
     isSuspect: false,
@@ -218,7 +216,7 @@ function scan(text: string, { maxDepth, numbers }: JsonLimits): Traits {
   return traits;
 }
 
-/** The offset of the closing quote. */
+/** Returns the offset of the string's closing quote. */
 function skipString(text: string, start: number, traits: Pick<Traits, 'isSuspect'>): number {
   let at = start + 1;
   for (; at < text.length; at += 1) {
@@ -234,7 +232,7 @@ function skipString(text: string, start: number, traits: Pick<Traits, 'isSuspect
   return at;
 }
 
-/** From the first `u` on. Python writes every emoji like this, and such a body must not need the slow reader. */
+/** Matches an escaped pair from its first `u`. Python writes every emoji so, and such a body must not need the slow reader. */
 const SURROGATE_PAIR = /u[dD][89abAB][\da-fA-F]{2}\\u[dD][c-fC-F][\da-fA-F]{2}/y;
 
 function hasMoreKeys(text: string, maxCount: number): boolean {
@@ -252,7 +250,7 @@ function hasMoreKeys(text: string, maxCount: number): boolean {
   return keys.size > maxCount;
 }
 
-/** `\u0000`, or what may be a surrogate. */
+/** Returns whether the escape is `\u0000` or may be a surrogate. */
 function isRefusedEscape(text: string, at: number): boolean {
   const first = text.charCodeAt(at) | 0x20;
   return first === 0x64 || text.startsWith('0000', at);
@@ -266,14 +264,14 @@ function endOfNumber(text: string, start: number): number {
   let at = start + 1;
   for (; at < text.length; at += 1) {
     const char = text.charCodeAt(at);
-    // Digits, `.`, `e`, `E`, `+`, `-`: no other character of JSON text can follow a number directly.
+    // In valid JSON, a digit, `.`, `e`, `E`, `+` or `-` cannot follow a number, so it belongs to the number.
     if (!isDigit(char) && char !== 0x2e && (char | 0x20) !== LOWER_E && char !== 0x2b && char !== MINUS)
       break;
   }
   return at;
 }
 
-/** Short, without an exponent, and no -0. */
+/** Returns whether the literal is short, has no exponent, and does not begin with `-0`. */
 function isUsualNumber(text: string, start: number, end: number): boolean {
   if (end - start > SAFE_LITERAL_LENGTH) return false;
   if (text.charCodeAt(start) === MINUS && text.charCodeAt(start + 1) === ZERO) return false;
@@ -294,7 +292,7 @@ function inspectNumber(
     traits.spans.push(start, end);
 }
 
-/** Keys kept. Fewer than the colons written: a key occurred twice. Depth is bounded by then, or refused. */
+/** Counts the keys of a parsed value. Fewer keys than colons in the text means that a key occurred twice. */
 function countKeys(value: unknown): number {
   const pending: unknown[] = [value];
   let count = 0;

@@ -1,20 +1,20 @@
 /**
- * Numbers that the runtime's own reader of JSON would round, put where it has read them: it is given their literals as
- * texts that are like no other, and what it makes is searched for these.
+ * Preserves the numbers that `JSON.parse` would round. Their literals are replaced by marked strings, called stand-ins, before
+ * the parse, and the stand-ins are replaced by exact numbers afterwards.
  *
- * P1 A stand-in is the literal as a text after a NUL. No text that is taken holds a NUL (exact-json.ts, J1), so whoever
- *    uses this refuses such texts first. A stand-in that becomes a key shows that the text as it came was no JSON.
- * P2 What is made on the way is gone before all is done: a body may hold a million of such literals.
- * P3 The value is searched on the heap, not on the stack: how deep it is does not matter here.
+ * - A stand-in is a NUL followed by the literal, so the caller must refuse strings with a NUL first. A stand-in that ends up as a
+ *   key shows that the original text was not JSON.
+ * - Temporary values are released early, because a body may hold a million such literals.
+ * - The search is not recursive, so the value's depth does not matter.
  */
 import { readNumberLiteral } from './number-literal.ts';
 import type { FeelNumber } from './number.ts';
 
 const NUL = 0;
-/** Pieces of text that are joined at once. */
+/** This many pieces of text are joined at once. */
 const CHUNK_LENGTH = 4_096;
 
-/** The text with stand-ins. @param spans of the literals, in their order: where one starts, where it ends, and so on */
+/** Replaces number literals by stand-ins. @param spans the start and end offsets of the literals, in pairs and in order */
 export function withStandIns(text: string, spans: readonly number[]): string {
   const chunks: string[] = [];
   let pieces: string[] = [];
@@ -32,8 +32,8 @@ export function withStandIns(text: string, spans: readonly number[]): string {
 }
 
 /**
- * What `JSON.parse` made of a text with stand-ins, with the numbers in their places; it is changed, not copied.
- * Null: a number does not fit, or a stand-in is a key.
+ * Replaces the stand-ins in a parsed value by their numbers, in place. Returns null if a number does not fit, or if a stand-in is
+ * a key.
  */
 export function replaceStandIns(parsed: unknown): { readonly value: unknown } | null {
   const whole = { value: parsed };
@@ -66,7 +66,7 @@ function replaceInObject(object: object, pending: object[]): boolean {
     if (!isStandIn(item)) continue;
     const number = numberOf(item);
     if (number === null) return false;
-    // The property is its own, even `__proto__`, so that no setter runs.
+    // The key is already an own property, so the assignment runs no setter, even for `__proto__`.
     entries[key] = number;
   }
   return true;

@@ -1,8 +1,8 @@
 /**
- * The slow, explaining reader of JSON: where a text is no JSON, or says what we cannot keep exactly.
+ * This slow JSON reader finds the place where the input is invalid, or has a value that cannot be kept exactly.
  *
- * It accepts exactly what `JSON.parse` accepts, less what `exact-json.ts` J1 refuses. It is needed because
- * the runtime's own messages quote the payload and name no path.
+ * It accepts the same input as `exact-json.ts`. It is needed because the messages of `JSON.parse` quote the payload and name no
+ * path.
  */
 import { readDoubleLiteral, readNumberLiteral } from './number-literal.ts';
 
@@ -14,9 +14,9 @@ export interface JsonFault {
     | 'SUTRA.CODEC.TEXT_INVALID'
     | 'SUTRA.CODEC.TOO_DEEP'
     | 'SUTRA.CODEC.TOO_MANY_VALUES';
-  /** One clause for the end of a sentence: what is wrong, with the path and the position. */
+  /** Describes the error, with its path and position, as a clause for the end of a sentence. */
   readonly message: string;
-  /** Both from 1; columns count UTF-16 units. */
+  /** Lines and columns start at 1, and columns count UTF-16 units. */
   readonly line: number;
   readonly column: number;
 }
@@ -24,16 +24,16 @@ export interface JsonFault {
 export interface JsonLimits {
   /** The caller makes no copy of the values, so more of them fit into the heap. */
   readonly isOnlyCopy?: boolean;
-  /** How deep lists and objects may nest. */
+  /** Lists and objects may nest this deep. */
   readonly maxDepth: number;
-  /** `doubles`: those that no double keeps are refused, because whoever is given the value knows no others. */
+  /** `doubles` refuses the numbers that a double would round, for callers that can handle only doubles. */
   readonly numbers: keyof typeof numberReaders;
 }
 
 /** Each reader returns null for a literal that it refuses. */
 export const numberReaders = { all: readNumberLiteral, doubles: readDoubleLiteral } as const;
 
-/** The first fault of `text`, or null. */
+/** Returns the first error in `text`, or null. */
 export function findJsonFault(text: string, limits: JsonLimits): JsonFault | null {
   try {
     new Reader(text, limits).readDocument();
@@ -46,7 +46,7 @@ export function findJsonFault(text: string, limits: JsonLimits): JsonFault | nul
 
 export type JsonPath = readonly (string | number)[];
 
-/** A value within a text, from its first character to behind its last. */
+/** Locates a value in JSON text. The end offset is exclusive. */
 export interface JsonMember {
   readonly path: JsonPath;
   readonly start: number;
@@ -54,8 +54,8 @@ export interface JsonMember {
 }
 
 /**
- * Those of the values that `isMember` names which are JSON, but cannot be kept exactly.
- * Null: the text has another fault, or one outside these values.
+ * Finds the values at the paths that `isMember` selects which are valid JSON but cannot be kept exactly. Returns null if the text
+ * has any other error.
  */
 export function findInexactMembers(
   text: string,
@@ -86,7 +86,7 @@ const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const LITERAL = /true|false|null/y;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
-/** Keys are shown cut, so that a path stays one line. */
+/** Keys in an error's path are cut to this length, so that the path fits on one line. */
 const SHOWN_KEY_LENGTH = 60;
 
 class Reader {
@@ -209,7 +209,7 @@ class Reader {
     return value;
   }
 
-  /** Built only for a fault: a path for each of a million strings would cost seconds. */
+  /** Describes the current place only when there is an error, because a path for each of a million strings would cost seconds. */
   #described(role: 'key' | 'value'): string {
     return role === 'key' ? `a key of ${this.#shownPath()}` : `the text at ${this.#shownPath()}`;
   }

@@ -12,7 +12,7 @@ export const MEMORY_SIZES = {
   decimal: 128,
 } as const;
 
-/** V8 keeps a string with such a character in two bytes for each. For any other string the test takes no time. */
+/** V8 uses two bytes for each character of a string that matches. For any other string the test takes no time. */
 const WIDE = /[^\0-\xff]/;
 /** A shorter string is not tested, because its fixed size covers the difference. */
 const TESTED_FROM_LENGTH = 24;
@@ -21,7 +21,7 @@ const TESTED_FROM_LENGTH = 24;
 const measured = new WeakMap<object, number>();
 const REMEMBERED_FROM_BYTES = 8_192;
 
-/** The `memorySize` of a large value that was measured before, else 0. It walks nothing. */
+/** Returns the `memorySize` of a large value that was measured before, or else 0. It does not walk the value. */
 export function knownMemorySize(value: unknown): number {
   return typeof value === 'object' && value !== null ? (measured.get(value) ?? 0) : 0;
 }

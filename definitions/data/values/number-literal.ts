@@ -1,8 +1,8 @@
 /**
- * Numbers as JSON spells them, and what of those spellings can be kept.
+ * Reads and writes the number literals of JSON.
  *
- * L1 A literal is read exactly or not at all: nothing is rounded.
- * L2 `readNumberLiteral(numberLiteral(n))` is `n`, and a literal is short, however large the number.
+ * - A literal is read exactly or not at all: nothing is rounded.
+ * - `readNumberLiteral(numberLiteral(n))` is `n`, and a literal is short, however large the number.
  *
  * Source: RFC 8259, section 6.
  */
@@ -11,7 +11,7 @@ import { Decimal128, MAX_PLACES, settle, type FeelNumber } from './number.ts';
 
 const LITERAL = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 
-/** Significant digits without leading and trailing zeros, and the power of ten of the last one. */
+/** Holds a literal's significant digits, without leading and trailing zeros, and the power of ten of the last digit. */
 interface Spelled {
   readonly sign: string;
   readonly digits: string;
@@ -32,7 +32,7 @@ function spelledBy(literal: string): Spelled | null {
   return { sign, digits, exponent };
 }
 
-/** Far inside of what a JS number may hold by N1 of number.ts, and most numbers are. */
+/** Most numbers have an exponent below this, which is well within the range of canonical JS numbers (number.ts). */
 const USUAL_EXPONENT = 100;
 
 function isUsual({ digits, exponent }: Spelled): boolean {
@@ -40,8 +40,8 @@ function isUsual({ digits, exponent }: Spelled): boolean {
 }
 
 /**
- * The number that a JSON literal spells; -0 is 0, which it equals. Null: it is no literal, has more than 34 significant
- * digits, or is out of the range of decimal128.
+ * Reads a JSON number literal exactly; -0 becomes 0. Returns null if the literal is invalid, has more than 34 significant digits,
+ * or is outside the range of decimal128.
  */
 export function readNumberLiteral(literal: string): FeelNumber | null {
   const spelled = spelledBy(literal);
@@ -49,15 +49,15 @@ export function readNumberLiteral(literal: string): FeelNumber | null {
   const { sign, digits, exponent } = spelled;
   if (digits === '') return 0;
   if (isUsual(spelled)) return Number(literal);
-  // So far above, too, all is too large.
+  // One bound serves both signs, because a positive exponent above `MAX_PLACES` is out of range too.
   if (digits.length > Decimal128.precision || Math.abs(exponent) > MAX_PLACES) return null;
   // The copy has no spare room in its list of digits, which halves the memory of a body full of such numbers.
   return settle(new Decimal128(new Decimal128(`${sign}${digits}e${exponent}`)));
 }
 
 /**
- * Whether `JSON.parse` may read the literal as another number than `readNumberLiteral`: a long one, one out of range, or
- * -0. False also for what is no literal, which it refuses.
+ * Returns whether `JSON.parse` may disagree with `readNumberLiteral`, as it does for long literals, those out of range, and -0.
+ * It returns false for an invalid literal, which `JSON.parse` refuses.
  */
 export function mayBeDecimal(literal: string): boolean {
   const spelled = spelledBy(literal);
@@ -67,17 +67,17 @@ export function mayBeDecimal(literal: string): boolean {
   return !isUsual(spelled) && !(exponent >= 0 && Number.isSafeInteger(Number(literal)));
 }
 
-/** Powers of ten of the first digit that are written without an exponent: integers of 34 digits are integers to all. */
+/** Numbers in this range of magnitudes are written without an exponent, so that every reader sees long integers as integers. */
 const PLAIN_EXPONENTS = { least: -7, most: 33 } as const;
 
-/** The number with all its digits, in at most 44 characters. */
+/** Writes the number with all its digits, in at most 44 characters. */
 export function numberLiteral(n: FeelNumber): string {
   if (typeof n === 'number') return String(n);
   const isPlain = n.e >= PLAIN_EXPONENTS.least && n.e <= PLAIN_EXPONENTS.most;
   return isPlain ? n.toFixed() : n.toExponential();
 }
 
-/** The double that keeps a JSON literal: its shortest text spells the same decimal. Null for `9007199254740993`. */
+/** Returns the double whose shortest text equals the literal's value, or null if there is none, as for `9007199254740993`. */
 export function readDoubleLiteral(literal: string): number | null {
   const written = spelledBy(literal);
   if (written === null) return null;

@@ -1,15 +1,15 @@
 /**
- * FEEL numbers as text.
+ * Converts between FEEL numbers and strings.
  *
- * T1 `fromText(toText(n))` is `n`.
- * T2 Reading takes time linear in the text; of what it spells, 34 digits are kept.
+ * - `fromText(toText(n))` is `n`.
+ * - Reading takes linear time, and keeps 34 digits.
  */
 import { MAX_DIGITS } from './number-scaled.ts';
 import { settleWide, WideDecimal, type FeelNumber } from './number.ts';
 
-/** Digits that are read. Of those after them it only matters whether there is one that is not 0. */
+/** This many digits are read. For rounding it only matters whether any later digit is not 0. */
 const READ_DIGITS = 60;
-/** Exponents beyond are above all numbers, or below. */
+/** An exponent beyond this bound is outside the range of all numbers. */
 const MAX_READ_EXPONENT = 10_000;
 
 /** JavaScript and decimal.js write a number with an exponent in this form. */
@@ -22,8 +22,8 @@ const ZERO = 0x30;
 const LOWER_E = 0x65;
 
 /**
- * The number that a numeric literal spells, with a `-` before it or not: `12`, `.5`, `1.50`, `1e-3`. Digits after the 34th
- * are rounded, half to even. Null: the text is no literal, or the number is too large.
+ * Reads a numeric literal with an optional `-`, such as `12`, `.5`, `1.50` or `1e-3`. Digits after the 34th are rounded, half to
+ * even. Returns null if the text is no literal, or if the number is too large.
  *
  * Source: DMN 1.5, 10.3.1.2, rule 37.
  */
@@ -41,18 +41,18 @@ export function fromText(text: string): FeelNumber | null {
   }
   const exponent = readExponent(text, end);
   if (exponent === null) return null;
-  // So few characters have at most 15 digits: the double that stands for them is canonical.
+  // A literal this short has at most 15 digits, so its double is canonical.
   if (end === text.length && end - start <= MAX_DIGITS) return Number(text) + 0;
   return fromParts(start === 1, text.slice(start, wholeEnd), fraction, exponent);
 }
 
-/** Plain decimal notation, without an exponent: `0.0000001`. Up to some 6,200 characters. */
+/** Writes a number without an exponent, as in `0.0000001`. The result can have about 6,200 characters. */
 export function toText(n: FeelNumber): string {
   const text = typeof n === 'number' ? String(n) : n.toExponential();
   return text.includes('e') ? withoutExponent(text) : text;
 }
 
-/** The same of `1.5e-7`. The library's own adds zero by zero, which makes a text of 32 bytes for each of them. */
+/** Expands a literal such as `1.5e-7`. decimal.js would append the zeros one by one, which takes 32 bytes for each. */
 function withoutExponent(text: string): string {
   const [, sign = '', whole = '', fraction = '', exponent = ''] = EXPONENTIAL.exec(text) ?? [];
   const digits = whole + fraction;

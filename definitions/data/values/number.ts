@@ -1,16 +1,16 @@
 /**
- * FEEL numbers: decimals of 34 significant digits, as those of IEEE 754-2008 decimal128.
+ * FEEL numbers are decimals of 34 significant digits, like those of IEEE 754-2008 decimal128.
  *
- * N1 Canonical form: a number is a JS number if and only if it is a safe integer, or has at most 15 significant digits
- *    and its first digit stands for a power of ten from -300 to 300. Any other is a `Decimal`.
- * N2 A JS number stands for the decimal that its shortest text spells: 0.1 is one tenth.
- * N3 So equal numbers have equal forms: a JS number and a `Decimal` are never equal.
- * N4 There is no -0, NaN or infinity. What is too large (1e6145) is null.
- * N5 Every number is a multiple of 1e-6176. What is smaller than the normal numbers (1e-6143) has fewer digits, and 0
- *    is the last of them; so different numbers never have the difference 0.
+ * - In canonical form, a number is a JS number if and only if it is a safe integer, or has at most 15 significant digits and its
+ *   first digit stands for a power of ten from -300 to 300. Any other number is a `Decimal`.
+ * - A JS number stands for the decimal that its shortest text spells: 0.1 is one tenth.
+ * - Equal numbers therefore have equal forms, and a JS number never equals a `Decimal`.
+ * - There is no -0, NaN or infinity. A result that is too large (1e6145) is null.
+ * - Every number is a multiple of 1e-6176. Numbers below the normal range (1e-6143) have fewer digits, down to 0, so the
+ *   difference of two different numbers is never 0.
  *
- * Why 15 digits: so many survive in a double, whatever they are. Two decimals of 15 digits never share a double, and
- * doubles are in the order of the decimals that they stand for.
+ * The bound is 15 digits because a double keeps any 15 digits. Two such decimals never share a double, and their doubles have the
+ * same order as the decimals.
  *
  * Source: OMG DMN 1.5, 10.3.2.3.1 (number); IEEE 754-2008, decimal128.
  */
@@ -19,20 +19,20 @@ import { decimalPlaces, MAX_DIGITS } from './number-scaled.ts';
 
 export type FeelNumber = number | Decimal;
 
-/** Significant digits of a normal number. */
+/** A normal number has this many significant digits. */
 const PRECISION = 34;
-/** The largest power of ten of a first digit. */
+/** A number's first digit stands for at most this power of ten. */
 const MAX_EXPONENT = 6_144;
-/** The smallest of a number that has all digits. */
+/** This is the smallest exponent at which a number still has all 34 digits. */
 const MIN_NORMAL_EXPONENT = -6_143;
-/** Every number has at most so many decimal places (N5). */
+/** Every number has at most this many decimal places. */
 export const MAX_PLACES = 6_176;
-/** A JS number may have exponents up to this one (N1), which is far from where doubles lose digits or end. */
+/** A canonical JS number may have exponents up to this bound, which is far from where doubles lose digits or overflow. */
 const MAX_DOUBLE_EXPONENT = 300;
 
 /**
- * Holds numbers; what it computes is rounded to 34 digits, half to even. Goes one power of ten below the last of them,
- * so that a half of that is rounded and not lost.
+ * This class holds numbers and rounds results to 34 digits, half to even. Its range extends one power of ten below the smallest
+ * number, so that half of that number is rounded and not lost.
  */
 export const Decimal128 = Decimal.clone({
   defaults: true,
@@ -44,8 +44,8 @@ export const Decimal128 = Decimal.clone({
 });
 
 /**
- * For what must not be rounded twice, or leaves the range in between: holds products exactly (68 digits), and enough of
- * quotients to tell a half from what is next to it.
+ * This class is for intermediate results that must not be rounded twice or that leave the range. It holds products exactly (68
+ * digits), and enough digits of a quotient to recognise an exact half.
  */
 export const WideDecimal = Decimal.clone({
   defaults: true,
@@ -54,7 +54,7 @@ export const WideDecimal = Decimal.clone({
   modulo: Decimal.ROUND_FLOOR,
 });
 
-/** Whether a value is a FEEL number. JS numbers are taken to be canonical: `canonical` is for those from outside. */
+/** Returns whether a value is a FEEL number. It assumes canonical JS numbers, so pass outside doubles through `canonical`. */
 export function isFeelNumber(value: unknown): value is FeelNumber {
   return typeof value === 'number' || value instanceof Decimal;
 }
@@ -66,14 +66,14 @@ export function canonical(double: number): FeelNumber | null {
   return settle(new Decimal128(double));
 }
 
-/** -1, 0 or 1: what `a` is less than, equal to or greater than `b`. */
+/** Returns -1, 0 or 1 if `a` is less than, equal to or greater than `b`. */
 export function compare(a: FeelNumber, b: FeelNumber): -1 | 0 | 1 {
   if (typeof a === 'number' && typeof b === 'number') return a < b ? -1 : a > b ? 1 : 0;
   const order = toDecimal(a).comparedTo(toDecimal(b));
   return order < 0 ? -1 : order > 0 ? 1 : 0;
 }
 
-/** Whether two numbers are the same (N3). */
+/** Compares two canonical numbers, among which a JS number never equals a `Decimal`. */
 export function equals(a: FeelNumber, b: FeelNumber): boolean {
   if (typeof a === 'number' || typeof b === 'number') return a === b;
   return a.equals(b);
@@ -89,7 +89,7 @@ export function toDecimal(n: FeelNumber): Decimal {
   return typeof n === 'number' ? new Decimal128(n) : n;
 }
 
-/** A result of `Decimal128` in canonical form. It is a multiple of 1e-6176 already: see `compute`. */
+/** Converts a `Decimal128` result to canonical form. The result must already be a multiple of 1e-6176; see `compute`. */
 export function settle(result: Decimal): FeelNumber | null {
   if (!result.isFinite()) return null;
   if (result.isZero()) return 0;
@@ -102,7 +102,7 @@ export function settle(result: Decimal): FeelNumber | null {
   return result;
 }
 
-/** A result of `WideDecimal` in canonical form. */
+/** Converts a `WideDecimal` result to canonical form. */
 export function settleWide(result: Decimal): FeelNumber | null {
   if (!result.isFinite()) return null;
   const rounded = isBelowNormal(result)
@@ -115,7 +115,7 @@ export function settleWide(result: Decimal): FeelNumber | null {
 export function compute(n: FeelNumber, operation: (n: Decimal) => Decimal): FeelNumber | null {
   const decimal = toDecimal(n);
   const result = operation(decimal);
-  // It has 34 digits by now. To round those again, to fewer, would be wrong next to a half.
+  // A result below the normal range is computed again, because rounding its 34 digits a second time can be wrong near a half.
   return isBelowNormal(result) ? settleWide(operation(new WideDecimal(decimal))) : settle(result);
 }
 

@@ -1,9 +1,9 @@
 /**
- * Values as the world outside knows them: JSON text, and JS numbers for those who know no others.
+ * Converts values for use outside the engine: to JSON text, or to doubles for code that knows no other numbers.
  *
- * P1 A number is written as a JSON number with all its digits (number-literal.ts). A `Temporal` is its ISO text.
- * P2 What holds no `Decimal` is written by the runtime's own `JSON`.
- * P3 Depth is bounded, so that no value exhausts the stack.
+ * - A number is written as a JSON number with all its digits (number-literal.ts). A `Temporal` is written as its ISO text.
+ * - Data without a `Decimal` is written by `JSON.stringify`.
+ * - Depth is bounded, so that no value exhausts the stack.
  */
 import { Decimal } from 'decimal.js';
 import { changedEntries, changedList } from './changed-copy.ts';
@@ -13,13 +13,13 @@ import { numberLiteral } from './number-literal.ts';
 import { tooDeep } from './value-codec.ts';
 import { isContext, MAX_VALUE_DEPTH, Temporal, type Value } from './value.ts';
 
-/** Also of what is around a value in an answer. */
+/** The limit leaves room for the objects that surround a value in a response. */
 const MAX_DEPTH = 2 * MAX_VALUE_DEPTH;
 
 type Entries = Readonly<Record<string, unknown>>;
 
 /**
- * Plain data whose leaves are values as JSON, the way `JSON.stringify` writes it.
+ * Works like `JSON.stringify` for plain data whose leaves are values, and keeps all digits.
  * @throws EngineError SUTRA.CODEC.TOO_DEEP
  */
 export function toPlainJson(data: unknown): string {
@@ -57,7 +57,7 @@ export function toPlainJsonBytes(value: Value): Buffer {
   return Buffer.concat(parts);
 }
 
-/** The `memorySize` above which data is written in pieces. */
+/** Data with a larger `memorySize` than this is written in pieces. */
 const PIECE_BYTES = 16 * 1024 * 1024;
 
 /** Works like `toPlainJson`, but returns bytes for large data, whose text might not fit into the heap beside it. */
@@ -120,14 +120,14 @@ function written(node: unknown): string {
   return `{${properties.join(',')}}`;
 }
 
-/** A `Temporal`, or a `Date` of an answer. */
+/** Returns whether the object serialises itself, as a `Temporal` or a `Date` does. */
 function hasOwnForm(node: object): boolean {
   return 'toJSON' in node && typeof node.toJSON === 'function';
 }
 
 /**
- * The value with each `Decimal` as the double next to it, or, beyond the doubles, as the outermost of them: of any two
- * numbers the greater one is never the smaller one then. Not for computing: it is no value (value.ts, V4).
+ * Replaces each `Decimal` by the nearest finite double, which never reverses the order of two numbers. The result is not
+ * canonical, so do not compute with it.
  * @throws EngineError SUTRA.CODEC.TOO_DEEP
  */
 export function withDoubles(value: Value): unknown {

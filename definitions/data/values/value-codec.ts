@@ -1,14 +1,14 @@
 /**
- * Values as JSON text with their types: the form that is stored. For the outside: plain-json.ts.
+ * Encodes values for storage, as JSON that keeps their types. JSON for the outside is written by plain-json.ts.
  *
- * E1 `decodeValue(JSON.parse(encodeValue(v)))` deep-equals `v` (V2), `Temporal` kinds included.
- * E2 Every key is plain data: `__proto__` stays an own key, a context may own the key `$temporal`.
- * E3 Depth is bounded, so that no value exhausts the stack.
- * E4 What comes out is canonical (value.ts, V4), also when another version stored a double that is not.
+ * - `decodeValue(JSON.parse(encodeValue(v)))` deep-equals `v`, including the kind of each `Temporal`.
+ * - Every key is plain data: `__proto__` stays an own key, and a context may have the key `$temporal`.
+ * - Depth is bounded, so that no value exhausts the stack.
+ * - Decoded numbers are canonical, even if another version stored a double that is not.
  *
- * A `Temporal` is `{"$temporal":"date","text":"2026-03-01"}`, a `Decimal` is `{"$temporal":"number","text":"…"}`. A
- * context that owns the key `$temporal` is wrapped as `{"$temporal":"context","entries":{…}}`. All else is JSON as it
- * is, which is the fast path: no copy, only the runtime's own `JSON`.
+ * A `Temporal` is `{"$temporal":"date","text":"2026-03-01"}`, and a `Decimal` is `{"$temporal":"number","text":"…"}`. A context
+ * with the key `$temporal` is wrapped as `{"$temporal":"context","entries":{…}}`. Everything else is plain JSON, which needs no
+ * copy.
  */
 import { Decimal } from 'decimal.js';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -31,27 +31,27 @@ const temporalKinds: ReadonlySet<string> = new Set([
   'years-months-duration',
 ] satisfies TemporalKind[]);
 
-/** A value as JSON text with its types. @throws EngineError SUTRA.CODEC.TOO_DEEP */
+/** Writes a value as JSON text that keeps its types. @throws EngineError SUTRA.CODEC.TOO_DEEP */
 export function encodeValue(value: Value): string {
   return stringifyWithValues(value);
 }
 
-/** The value of what `JSON.parse` made of `encodeValue`'s text. @throws EngineError SUTRA.CODEC.FORMAT_UNKNOWN */
+/** Restores a value from the parsed output of `encodeValue`. @throws EngineError SUTRA.CODEC.FORMAT_UNKNOWN */
 export function decodeValue(parsed: unknown): Value {
   return untag(parsed, 0) as Value;
 }
 
 /**
- * Plain data whose leaves are values (a snapshot) as JSON text, in one pass. Properties that are
- * undefined are left out, as `JSON.stringify` does.
+ * Writes plain data whose leaves are values, such as a snapshot, as JSON text in one pass. Like `JSON.stringify`, it leaves out
+ * undefined properties.
  */
 export function stringifyWithValues(object: unknown): string {
   return JSON.stringify(needsTags(object, 0) ? tag(object) : object);
 }
 
 /**
- * A number that may be a double with more than 15 digits, or out of the range of canonical JS numbers: such were stored
- * before there were `Decimal`s. In a text within the JSON the same only costs a walk.
+ * Matches a stored double that may not be canonical, because it has over 15 digits or an extreme exponent. Versions without
+ * `Decimal` stored such doubles. A false match inside a string only costs a walk over the value.
  */
 const LONG_NUMBER = /(?:^|[:,[]) ?-?(?:[\d.]{16}|[\d.]+e[+-]3)/;
 
@@ -63,7 +63,7 @@ export function parseWithValues(text: string): unknown {
   return mayHaveTags(text) || LONG_NUMBER.test(text) ? untag(parsed, 0) : parsed;
 }
 
-/** False: `stringifyWithValues` has written plain JSON. Our own text spells the key in one way only, but a string may show the same. */
+/** Returns false if `stringifyWithValues` wrote plain JSON. It may return true for a string that merely looks like a tag. */
 export function mayHaveTags(text: string): boolean {
   return text.includes('"$temporal"');
 }
@@ -73,7 +73,7 @@ export function tooDeep(): EngineError {
   return new EngineError('SUTRA.CODEC.TOO_DEEP', message, { attributes: { limit: MAX_VALUE_DEPTH } });
 }
 
-/** @param what as `an instance in snapshot format 2` */
+/** @param what names the stored item, as in `an instance in snapshot format 2` */
 export function formatUnknown(what: string): EngineError {
   const message = `A newer release stored ${what}, which this replica cannot read. Nothing was changed; upgrade this replica.`;
   return new EngineError('SUTRA.CODEC.FORMAT_UNKNOWN', message, { attributes: { retryable: true } });
@@ -99,7 +99,7 @@ function needsTags(node: unknown, depth: number): boolean {
   return isNeeded;
 }
 
-/** Copies only what lies above a tag. */
+/** Tags the values that JSON lacks. It copies only the lists and contexts that contain such a value. */
 function tag(node: unknown): unknown {
   if (typeof node !== 'object' || node === null) return node;
   if (node instanceof Temporal) return { [TAG]: node.kind, text: node.text };
@@ -109,11 +109,11 @@ function tag(node: unknown): unknown {
   return Object.hasOwn(node, TAG) ? { [TAG]: WRAPPED_CONTEXT, entries } : entries;
 }
 
-/** Copies only what lies above a tag, or above a number that is not canonical. */
+/** Restores tagged values and makes numbers canonical. It copies only the lists and contexts that change. */
 function untag(node: unknown, depth: number): unknown {
   if (typeof node === 'number') return Number.isSafeInteger(node) ? node : canonical(node);
   if (typeof node !== 'object' || node === null) return node;
-  // A wrapped context takes two levels of JSON for one of value.
+  // A wrapped context takes two levels of JSON for each level of the value.
   if (depth > MAX_VALUE_DEPTH * 2 + 2) throw tooDeep();
   if (Array.isArray(node)) return changedList(node as readonly unknown[], depth, untag);
   const object = node as Entries;

@@ -1,4 +1,4 @@
-/** Paths into variables, such as `order.items.sku`, and the text by which a search knows a value. */
+/** Follows paths into variables, such as `order.items.sku`, and gives the string by which a search matches a value. */
 import { numberLiteral } from './number-literal.ts';
 import { isFeelNumber, type FeelNumber } from './number.ts';
 import { isContext, ownProperty, Temporal, type Value } from './value.ts';
@@ -27,7 +27,7 @@ export function someLeafAt(value: Value, path: string | null, visit: (leaf: Leaf
   );
 }
 
-/** The names that a path may begin with: `a`, `a.b` and `a.b.c` for `a.b.c`. */
+/** Lists the variable names that a path may begin with: `a`, `a.b` and `a.b.c` for `a.b.c`. */
 export function firstNamesOf(path: string): readonly string[] {
   const names: string[] = [];
   for (let at = path.indexOf('.'); at !== -1; at = path.indexOf('.', at + 1)) names.push(path.slice(0, at));

@@ -1,10 +1,10 @@
 /**
- * The values that process variables hold and FEEL computes with.
+ * Defines the values that process variables hold and FEEL computes with.
  *
- * V1 A value is immutable data: `null`, boolean, number, string, `Temporal`, list or context.
- * V2 A value survives `decodeValue(JSON.parse(encodeValue(v)))` unchanged, types included.
- * V3 No operation here reads or writes a prototype: `__proto__` is a key like any other.
- * V4 Numbers are canonical (number.ts, N1): a `Decimal` is a number that no JS number may stand for.
+ * - A value is immutable data: `null`, boolean, number, string, `Temporal`, list or context.
+ * - A value survives `decodeValue(JSON.parse(encodeValue(v)))` unchanged, types included.
+ * - No operation here reads or writes a prototype: `__proto__` is a key like any other.
+ * - Numbers are canonical (number.ts): a `Decimal` is used only where a JS number may not be.
  */
 import { isFeelNumber, type FeelNumber } from './number.ts';
 
@@ -34,7 +34,7 @@ export class Temporal {
 
 export type Value = null | boolean | FeelNumber | string | Temporal | readonly Value[] | Context;
 
-/** A FEEL context: string keys to values. Always own, enumerable properties. */
+/** A FEEL context maps string keys to values. Its entries are always own, enumerable properties. */
 export interface Context {
   readonly [key: string]: Value;
 }
@@ -49,22 +49,22 @@ export function isContext(value: Value | undefined): value is Context {
   );
 }
 
-/** The own property `key`, or `undefined`. Never a member of the prototype (V3). */
+/** Returns the own property `key` or `undefined`, and never a member of the prototype. */
 export function ownProperty(context: Context, key: string): Value | undefined {
   return Object.hasOwn(context, key) ? context[key] : undefined;
 }
 
-/** Gives a context that nobody else has yet the own property `key`, whatever its name is (V3). */
+/** Sets an own property of any name, even `__proto__`. Use it only on a context that is still being built. */
 export function setProperty<Item>(context: Readonly<Record<string, Item>>, key: string, value: Item): void {
-  // An assignment would meet what is inherited: `__proto__` sets the prototype, and a frozen prototype refuses.
+  // A plain assignment fails for inherited names: `__proto__` sets the prototype, and a frozen prototype throws.
   if (key in Object.prototype)
     Object.defineProperty(context, key, { value, writable: true, enumerable: true, configurable: true });
   else (context as Record<string, Item>)[key] = value;
 }
 
-/** A copy of `base` with the properties of `patch` on top. Spread defines, so V3 holds. */
+/** Returns a copy of `base` with the properties of `patch` on top. `__proto__` stays an ordinary key. */
 export function mergeContext(base: Context, patch: Context): Context {
-  // Begun with a spread, each copy would have a hidden class of its own: see CONTRIBUTING.md, "The hot path".
+  // A literal that begins with a spread would give each copy its own hidden class. See CONTRIBUTING.md, "The hot path".
   return { __proto__: Object.prototype as Context, ...base, ...patch };
 }
 

@@ -1,8 +1,8 @@
 /**
- * Bytes of an XML file to text.
+ * Decodes the bytes of an XML file to a string.
  *
- * B1 A file decodes exactly or is refused: no replacement characters, no guessed encodings.
- * B2 The text has no byte order mark and every line ends in `\n`, as XML 1.0 §2.11 prescribes.
+ * - A file is decoded exactly or refused. No character is replaced, and no encoding is guessed.
+ * - The string has no byte order mark and every line ends in `\n`, as XML 1.0 §2.11 prescribes.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import type { XmlCode } from './codes.ts';
@@ -19,7 +19,7 @@ export type DecodeResult =
   | { readonly ok: true; readonly text: string }
   | { readonly ok: false; readonly fault: XmlFault };
 
-/** The declared names we read, lower case, and how. Every ASCII file is UTF-8. */
+/** Maps each supported encoding name, in lower case, to its decoder. Every ASCII file is valid UTF-8. */
 const DECODERS: Readonly<Record<string, (bytes: Uint8Array) => string | null>> = {
   'utf-8': (bytes) => decodeStrictly('utf-8', bytes),
   utf8: (bytes) => decodeStrictly('utf-8', bytes),
@@ -31,7 +31,7 @@ const DECODERS: Readonly<Record<string, (bytes: Uint8Array) => string | null>> =
 
 const UTF16_NAMES = new Set(['utf-16', 'utf-16le', 'utf-16be']);
 
-/** How far the XML declaration may reach: far more than any that is written. */
+/** The XML declaration is looked for in this many bytes, which is far more than any real declaration has. */
 const DECLARATION_BYTES = 1024;
 
 /** Decodes by byte order mark, else by the declared encoding, else as UTF-8. */
@@ -97,7 +97,7 @@ function decodeStrictly(encoding: string, bytes: Uint8Array): string | null {
   try {
     return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
-    // The decoder says only that something is wrong; the caller looks for where.
+    // The decoder does not report the position of the invalid byte, so the caller searches for it.
     return null;
   }
 }
@@ -106,7 +106,7 @@ function decodeAscii(bytes: Uint8Array): string | null {
   return bytes.some((byte) => byte > 0x7f) ? null : decodeLatin1(bytes);
 }
 
-/** Not `TextDecoder('latin1')`: that one is windows-1252. */
+/** `TextDecoder('latin1')` cannot be used, because it decodes windows-1252. */
 function decodeLatin1(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
 }
@@ -128,7 +128,7 @@ function encodingInvalid(file: string, encoding: string, bytes: Uint8Array | nul
   };
 }
 
-/** The longest prefix that decodes, by halving: decoding in stream mode accepts a cut character. */
+/** Finds the longest prefix that decodes, by binary search. Stream mode lets a prefix end inside a character. */
 function placeOfInvalidByte(bytes: Uint8Array, file: string, encoding: string): Place {
   const decodes = (length: number): boolean => {
     const part = bytes.subarray(0, length);

@@ -1,6 +1,4 @@
-/**
- * An XML document as a tree with namespaces resolved, and the exact place of everything in it.
- */
+/** Represents an XML document as a tree, with resolved namespaces and the exact place of each part in its file. */
 import type { Place } from '../../../base/engine-error.ts';
 import { decodeAttribute, decodeText, rawIndex } from './entities.ts';
 import type { LineIndex } from './line-index.ts';
@@ -8,7 +6,7 @@ import type { LineIndex } from './line-index.ts';
 export interface XmlAttribute {
   /** The name is as the file has it, with its prefix. */
   readonly name: string;
-  /** Empty for an attribute without a prefix: it belongs to its element. */
+  /** The namespace is empty for an attribute without a prefix. */
   readonly namespace: string;
   readonly localName: string;
   readonly value: string;
@@ -17,30 +15,30 @@ export interface XmlAttribute {
 export interface XmlElement {
   /** The name is as the file has it, with its prefix. */
   readonly name: string;
-  /** Empty when no namespace is declared. */
+  /** The namespace is empty if none is declared. */
   readonly namespace: string;
   readonly localName: string;
-  /** Namespace declarations excluded. */
+  /** The attributes do not include namespace declarations. */
   readonly attributes: readonly XmlAttribute[];
   readonly children: readonly XmlElement[];
-  /** The text directly inside, CDATA included, spaces kept. Empty when it is only space between elements. */
+  /** Holds the element's own text, with CDATA and spaces. It is empty if there is only white space between child elements. */
   readonly text: string;
-  /** How much of its parent's text stands before it. Absent: it was not read from a file. */
+  /** Counts the characters of the parent's text before this element. It is absent if the element was not read from a file. */
   readonly textAt?: number;
-  /** Where the start tag's `<` stands in the decoded file. */
+  /** This is the offset of the start tag's `<` in the decoded file. */
   readonly offset: number;
   /** A value that is a QName is resolved by these prefixes. */
   readonly prefixes: XmlPrefixes;
 }
 
 export interface XmlPrefixes {
-  /** The namespace of a prefix inside the element. The prefix of the default namespace is empty. */
+  /** Returns the namespace that a prefix has inside the element. The default namespace has the empty prefix. */
   get(prefix: string): string | undefined;
-  /** The namespaces that the element declares, or else its nearest ancestor that declares any. */
+  /** Lists the namespaces that the element declares, or else those of its nearest ancestor that declares any. */
   values(): Iterable<string>;
 }
 
-/** The value of the attribute without a namespace, or null. */
+/** Returns the value of the attribute that has this name and no namespace, or null. */
 export function attributeOf(element: XmlElement, localName: string): string | null {
   return findAttribute(element, localName)?.value ?? null;
 }
@@ -54,21 +52,20 @@ export function findAttribute(element: XmlElement, localName: string): XmlAttrib
 
 const ATTRIBUTE = /\s+([^\s=/>]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/y;
 
-/** A tree, and the only source of the places in it. */
+/** Holds a tree of elements, and finds the place of each part in the author's file. */
 export interface XmlDocument {
   readonly file: string;
   readonly root: XmlElement;
-  /** The element's start tag. */
+  /** Returns the place of the element's start tag. */
   placeOf(element: XmlElement): Place;
-  /** The attribute's name, as it stands in the start tag. */
+  /** Returns the place of the attribute's name in the start tag. */
   placeOfAttribute(element: XmlElement, attribute: XmlAttribute): Place;
-  /** The character at `index` of the attribute's value. */
+  /** Returns the place of the character at `index` of the attribute's value. */
   placeInAttribute(element: XmlElement, attribute: XmlAttribute, index: number): Place;
-  /** The character at `index` of the element's text, when it has no child elements before that. */
+  /** Returns the place of the character at `index` of the element's text, provided that no child element comes before it. */
   placeInText(element: XmlElement, index: number): Place;
 }
 
-/** One that was read from a file's text. */
 export class ParsedXmlDocument implements XmlDocument {
   readonly file: string;
   readonly root: XmlElement;
@@ -95,7 +92,7 @@ export class ParsedXmlDocument implements XmlDocument {
     if (found === null) {
       return this.#placeAt(element.offset);
     }
-    // A collapsed value is a part of what was written.
+    // A value whose white space was collapsed may begin later than the written value.
     const start = Math.max(0, decodeAttribute(found.raw).indexOf(attribute.value));
     return this.#placeAt(found.valueAt + rawIndex(found.raw, start + index));
   }
@@ -127,7 +124,7 @@ export class ParsedXmlDocument implements XmlDocument {
     return null;
   }
 
-  /** The offset after the start tag's `>`. */
+  /** Returns the offset after the start tag's `>`. */
   #startTagEnd(element: XmlElement): number {
     let at = element.offset + 1 + element.name.length;
     ATTRIBUTE.lastIndex = at;
@@ -137,7 +134,7 @@ export class ParsedXmlDocument implements XmlDocument {
     return this.#text.indexOf('>', at) + 1;
   }
 
-  /** Walks text, references, CDATA sections and comments; stops at the first tag. */
+  /** Finds a text character's offset in the file, across references, CDATA sections and comments. It stops at the first tag. */
   #textOffset(from: number, index: number): number {
     const text = this.#text;
     let at = from;

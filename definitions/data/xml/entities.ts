@@ -1,7 +1,7 @@
 /**
- * Character and predefined entity references, in texts that passed the well-formedness check.
+ * Matches character references and predefined entities in well-formed XML.
  *
- * There are no others without a document type declaration, so decoding never makes a text longer.
+ * XML without a document type declaration has no other references, so decoding never makes a string longer.
  */
 const REFERENCE = /&(?:#x([0-9a-fA-F]+)|#([0-9]+)|(lt|gt|amp|quot|apos));/g;
 const NAMED: Readonly<Record<string, string>> = { lt: '<', gt: '>', amp: '&', quot: '"', apos: "'" };
@@ -15,9 +15,9 @@ export function decodeAttribute(raw: string): string {
   return decodeText(raw.replace(/[\t\n]/g, ' '));
 }
 
-/** The offset in `raw` of the character that is at `decodedIndex` once references are decoded. */
+/** Returns the offset in `raw` of the character that is at `decodedIndex` once references are decoded. */
 export function rawIndex(raw: string, decodedIndex: number): number {
-  // Decoded characters that the references so far made fewer.
+  // Decoding the references so far has shortened the string by this many characters.
   let shrunkBy = 0;
   for (const match of raw.matchAll(REFERENCE)) {
     if (match.index - shrunkBy >= decodedIndex) {

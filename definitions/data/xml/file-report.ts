@@ -3,14 +3,14 @@ import type { Finding, Place } from '../../../base/engine-error.ts';
 import { nearestName } from '../../../base/nearest-name.ts';
 import { attributeOf, type XmlAttribute, type XmlDocument, type XmlElement } from './document.ts';
 
-/** A person corrects tens of faults, not thousands; a hostile file could have one in every element. */
+/** A person corrects tens of errors, not thousands, and a hostile file could have an error in every element. */
 const MAX_FINDINGS = 1_000;
-/** A search for what was meant costs more than the finding. */
+/** Only the first findings get a spelling suggestion, because the search costs more than the finding. */
 const MAX_SUGGESTIONS = 100;
 
 /** Holds the parts of a report that depend on the kind of file. */
 export interface ReportKind<Code extends string> {
-  /** The id of an element that an author can find in the model; null: the element is no such one. */
+  /** Returns the id by which an author can find the element in the model, or null if it has no such id. */
   readonly ownerIdOf: (element: XmlElement) => string | null;
   readonly tooManyFindings: Code;
 }
@@ -52,24 +52,24 @@ export class FileReport<Code extends string> {
     return this.#errorCount;
   }
 
-  /** `; did you mean …?` for an unknown name, or nothing; nothing too once there are many findings. */
+  /** Returns `; did you mean …?` for an unknown name. The result is empty if no name is near, or after many findings. */
   suggest(name: string, known: Iterable<string>): string {
     const nearest = this.#findings.length < MAX_SUGGESTIONS ? nearestName(name, known) : null;
     return nearest === null ? '' : `; did you mean "${nearest}"?`;
   }
 
-  /** A fault of the element. */
+  /** Reports an error at the element's start tag. */
   error(code: Code, element: XmlElement, message: string): void {
     this.at(code, this.placeOf(element), message);
   }
 
-  /** A fault of one attribute, at the attribute. */
+  /** Reports an error at one attribute. */
   attributeError(code: Code, element: XmlElement, attribute: XmlAttribute, message: string): void {
     const place = this.#document.placeOfAttribute(element, attribute);
     this.at(code, { ...place, ...this.#owner(element) }, message);
   }
 
-  /** A fault anywhere. */
+  /** Reports an error at any place. */
   at(code: Code, place: Place, message: string): void {
     this.#errorCount += 1;
     this.#add({ code, severity: 'error', message, place });
@@ -84,7 +84,6 @@ export class FileReport<Code extends string> {
     this.#add({ code, severity: 'warning', message, place });
   }
 
-  /** Something to know, anywhere. */
   warningAt(code: Code, place: Place, message: string): void {
     this.#add({ code, severity: 'warning', message, place });
   }
@@ -93,12 +92,12 @@ export class FileReport<Code extends string> {
     return { ...this.#document.placeOf(element), ...this.#owner(element) };
   }
 
-  /** The character at `index` of the element's text. */
+  /** Returns the place of the character at `index` of the element's text. */
   placeInText(element: XmlElement, index: number): Place {
     return { ...this.#document.placeInText(element, index), ...this.#owner(element) };
   }
 
-  /** The character at `index` of the attribute's value. */
+  /** Returns the place of the character at `index` of the attribute's value. */
   placeInAttribute(element: XmlElement, attribute: XmlAttribute, index: number): Place {
     return { ...this.#document.placeInAttribute(element, attribute, index), ...this.#owner(element) };
   }
@@ -117,7 +116,7 @@ export class FileReport<Code extends string> {
   }
 }
 
-/** The id of the owner around each element that has one. */
+/** Maps each element to the id of the nearest model element that encloses it. */
 function ownerIds(
   root: XmlElement,
   ownerIdOf: (element: XmlElement) => string | null,
@@ -134,7 +133,7 @@ function ownerIds(
   return owners;
 }
 
-/** The order of a file. */
+/** Orders places by line, and then by column. */
 export function comparePlaces(left: Place, right: Place): number {
   return (left.line ?? 0) - (right.line ?? 0) || (left.column ?? 0) - (right.column ?? 0);
 }

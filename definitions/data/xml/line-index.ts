@@ -1,14 +1,14 @@
-/** Offsets in a text to lines and columns, both from 1; columns count characters, not UTF-16 units. */
+/** Converts offsets in a string to lines and columns. Both start at 1, and columns count characters, not UTF-16 units. */
 export class LineIndex {
-  /** Offsets at which lines start, ascending. */
+  /** Holds the offsets at which lines start, in ascending order. */
   readonly #lineStarts: Uint32Array;
-  /** Offsets of the second halves of surrogate pairs, ascending: a file on one line must not cost n². */
+  /** Holds the sorted offsets of low surrogates, so that counting columns in a one-line file does not take quadratic time. */
   readonly #secondHalves: readonly number[];
 
   constructor(text: string) {
     let lineCount = 1;
     for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) lineCount += 1;
-    // Outside the heap: a file may have ten million lines.
+    // A typed array lives outside the heap, which matters for a file with ten million lines.
     this.#lineStarts = new Uint32Array(lineCount);
     for (let line = 1, at = 0; line < lineCount; line += 1) {
       at = text.indexOf('\n', at) + 1;
@@ -32,7 +32,7 @@ export class LineIndex {
   }
 }
 
-/** How many of the ascending `values` are at most `limit`. */
+/** Counts the entries of the ascending `values` that are at most `limit`. */
 function countUpTo(values: ArrayLike<number>, limit: number): number {
   let low = 0;
   let high = values.length;

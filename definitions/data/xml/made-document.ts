@@ -1,7 +1,6 @@
 /**
- * A tree that stands for a file that is no XML: everything in it was made, and knows where the author wrote it.
- *
- * M1 Every element and attribute has an origin. What has none is said to be at the beginning of the file.
+ * Represents a file that is not XML as a generated XML tree. Each element and attribute records its origin in that file. A part
+ * without an origin is reported at the beginning of the file.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from './document.ts';

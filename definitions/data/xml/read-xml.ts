@@ -1,8 +1,8 @@
 /**
- * Bytes of an XML file to a document, or to the faults that keep it from being one.
+ * Parses the bytes of an XML file into a document, or reports its errors.
  *
- * X1 It never throws for bad input; what it cannot read, it reports with code, line and column.
- * X2 Prefixes carry no meaning: every name is a namespace and a local name.
+ * - Bad input never throws. Each error is reported with a code, a line and a column.
+ * - Prefixes carry no meaning: every name is a namespace and a local name.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { runAtOnce, type Steps } from '../../../base/steps.ts';
@@ -21,8 +21,8 @@ export type XmlResult =
   | { readonly document: null; readonly findings: readonly Finding[] };
 
 /**
- * Reads one file of a package. `document` is null if and only if there are findings. `isCollapsed` is asked with the
- * namespace of an element and one of its attributes. Default: every value is as it was written.
+ * Reads one file of a package. `document` is null if and only if there are findings.
+ * @param isCollapsed chooses the attributes whose white space is collapsed. By default, every value stays as written.
  */
 export function readXml(file: PackageFile, isCollapsed: IsCollapsed = () => false): XmlResult {
   return runAtOnce(xmlSteps(file, isCollapsed));

@@ -1,16 +1,16 @@
-/** Values of attributes by the types of XML schema. */
+/** Reads attribute values by the types of XML Schema. */
 
 export const MAX_ID_LENGTH = 255;
-/** XML's own rule for ids: Namespaces in XML 1.0, NCName, without the rare letters beyond the plane. */
+/** Matches an XML id (NCName in Namespaces in XML 1.0), approximated by Unicode's character classes. */
 const ID = /^[\p{L}_][\p{L}\p{M}\p{N}._\u00B7-]*$/u;
 
-/** Whether the text is an XML name that is short enough for the tables of the engine. */
+/** Returns whether the text is an XML name that is short enough for the engine's tables. */
 export function isXmlName(text: string): boolean {
   return text.length <= MAX_ID_LENGTH && ID.test(text);
 }
 
 /**
- * The value without what says nothing in it: spaces at its ends, and more than one of them inside.
+ * Trims the value, and replaces each run of white space inside it by one space.
  *
  * Source: XML Schema 1.0 Part 2, §4.3.6, whiteSpace=collapse; it holds for names, references, booleans and numbers.
  */
@@ -18,7 +18,7 @@ export function collapsed(text: string): string {
   return text.replace(/[ \t\r\n]+/g, ' ').replace(/^ | $/g, '');
 }
 
-/** A boolean of XML schema, or null for any other text. */
+/** Reads a boolean of XML Schema. Returns null for any other text. */
 export function readBoolean(text: string): boolean | null {
   const value = collapsed(text);
   if (value === 'true' || value === '1') {

@@ -1,2 +1,2 @@
-/** A piece of an author's file inside a message. */
+/** Quotes a piece of an author's file for an error message. */
 export { quoteText as shown } from '../../../base/quote-text.ts';

@@ -1,12 +1,12 @@
-/** Pieces of text that know, character by character, where the author wrote them. */
+/** Handles strings that record, for each character, where the author wrote it. */
 import type { XmlAttribute, XmlDocument, XmlElement } from './document.ts';
 import type { IndexedPlaceSource, PlaceSource } from './translated-document.ts';
 
 export interface Written {
   readonly text: string;
-  /** The whole of it: the attribute's name, or the element. */
+  /** Gives the place of the whole text, which is that of its attribute or element. */
   readonly place: PlaceSource;
-  /** The character at an index of `text`. */
+  /** Gives the place of the character at an index of `text`. */
   readonly inside: IndexedPlaceSource;
 }
 
@@ -30,18 +30,18 @@ export function writtenText(document: XmlDocument, element: XmlElement): Written
   };
 }
 
-/** Text that stands for an element as a whole. */
+/** Wraps generated text, so that all its characters are reported at the element's start tag. */
 export function madeFor(document: XmlDocument, element: XmlElement, text: string): Written {
   const place = (): ReturnType<PlaceSource> => document.placeOf(element);
   return { text, place, inside: place };
 }
 
-/** Another text of which every character stands for one of `written`: `offsets[i]` is its index there. */
+/** Wraps a translation of `written`. Character `i` of `text` is reported at index `offsets[i]` of the original. */
 export function rewritten(written: Written, text: string, offsets: readonly number[]): Written {
   return { text, place: written.place, inside: (index) => written.inside(offsets[index] ?? 0) };
 }
 
-/** The same characters without those before `start` and from `end` on. */
+/** Slices the text from `start` to `end`, and keeps the place of each character. */
 export function part(written: Written, start: number, end = written.text.length): Written {
   return {
     text: written.text.slice(start, end),
@@ -55,7 +55,7 @@ export function trimmed(written: Written): Written {
   return part(written, start, start + written.text.trim().length);
 }
 
-/** The pieces in a row; what the translation adds itself stands where `at` is. */
+/** Concatenates the pieces. A plain string among them is reported at the place of `at`. */
 export function joined(at: Written, pieces: readonly (string | Written)[]): Written {
   const starts: { readonly from: number; readonly piece: Written | null }[] = [];
   let text = '';
@@ -75,7 +75,7 @@ export function joined(at: Written, pieces: readonly (string | Written)[]): Writ
   };
 }
 
-/** The text as a FEEL string literal. */
+/** Quotes the text as a FEEL string literal. */
 export function stringLiteral(written: Written): Written {
   const offsets = [0];
   let text = '"';
@@ -89,7 +89,7 @@ export function stringLiteral(written: Written): Written {
   return rewritten(written, `${text}"`, offsets);
 }
 
-/** Null for what is there and says nothing. */
+/** Returns null if the text is absent or blank. */
 export function filled(written: Written | null): Written | null {
   return written === null || written.text.trim() === '' ? null : written;
 }

@@ -1,15 +1,15 @@
 /**
- * A tree that was made from a file, whose parts know where the author wrote what they come from.
+ * Represents a tree that was translated from an XML file. Its parts record their origins in that file, the base document.
  *
- * T1 A part without an origin of its own is one of the base document, or a copy that keeps the base's name and offset.
- * T2 Every place is one of the base: nobody is told of an element that is not in the file.
+ * - A part without a recorded origin belongs to the base document, or is a copy with the same name and offset.
+ * - Every reported place is in the base document, so no finding points at a generated element.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from './document.ts';
 
-/** Where something stands in the author's file. */
+/** Returns a place in the author's file. */
 export type PlaceSource = () => Place;
-/** Where the character at an index of a value or text comes from. */
+/** Returns the place in the author's file of the character at an index of a value or text. */
 export type IndexedPlaceSource = (index: number) => Place;
 
 /** Records where generated elements and attributes come from. An entry is collected with its tree. */
@@ -63,7 +63,7 @@ export class TranslatedDocument implements XmlDocument {
     this.#origins = origins;
   }
 
-  /** The root as the author wrote it. */
+  /** Returns the root as the author wrote it, before translation. */
   get writtenRoot(): XmlElement {
     return this.#base.root;
   }

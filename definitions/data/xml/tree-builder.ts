@@ -5,7 +5,7 @@ import { collapsed } from './schema-values.ts';
 
 const XML_NAMESPACE = 'http://www.w3.org/XML/1998/namespace';
 
-/** Whether the schema of a format gives an attribute a type whose values are read without the spaces around them. */
+/** Returns whether a format's schema gives an attribute a type whose white space is collapsed. */
 export type IsCollapsed = (element: string, attribute: Omit<XmlAttribute, 'value'>) => boolean;
 
 interface OpenElement extends XmlElement {
@@ -14,7 +14,7 @@ interface OpenElement extends XmlElement {
 }
 
 export class TreeBuilder {
-  /** Null until the root element has begun. */
+  /** The root is null until its start tag has been read. */
   root: XmlElement | null = null;
   readonly #isCollapsed: IsCollapsed;
   readonly #open: OpenElement[] = [];
@@ -23,7 +23,7 @@ export class TreeBuilder {
     this.#isCollapsed = isCollapsed;
   }
 
-  /** @param offset of the tag's `<` */
+  /** @param offset the position of the tag's `<` */
   open(tag: SaxesTagNS, offset: number): void {
     const parent = this.#open.at(-1);
     const attributes: XmlAttribute[] = [];
@@ -59,7 +59,7 @@ export class TreeBuilder {
   }
 }
 
-/** Refers to the outer prefixes. A copy for each element that declares one would take quadratic memory. */
+/** Links to the outer prefixes, because copying them for each element that declares a prefix would take quadratic memory. */
 function withDeclared(outer: XmlPrefixes, declarations: Readonly<Record<string, string>>): XmlPrefixes {
   const entries = Object.entries(declarations);
   if (entries.length === 0) return outer;

@@ -1,10 +1,9 @@
 /**
- * The well-formedness pass: decides whether a text is XML that we read at all, and where it is not.
+ * Checks that XML is well-formed, and reports the places of its errors.
  *
- * W1 Nothing that has a document type declaration gets as far as a parser.
- * W2 A text that passes has one root, matching tags, unique attributes, declared prefixes and only
- *    entities that XML itself defines.
- * W3 The bounds hold while the tree is built, so a hostile file costs one linear scan.
+ * - Input with a document type declaration never reaches a parser.
+ * - Accepted XML has one root, matching tags, unique attributes, declared prefixes and only the predefined entities.
+ * - The bounds hold while the tree is built, so a hostile file costs one linear scan.
  */
 import type * as Saxes from 'saxes';
 import { commonJs } from '../../../base/load-package.ts';
@@ -26,7 +25,7 @@ class Parser extends SaxesParser<{ xmlns: true }> {}
 
 const RESERVED_NAMES = new Set(['__proto__', 'constructor', 'prototype']);
 
-/** Characters between two pauses: some tens of milliseconds of work. */
+/** The scan yields after this many characters, which take some tens of milliseconds. */
 const STEP_LENGTH = 65_536;
 
 /** Ends the scan from inside a handler. */
@@ -51,7 +50,7 @@ export function* checkWellFormed(
   return yield* new Scan(text, file, lines, tree).run();
 }
 
-/** The offset of a document type declaration in the prolog, the only place where XML allows one. */
+/** Returns the offset of a document type declaration in the prolog, the only place where XML allows one, or null. */
 export function findDoctype(text: string): number | null {
   let at = 0;
   for (;;) {
@@ -85,7 +84,7 @@ class Scan {
   readonly #tree: TreeBuilder;
   #elementCount = 0;
   #depth = 0;
-  /** Where the start tag that is being read begins, and how many attributes it has so far. */
+  /** These fields hold the offset of the current start tag, and the number of its attributes so far. */
   #tagAt = 0;
   #attributeCount = 0;
 
@@ -142,9 +141,9 @@ class Scan {
   }
 
   #onError(error: Error): void {
-    // The parser puts its own line and column before the text; ours is in the place.
+    // The parser's line and column are removed from the message, because the finding has its own place.
     const message = error.message.replace(/^\d+:\d+: /, '').replace(/\.$/, '');
-    // These two it finds only at the end of the start tag.
+    // The parser notices these two errors only at the end of the start tag, so they are reported at its beginning.
     const at = /^(?:duplicate attribute|unbound namespace)/.test(message)
       ? this.#tagAt
       : this.#parser.position - 1;

@@ -21,11 +21,11 @@ const DECLARATION = new RegExp(
   String.raw`\s+|<!--[^]*?-->|<!ELEMENT\s[^>%]*>|<!ENTITY\s+(?<isParameter>%\s+)?(?<name>[\w:.-]+)\s+(?<value>${LITERAL})\s*>|<!ATTLIST\s(?<attributes>[^>]*)>`,
   'gy',
 );
-/** A reference in a comment, a CDATA section or a processing instruction is none. */
+/** Matches entity references, and also the comments, CDATA sections and processing instructions in which they do not count. */
 const REFERENCE =
   /<!--[^]*?(?:-->|$)|<!\[CDATA\[[^]*?(?:\]\]>|$)|<\?[^]*?(?:\?>|$)|&(?!(?:lt|gt|amp|quot|apos);)([\w:.-]+);/g;
 
-/** The lines of the file keep their numbers. @throws FormatError */
+/** Removes the DOCTYPE and expands its entities. The lines of the file keep their numbers. @throws FormatError */
 export function withoutDoctype(file: PackageFile): PackageFile {
   const decoded = decodeXmlBytes(file.content, file.path);
   const start = decoded.ok ? findDoctype(decoded.text) : null;

@@ -1,4 +1,4 @@
-/** Validates XML against XSD (library: libxml2 as WebAssembly). It has no file system and no network: it reads what it is given. */
+/** Validates XML against XSD with libxml2 as WebAssembly, which has no access to the file system or the network. */
 import type * as Libxml from 'libxml2-wasm';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { PackageFile } from '../package-file.ts';
@@ -10,11 +10,11 @@ export interface XsdFault {
   readonly xpath?: string;
 }
 
-/** Gives no fault for a valid document. */
+/** Returns the errors of a document, and an empty list if it is valid. */
 export type XsdCheck = (xml: string, maxFaults: number) => readonly XsdFault[];
 
 let libxml: typeof Libxml | undefined;
-/** Validates a document, and collects only its first faults. */
+/** Validates a document, and collects only its first errors. */
 let withFirstFaults: (maxFaults: number, validate: () => void) => void;
 let loading: Promise<void> | undefined;
 /** Imports may read only these files while a schema is compiled. */
@@ -45,8 +45,8 @@ async function load(): Promise<void> {
 }
 
 /**
- * The library works out the path of every fault by counting its siblings, so a fault in each row takes quadratic time. It
- * has no option against that, so its callback is replaced while we validate. Run the tests of messages after upgrading it.
+ * The library computes the path of every error by counting siblings, so an error in each row takes quadratic time. It has no
+ * option against that, so its callback is replaced during validation. Run `test/messages` after upgrading the library.
  */
 async function boundedCollector(): Promise<typeof withFirstFaults> {
   const internals = await import('libxml2-wasm/lib/libxml2.mjs');
@@ -80,7 +80,7 @@ async function boundedCollector(): Promise<typeof withFirstFaults> {
   };
 }
 
-/** @param files all that it may import, by path */
+/** @param files the files that the schema may import, by path */
 export function compileXsd(
   { path, content }: PackageFile,
   files: ReadonlyMap<string, PackageFile>,

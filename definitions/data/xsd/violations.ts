@@ -3,7 +3,7 @@ import type { XmlElement } from '../xml/document.ts';
 import type { XsdFault } from './libxml.ts';
 
 export interface Violation {
-  /** Into the payload, as a JSON Pointer. */
+  /** The path is a JSON Pointer into the payload. */
   readonly path: string;
   readonly message: string;
 }

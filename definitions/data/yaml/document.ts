@@ -1,6 +1,6 @@
 /**
- * YAML of packages and messages. Aliases and anchors are refused, because they are how a small file becomes a large one.
- * `<<` is a key like any other, which the typed reader then does not know.
+ * Parses the YAML of packages and messages. Aliases and anchors are refused, because they can expand a small file into a huge
+ * value. `<<` is an ordinary key, which the typed reader then reports as unknown.
  */
 import { isAlias, isMap, isNode, isScalar, visit, type YAMLMap } from 'yaml';
 import { findYamlMishap } from '../../../base/file-text.ts';

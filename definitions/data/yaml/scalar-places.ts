@@ -1,15 +1,14 @@
 /**
- * Where in a YAML file the characters of a scalar are: behind escapes, over folded lines, in blocks.
+ * Finds the place in a YAML file of each character of a scalar, across escapes, folded lines and blocks.
  *
- * S1 Every character of a value that is no white space stands in the source, or is spelled there by an escape, in the
- *    same order and with nothing between two of them but white space and escapes of it. So both are walked side by
- *    side, and no rule of folding or indentation is repeated here.
- * S2 White space is at the same white space of the source, or where the run of it begins. What cannot be followed is
- *    at the scalar's start.
+ * - Apart from white space, the value's characters appear in the source in the same order, literally or as escapes. So the value
+ *   and the source are walked side by side, and no rule of folding or indentation is repeated here.
+ * - White space maps to the same white space in the source, or to the start of its run. A character that cannot be matched maps
+ *   to the scalar's start.
  */
 import type { Scalar } from 'yaml';
 
-/** The offset in `source`, the text of the file, of the character at `index` of the value of `scalar`. */
+/** Returns the offset in the file's text, `source`, of the character at `index` of the scalar's value. */
 export function offsetInScalar(source: string, scalar: Scalar.Parsed, index: number): number {
   const [start, end] = scalar.range;
   const value = typeof scalar.value === 'string' ? scalar.value : scalar.source;
@@ -81,7 +80,7 @@ function doubleQuoted(written: string, at: number): Unit {
   const continuation = /\\\r?\n[ \t]*/y;
   continuation.lastIndex = at;
   const continued = continuation.exec(written);
-  // A line that goes on: nothing is there.
+  // An escaped line break adds nothing to the value.
   if (continued !== null) return { text: '', length: continued[0].length };
   const kind = written[at + 1] ?? '';
   const hexLength = HEX_LENGTHS[kind];

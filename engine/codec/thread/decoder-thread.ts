@@ -1,8 +1,8 @@
 /**
  * Owns one decoding thread, which takes one request at a time.
  *
- * T1 The thread keeps the process alive only while a request waits for its answer.
- * T2 A thread that has died or was ended fails its request at once, and is never used again.
+ * - The thread keeps the process alive only while a request waits for its answer.
+ * - A thread that has died or was ended fails its request at once, and is never used again.
  */
 import { setImmediate as nextRound } from 'node:timers/promises';
 import { getHeapStatistics } from 'node:v8';
@@ -73,7 +73,7 @@ export class DecoderThread {
     const assembly = new ValueAssembly();
     for (; answer.kind === 'piece'; answer = await this.#ask({ kind: 'next' })) {
       assembly.add(answer.piece);
-      // A port hands over many messages in one round of the event loop if the thread answers quickly.
+      // Without this pause, Node would handle many quick replies of the thread in one round of the event loop.
       await nextRound();
     }
     if (answer.kind === 'refused')
@@ -86,7 +86,7 @@ export class DecoderThread {
     await this.#worker.terminate();
   }
 
-  /** The process must also have used that much processor time, so that a frozen or starved one refuses nothing. */
+  /** Ends the thread once both elapsed and processor time exceed the limit, so a frozen or starved process refuses nothing. */
   #endAfter(limitMs: number): NodeJS.Timeout {
     const [startedAt, usage] = [performance.now(), process.cpuUsage()];
     return setInterval(() => {

@@ -1,9 +1,9 @@
 /**
  * Decodes and validates messages: small ones at once, and large ones in a thread, so that they hold up no other request.
  *
- * R1 Large bodies are read one after another, in the order in which they came. A small one can overtake them.
- * R2 The thread starts with the first large body, and ends when none has come for a while.
- * R3 Where no thread can start, as under Node's permission model, large bodies are read like small ones, and the log says so.
+ * - Large bodies are read one after another, in the order in which they came. A small one can overtake them.
+ * - The thread starts with the first large body, and ends when none has come for a while.
+ * - Where no thread can start, as under Node's permission model, large bodies are read like small ones, and the log says so.
  */
 import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -26,7 +26,7 @@ export interface MessageReaderOptions {
   readonly limitMsOf?: (bodyBytes: number) => number;
 }
 
-/** This is a minute and 10 seconds for each MiB, or an eighth of that with strict limits. Only a runaway check takes so long. */
+/** The limit is 60 s, plus 10 s for each MiB, or an eighth of that with strict limits. Only a runaway check takes so long. */
 function defaultLimitMs(bodyBytes: number): number {
   return heapLimits.schemaCheckMs * (30 + (5 * bodyBytes) / 2 ** 20);
 }
@@ -100,7 +100,7 @@ function isLarge(channel: CheckedChannel, { body, contentType }: InboundDelivery
   if (body.length < LARGE_BYTES.other) return false;
   if (channel.folder !== undefined) return true;
   const codec = codecFor(channel, contentType);
-  // Moving a text between threads takes as long as decoding it.
+  // Moving a string between threads takes as long as decoding it.
   if ((codec === 'text' || codec === 'bytes') && channel.schemaName === null) return false;
   const isJson =
     codec === 'json' && (channel.codec !== null || isJsonType(mediaType(contentType) ?? 'application/json'));

@@ -13,7 +13,7 @@ import type { InboundDelivery } from '../../ports/transport.ts';
 import type { CheckedChannel } from '../checked-message.ts';
 import { parseOwnJson, type Piece } from './value-pieces.ts';
 
-/** Each request gets one answer. A message is `decode`, and then `next` until the answer is no piece. */
+/** Each request gets one reply. To read a message, send `decode`, and then `next` until the reply is not a piece. */
 export type ToThread =
   | {
       readonly kind: 'channel';

@@ -73,7 +73,7 @@ function put(target: Collection, key: Key, item: unknown): void {
   else setProperty(target, key, item);
 }
 
-/** Reads what `toPlainJson` has written in the other thread. */
+/** Parses JSON that `toPlainJson` has written in the other thread. */
 export function parseOwnJson(json: string): unknown {
   const parsed = parseExactJsonText(json, { maxDepth: MAX_VALUE_DEPTH, numbers: 'all', isOnlyCopy: true });
   if (parsed.ok) return parsed.value;
