@@ -1,8 +1,8 @@
 /**
- * The static checks of the FEEL texts of decision models (feel/check/check-expression.ts).
+ * Runs the static checks on the FEEL expressions of decision models (feel/check/check-expression.ts).
  *
- * C1 All of it is a warning: by the standard an expression that can have no value is null, and a model with one is a model.
- * C2 Unknown names are reported where texts are read (compile/text.ts), and not here.
+ * C1 Every finding is a warning, because by the standard an expression without a value is null and its model is still valid.
+ * C2 Unknown names are reported when the expressions are parsed (compile/text.ts), and not here.
  */
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -43,14 +43,14 @@ function checkText({ tree, dialect, names, input }: ReadText): readonly FeelFind
     names: typesOf(names),
     unknownNames: 'nothing',
     mayHoldFunctions: true,
-    // A type that is not there was reported, too.
+    // Unknown types are accepted here, because compilation reports them.
     types: () => ({ kind: 'any' }),
   };
   if (!isTests(tree)) return checkExpression(tree, scope).findings;
   return checkUnaryTests(tree, input === null ? anyType : staticTypeOf(input.feelType), scope);
 }
 
-/** Few of many names are asked for. */
+/** Converts the types of names on demand, because an expression uses only a few of them. */
 function typesOf(names: ReadonlyMap<string, ItemType>): KnownTypes {
   return {
     get: (name) => {

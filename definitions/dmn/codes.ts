@@ -1,12 +1,12 @@
-/** Error codes of decision models. All but those of the last part are found at deploy time. */
+/** Error codes of decision models. The last group occurs during evaluation, and all others at deployment. */
 import type { CodeRow, CodeTable } from '../../base/engine-error.ts';
 
-/** Every row: the package is refused whole, and nothing that runs is touched. */
+/** Builds the row of a deployment error, which refuses the whole package and leaves running deployments untouched. */
 function row(meaning: string, remedy: string): CodeRow {
   return { httpStatus: 422, retry: 'after-change', meaning, remedy: `Nothing was deployed. ${remedy}` };
 }
 
-/** A decision has no result; what asked for it says what becomes of that. */
+/** Builds the row of an evaluation error. The decision has no result, and its caller determines the consequences. */
 function decided(meaning: string, remedy: string): CodeRow {
   return { httpStatus: 422, retry: 'after-change', meaning, remedy };
 }
@@ -14,7 +14,7 @@ function decided(meaning: string, remedy: string): CodeRow {
 const CORRECT = 'Correct the file at the reported line and column, then deploy again.';
 
 export const dmnCodes = {
-  // The file as a whole.
+  // These codes concern the file as a whole.
   'SUTRA.DMN.ROOT_INVALID': row(
     'The root of a DMN file is not the definitions element of DMN 1.1 to 1.5.',
     CORRECT,
@@ -42,7 +42,7 @@ export const dmnCodes = {
   'SUTRA.DMN.VALUE_INVALID': row('An attribute has a value that its type does not allow.', CORRECT),
   'SUTRA.DMN.TEXT_UNEXPECTED': row('Text stands between elements, where nothing reads it.', CORRECT),
 
-  // Names and references.
+  // These codes concern names and references.
   'SUTRA.DMN.ID_DUPLICATE': row('Two elements of a DMN file have the same id.', CORRECT),
   'SUTRA.DMN.NAME_DUPLICATE': row(
     'Two things that are known by their names in the same place have the same name.',
@@ -75,7 +75,7 @@ export const dmnCodes = {
     'Take the import away, or write what it has as item definitions.',
   ),
 
-  // Expressions.
+  // These codes concern expressions.
   'SUTRA.DMN.EXPRESSION_MISSING': row('An expression that is needed is missing or blank.', CORRECT),
   'SUTRA.DMN.LOGIC_MISSING': row(
     'A warning: a decision or a business knowledge model has no logic, so its value is null.',
@@ -87,7 +87,7 @@ export const dmnCodes = {
   ),
   'SUTRA.DMN.RELATION_ROW_INVALID': row('A row of a relation has not as many cells as columns.', CORRECT),
 
-  // Decision tables.
+  // These codes concern decision tables.
   'SUTRA.DMN.RULE_INVALID': row(
     'A rule of a decision table has not one entry for each input and each output.',
     CORRECT,
@@ -105,7 +105,7 @@ export const dmnCodes = {
     'Set hitPolicy="COLLECT", or take the aggregation away.',
   ),
 
-  // Types.
+  // These codes concern types.
   'SUTRA.DMN.TYPE_UNKNOWN': row(
     'A type reference names no type of FEEL, of the model or of what it imports.',
     'Add the item definition, or use the nearest name that the finding shows.',
@@ -121,7 +121,7 @@ export const dmnCodes = {
     'Write values, ranges and conditions on ?; texts stand in quotes.',
   ),
 
-  // Models together.
+  // These codes arise when a package's models are compiled together.
   'SUTRA.DMN.NAMESPACE_DUPLICATE': row(
     'Two decision models of the package have the same namespace, and another one imports it.',
     'Give one of them another namespace.',
@@ -139,7 +139,7 @@ export const dmnCodes = {
     'List the output values, the highest priority first.',
   ),
 
-  // When a decision is made.
+  // These codes arise when a decision is evaluated.
   'SUTRA.DMN.TYPE_MISMATCH': decided(
     'An input, an argument or a result is not of the type that the decision model declares for it.',
     'Correct the data, or the type in the model.',

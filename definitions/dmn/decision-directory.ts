@@ -1,11 +1,10 @@
 /**
- * The decisions of a package, as business rule tasks name them.
+ * Finds a package's decisions by the references in business rule tasks.
  *
- * D1 A decision or a decision service is found by its id and by its name. Which file has it does not matter, so what
- *    two of them share names neither.
- * D2 When a decision model has a fault, nothing is said about names that are not found: it may be what has them.
- * D3 Without the rest of the package any name may be that of a decision, with any inputs. What is compiled with such a
- *    one shows its other faults, and is never run.
+ * D1 A decision or decision service is found by its id or name, in any file. A reference that two of them share is ambiguous.
+ * D2 If a decision model has an error, unknown names are not reported, because that model may define them.
+ * D3 If a file is checked without its package, any name may be a decision with any inputs. The process is then compiled only to
+ *    find its other errors, and is never run.
  */
 import type { Place } from '../../base/engine-error.ts';
 import { anyType } from '../feel/compile/conformance.ts';
@@ -13,14 +12,14 @@ import type { Decision, DecisionModel } from './decisions.ts';
 
 export type FoundDecision =
   | { readonly kind: 'found'; readonly decision: Decision }
-  /** `known`: what could have been meant. */
+  /** No decision matches. `known` lists the valid references, for a suggestion. */
   | { readonly kind: 'unknown'; readonly known: readonly string[] }
   | { readonly kind: 'ambiguous'; readonly places: readonly Place[] }
-  /** A business knowledge model: a function that decisions call. */
+  /** The reference names a business knowledge model, which only decisions can call. */
   | { readonly kind: 'not-callable' }
-  /** Nothing can be said (D2). */
+  /** No decision matches, but a model with errors may define it (D2). */
   | { readonly kind: 'uncertain' }
-  /** Stands in for one that may be elsewhere (D3). */
+  /** A placeholder for a decision that may be in a file which is not being checked (D3). */
   | { readonly kind: 'assumed'; readonly decision: Decision };
 
 export class DecisionDirectory {
@@ -45,7 +44,7 @@ export class DecisionDirectory {
     this.#byReference.set(normalised(reference), known.add(decision));
   }
 
-  /** @param reference an id or a name; blanks around it, and how many are in it, do not matter */
+  /** Finds a decision by its id or name, ignoring surrounding and repeated white space. */
   find(reference: string): FoundDecision {
     const all = [...(this.#byReference.get(normalised(reference)) ?? [])];
     const [decision, other] = all.filter(isCallable);
@@ -75,7 +74,7 @@ function isCallable({ kind }: Decision): boolean {
   return kind !== 'knowledge-model';
 }
 
-/** D3 */
+/** A directory that assumes every decision to exist, for checking a file without the rest of its package (D3). */
 export class AnyDecision extends DecisionDirectory {
   constructor() {
     super([], false);

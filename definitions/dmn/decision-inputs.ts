@@ -8,7 +8,7 @@ export interface NeededInput {
   readonly type: FeelType;
 }
 
-/** Types of input data by name; a map: a context of what an imported model needs, by the name of the import. */
+/** The types of input data, by name. The inputs of an imported model are a nested map under the import's name. */
 type InputTree = Map<string, ItemType | InputTree>;
 
 /** Collects the inputs of elements. Each element must be added after those that it refers to. */
@@ -16,9 +16,9 @@ export class InputCollector {
   readonly #trees = new Map<Element, InputTree>();
 
   /**
-   * @param links what the element is computed from
-   * @param typeOf of input data
-   * @param variables what it reads of its caller without input data
+   * @param links the elements that this element requires
+   * @param typeOf returns the type of an input data element
+   * @param variables the caller's variables that the element reads without declaring input data
    */
   add(
     element: Element,
@@ -28,7 +28,7 @@ export class InputCollector {
   ): void {
     const tree: InputTree = new Map(variables.map((name) => [name, anyItem]));
     for (const { element: source, via } of links) {
-      // In Camunda's models input data is only a drawing.
+      // In Camunda's models, input data elements only illustrate the diagram and declare no input.
       if (source.kind === 'input' && element.model.dialect !== 'standard') continue;
       const own: InputTree =
         source.kind === 'input'

@@ -1,8 +1,8 @@
 /**
- * One evaluation of decisions: what it may cost, and what it has to say.
+ * Holds the budget, the problems and the recorded steps of one evaluation of a decision.
  *
- * R1 What is evaluated only to see what it would be says nothing.
- * R2 At most MAX_PROBLEMS of each severity are kept; of a table of thousands of rules each may have the same to say.
+ * R1 A muted evaluation, which only probes a value, reports no problems.
+ * R2 At most MAX_PROBLEMS of each severity are kept, because thousands of rules may each report the same problem.
  */
 import type { Place } from '../../base/engine-error.ts';
 import type { Meter } from '../feel/budget.ts';
@@ -10,25 +10,25 @@ import { Evaluation, type PlacedText } from '../feel/compile/evaluation.ts';
 import type { FeelValue } from '../feel/runtime.ts';
 import type { DmnCode } from './codes.ts';
 
-/** Codes of what is wrong with decisions and their texts. */
+/** The error codes for decisions and their FEEL expressions. */
 export type DecisionCode = DmnCode | 'SUTRA.FEEL.SYNTAX_INVALID' | 'SUTRA.FEEL.NAME_UNKNOWN';
 
 /** Explains why a decision, or an expression in it, gave no value. */
 export interface DecisionProblem {
   /**
-   * `error`: the rules say that there is no result: a hit policy is violated, a value is of another type or is not
-   * allowed. `warning`: a FEEL expression gives null, by its warning's code.
+   * An `error` means that there is no result: a hit policy is violated, or a value has the wrong type or is not allowed. A
+   * `warning` means that a FEEL expression gave null.
    */
   readonly severity: 'error' | 'warning';
   readonly code: string;
-  /** Names no data. */
+  /** The message never contains the values of variables. */
   readonly message: string;
   readonly place: Place;
 }
 
-/** A guess: more than anybody reads. */
+/** An evaluation keeps at most this many errors, and as many warnings. The number is a guess. */
 const MAX_PROBLEMS = 50;
-/** Units for a problem: its sentence is put together, and somebody keeps it. */
+/** The budget units for building and storing the message of one problem. */
 const PROBLEM_UNITS = 10;
 
 /** The problems so far, in the order in which they came up. */
@@ -40,7 +40,7 @@ export class Problems {
     return this.#all;
   }
 
-  /** @param placeOf finds the place: that takes a while, and is not done for what is not kept */
+  /** Adds a problem unless the limit is reached. `placeOf` is slow, so it is called only for problems that are kept. */
   add(severity: DecisionProblem['severity'], code: string, message: string, placeOf: () => Place): void {
     this.#counts[severity] += 1;
     if (this.#counts[severity] > MAX_PROBLEMS) return;
@@ -48,21 +48,21 @@ export class Problems {
   }
 }
 
-/** A table that was evaluated, or a decision with other logic, which has no inputs and no hits. */
+/** The record of one evaluated table. A decision with other logic is recorded too, without inputs and hits. */
 export interface DecisionStep {
-  /** The `placeKey` of its logic. */
+  /** Identifies the table or expression by its place in the file (`placeKey`). */
   readonly key: string;
-  /** One for each input column. */
+  /** The value of each input column. */
   readonly inputs: readonly FeelValue[];
   /** The rules that match. Their numbers count from 1. */
   readonly hits: readonly { readonly ruleNumber: number; readonly value: FeelValue }[];
   readonly value: FeelValue;
 }
 
-/** A table in a loop may be evaluated thousands of times. A guess at more than anybody reads. */
+/** At most this many evaluation steps are recorded, as a loop may evaluate a table thousands of times. The number is a guess. */
 const MAX_STEPS = 50;
 
-/** Notes the step if the run's caller has asked for them. Gives its value. */
+/** Records an evaluation step if the caller has asked for steps, and returns the step's value. */
 export function noteStep(run: Evaluation, step: DecisionStep): FeelValue {
   const steps = run instanceof DecisionRun && !run.isMuted ? run.steps : undefined;
   if (steps !== undefined && steps.length < MAX_STEPS) steps.push(step);
@@ -81,7 +81,7 @@ export class DecisionRun extends Evaluation {
   }
 }
 
-/** Says why the rules have no result. Gives null, which the value is then. */
+/** Records an error that leaves the decision without a result, and returns null as the value. */
 export function fail(
   { run }: { readonly run: Evaluation },
   code: DecisionCode,

@@ -1,8 +1,7 @@
 /**
- * What a decision or a function sees of other elements: what it requires, by name.
+ * Makes the elements that a decision or function requires visible to it by name.
  *
- * V1 What comes from another model is in a context by the name of the import; where that is empty, as it is.
- *    Source: DMN 1.3, 6.3.3.
+ * An imported element is inside a context with the import's name, or directly visible if that is empty. Source: DMN 1.3, 6.3.3.
  */
 import type { FeelContext, FeelValue } from '../feel/runtime.ts';
 import type { Environment } from './environment.ts';
@@ -38,7 +37,7 @@ export function requiredNames(
 /** Maps each visible name to a required element, or to the required elements of an import. */
 export type Visible = ReadonlyMap<string, Link | readonly Link[]>;
 
-/** A list: a context of these. */
+/** Indexes required elements by name. Those of a named import are grouped in a list under the import's name. */
 export function visibleBy(links: readonly Link[]): Visible {
   const visible = new Map<string, Link | Link[]>();
   for (const link of links) {

@@ -1,13 +1,13 @@
 /**
- * The decision models of a package, compiled: what may be decided, by name, and what it takes.
+ * Compiles the decision models of a package into decisions that can be evaluated.
  *
- * D1 Models that refer to each other are compiled together. A model with faults is compiled as far as it goes: what
- *    cannot be computed is null. Whoever has findings of severity `error` does not use it.
- * D2 Data never throws. Where the rules say that there is no result the value is null, with a problem that says why.
- *    Only what costs too much, or calls itself too deep, ends an evaluation.
- * D3 A decision is made at most once in one evaluation, and only when its value is asked for.
- * D4 A file that was made for Camunda is read by Camunda's rules. If it is also valid by the standard, it has both readings:
- *    native processes, which may have been written against it, keep the standard's.
+ * D1 Models that refer to each other are compiled together. A model with errors is compiled as far as possible, and its broken
+ *    parts give null. The caller must not use it if any finding has the severity `error`.
+ * D2 Bad data never throws. If there is no result, the value is null and a problem says why. Only too much work or too deep a
+ *    recursion aborts an evaluation.
+ * D3 A decision is computed at most once in an evaluation, and only when its value is needed.
+ * D4 A file that was made for Camunda is compiled by Camunda's rules. If it is also valid standard DMN, it is compiled both ways,
+ *    and native processes, which may rely on the standard's results, use the standard version.
  *
  * Source: OMG DMN 1.5, 10.4 (execution semantics).
  */
@@ -56,20 +56,19 @@ export interface Decision {
   readonly name: string;
   readonly place: Place;
   /**
-   * What it needs from outside, also through other decisions: of a decision input data, of a service its input data and
-   * input decisions, of a knowledge model its parameters. What comes from an imported model is in a context by the
-   * import's name.
+   * The values that the caller must supply: a decision's input data, including that of required decisions; a service's input data
+   * and input decisions; or a knowledge model's parameters. An imported model's inputs are a context under the import's name.
    */
   readonly inputs: readonly NeededInput[];
   readonly resultType: FeelType;
   readonly shape: ResultShape;
   readonly versionTag: string | null;
-  /** The same decision by Camunda's rules, where this is the standard's reading of a Camunda file (D4). */
+  /** The same decision compiled by Camunda's rules. It is set on the standard version of a file that is valid both ways (D4). */
   readonly byCamunda?: Decision;
-  /** All models that were compiled with it. */
+  /** All models that were compiled together with this decision. */
   readonly sources: readonly DmnModel[];
   /**
-   * What is undefined is null.
+   * Evaluates the decision. An input that `lookup` does not find is null.
    * @param steps gets the first steps of the evaluation, also if it throws
    * @throws FeelEvaluationError, TurnBudgetError
    */
@@ -78,11 +77,11 @@ export interface Decision {
 
 export interface DecisionResult {
   readonly value: FeelValue;
-  /** A bounded number of them. */
+  /** The errors and warnings of the evaluation, up to a limit. */
   readonly problems: readonly DecisionProblem[];
 }
 
-/** Compiles the decision models of a package; they may import each other by namespace. Never throws for what is in them. */
+/** Compiles a package's decision models, which may import each other by namespace. Errors in them are findings, and never throw. */
 export function compileDecisions(
   files: readonly PackageFile[],
   edition: Edition = CURRENT_EDITION,
@@ -90,7 +89,7 @@ export function compileDecisions(
   return runAtOnce(decisionSteps(files, edition, Infinity));
 }
 
-/** @param maxExpressionLength of all expressions of one file together */
+/** Compiles decision models in steps that can be paused. `maxExpressionLength` limits the total length of a file's expressions. */
 export function* decisionSteps(
   files: readonly PackageFile[],
   edition: Edition,
@@ -130,7 +129,7 @@ function isError({ severity }: Finding): boolean {
   return severity === 'error';
 }
 
-/** Both have the same decisions, in the order of the file. */
+/** Attaches each decision's Camunda version to its standard version. Both models list the same decisions in the same order. */
 function withBothReadings(standard: DecisionModel, camunda: DecisionModel): DecisionModel {
   const decisions = standard.decisions.map((decision, index) => ({
     byCamunda: camunda.decisions[index] ?? decision,

@@ -1,10 +1,10 @@
 /**
- * Where one evaluation has the values of input data and decisions.
+ * Holds the values of input data and decisions during one evaluation.
  *
- * E1 A value is computed when it is first asked for, and once.
- * E2 What a decision service is given stands for the elements of its parameters, and nothing else is given to it.
- * E3 The input data of an imported model is in a context by the name of the import, as it is seen from the model that is
- *    evaluated; a model that is imported in two ways has two sets of data.
+ * E1 A value is computed once, when it is first needed.
+ * E2 A decision service's arguments replace the values of its parameter elements. It gets no other input.
+ * E3 The input data of an imported model is read from a context with the import's name. So a model that is imported twice has two
+ *    sets of data.
  */
 import type { Evaluation } from '../feel/compile/evaluation.ts';
 import type { FeelValue } from '../feel/runtime.ts';
@@ -28,7 +28,7 @@ export class Environment {
   readonly #values = new Map<Element, FeelValue>();
   readonly #imported = new Map<ModelImport, Environment>();
 
-  /** @param given parameters of a decision service (E2) */
+  /** @param given the arguments of a decision service, which replace the values of these elements (E2) */
   constructor(
     run: Evaluation,
     computes: Computes,

@@ -1,4 +1,4 @@
-/** All decisions of one file, taken together: by a task that names the file, or as the rules that a message must meet. */
+/** Combines all decisions of one file into one, for a task that names the file or for validating a message. */
 import { setProperty } from '../data/values/value.ts';
 import { anyType } from '../feel/compile/conformance.ts';
 import type { FeelValue } from '../feel/runtime.ts';

@@ -1,4 +1,4 @@
-/** Finds parts of a decision model as it was read: what an evaluation has recorded by its place, and all its texts. */
+/** Searches a parsed decision model: for the logic at a recorded place, and for the text of all its expressions. */
 import type { Place } from '../../base/engine-error.ts';
 import type { BoxedExpression, DmnModel } from './model.ts';
 
@@ -7,7 +7,7 @@ export function placeKey({ file = '', line = 0, column = 0 }: Place): string {
   return `${file}:${line}:${column}`;
 }
 
-/** Every object below the root. The walk goes by shape, so that no kind of expression can be forgotten. */
+/** Yields the root and every object nested in it. The walk is generic, so that it cannot miss a kind of expression. */
 function* objectsIn(root: object): Generator<object> {
   const open: unknown[] = [root];
   while (open.length > 0) {

@@ -1,13 +1,13 @@
 /**
- * A decision model as its file has it: read, and not yet compiled.
+ * Defines the parsed form of a decision model, before it is compiled.
  *
- * M1 Every text stands where it is in the file: `placeAt` is exact to the character.
- * M2 References are kept as they are written; nothing here says that what they name exists.
+ * M1 Every text knows its place in the file, exact to the character.
+ * M2 References are kept as they are written. Their targets are not guaranteed to exist.
  * Source: OMG DMN 1.5, 6.3 (requirements), 7.3 (boxed expressions), 8.3 (decision tables).
  */
 import type { Place } from '../../base/engine-error.ts';
 
-/** A FEEL text. Not blank. */
+/** The source of a FEEL expression or of unary tests. It is never blank. */
 export interface SourceText {
   readonly text: string;
   /** The place of the character at `index` of the text. */
@@ -22,7 +22,7 @@ export interface TypeReference {
   readonly place: Place;
 }
 
-/** `#id`, or `namespace#id` of an imported model. */
+/** A reference to an element, written as `#id`, or as `namespace#id` for an imported model. */
 export interface ElementReference {
   /** The namespace is null for an element of the same model. */
   readonly namespace: string | null;
@@ -30,7 +30,7 @@ export interface ElementReference {
   readonly place: Place;
 }
 
-/** A name with a type, for a value. */
+/** A declared name with an optional type. */
 export interface Variable {
   readonly name: string;
   readonly type: TypeReference | null;
@@ -56,7 +56,7 @@ export interface DmnModel {
   readonly services: readonly DecisionService[];
 }
 
-/** Another decision model. Imports of other languages are none of these. */
+/** An import of another decision model. Imports of other kinds of file are not represented. */
 export interface ModelImport {
   /** An import with an empty name makes its names visible without a prefix. Source: DMN 1.3, 6.3.3. */
   readonly name: string;
@@ -69,9 +69,9 @@ export interface ItemDefinition {
   readonly place: Place;
   readonly type: TypeReference | null;
   readonly isCollection: boolean;
-  /** Unary tests; of a collection for its elements. */
+  /** Unary tests that a value must pass. For a collection they apply to each element. */
   readonly allowedValues: SourceText | null;
-  /** Unary tests; of a collection for the whole of it. DMN 1.5. */
+  /** Unary tests that a value must pass. For a collection they apply to the whole list. Source: DMN 1.5. */
   readonly typeConstraint: SourceText | null;
   readonly components: readonly ItemDefinition[];
   /** This is set if the item is the type of a function. */
@@ -86,7 +86,7 @@ interface DrgElement {
   readonly id: string | null;
   readonly name: string;
   readonly place: Place;
-  /** Named as the element when the file has none; that of a Camunda 8 decision is then named as its id. */
+  /** The variable for the element's value. By default it has the element's name, or for a Camunda 8 decision its id. */
   readonly variable: Variable;
 }
 
@@ -113,7 +113,7 @@ export interface KnowledgeModel extends DrgElement {
 export interface DecisionService extends DrgElement {
   readonly outputs: readonly ElementReference[];
   readonly encapsulated: readonly ElementReference[];
-  /** With `inputs` its parameters: input decisions after input data, each in the order of the file. */
+  /** The service's parameters are `inputs` followed by these decisions, each in the order of the file. */
   readonly inputDecisions: readonly ElementReference[];
   readonly inputs: readonly ElementReference[];
 }
@@ -129,7 +129,7 @@ export interface BoxedLiteral extends Boxed {
   readonly source: SourceText;
 }
 
-/** An invocation; its function is an expression that names it. */
+/** A boxed function call. `callee` is the expression that gives the function. */
 export interface BoxedInvocation extends Boxed {
   readonly kind: 'invocation';
   readonly callee: BoxedExpression;
@@ -138,9 +138,9 @@ export interface BoxedInvocation extends Boxed {
 
 export interface BoxedContext extends Boxed {
   readonly kind: 'context';
-  /** Each sees those before it. */
+  /** The context's entries. Each can refer to the entries before it. */
   readonly entries: readonly { readonly variable: Variable; readonly value: BoxedExpression | null }[];
-  /** The value of the whole, when it is not the context of the entries. */
+  /** The expression for the context's final value. If it is null, the value is the context of all entries. */
   readonly result: BoxedExpression | null;
 }
 
@@ -176,7 +176,7 @@ export interface BoxedFilter extends Boxed {
   readonly condition: BoxedExpression;
 }
 
-/** `for`: `body` is returned; `some` and `every`: `body` is what must be satisfied. */
+/** A boxed iteration. `body` is the returned expression of `for`, or the condition of `some` and `every`. */
 export interface BoxedIteration extends Boxed {
   readonly kind: 'for' | 'some' | 'every';
   readonly variable: Variable;
@@ -209,7 +209,7 @@ export interface TableOutput {
   /** The name can be null only in a table with a single output. */
   readonly name: string | null;
   readonly type: TypeReference | null;
-  /** In falling priority; unary tests that the output must pass. */
+  /** Unary tests that the output must pass. They also rank the values, highest priority first. */
   readonly allowedValues: SourceText | null;
   /** The output when no rule matches. */
   readonly defaultValue: SourceText | null;
@@ -230,7 +230,7 @@ export interface DecisionTable extends Boxed {
   /** Only the hit policy COLLECT can have an aggregation. */
   readonly aggregation: Aggregation | null;
   readonly inputs: readonly TableInput[];
-  /** One or more. */
+  /** The table's output columns. There is at least one. */
   readonly outputs: readonly TableOutput[];
   readonly rules: readonly TableRule[];
 }

@@ -1,9 +1,9 @@
 /**
- * The elements of all models of a package, and which of them require which.
+ * Builds the graph of requirements between the elements of all models of a package.
  *
- * G1 An element is one object, whoever refers to it.
- * G2 Decisions do not require each other in a circle, nor do decision services call themselves. Knowledge models may:
- *    they are functions, and may end.
+ * G1 Each element is one object, however many others refer to it.
+ * G2 Decisions must not require each other in a cycle, and a decision service must not call itself. Knowledge models are
+ *    functions, and may be recursive.
  * Source: DMN 1.5, 6.3 (requirements); 6.3.11 (no cycles).
  */
 import type { Finding, Place } from '../../base/engine-error.ts';
@@ -42,14 +42,14 @@ export interface Links {
   readonly inputs: readonly Link[];
   /** A service returns the results of these decisions. */
   readonly outputs: readonly Link[];
-  /** Functions that it may call. */
+  /** The knowledge models and decision services that the element may call. */
   readonly knowledge: readonly Link[];
 }
 
 const none: Links = { inputs: [], outputs: [], knowledge: [] };
 
 export class RequirementGraph {
-  /** Each after what it refers to, as far as that can be. */
+  /** All elements, each listed after the elements that it requires, except within a cycle. */
   readonly elements: readonly Element[];
   readonly #links: ReadonlyMap<Element, Links>;
 
@@ -83,14 +83,14 @@ export class RequirementGraph {
     return elementsOf(this.linksOf(element).inputs).filter(({ kind }) => kind === 'decision');
   }
 
-  /** The functions that one may call: of a service those that the decisions in it require. */
+  /** Lists the functions that an element may call. For a service, these are the functions that its decisions require. */
   #calledBy(element: Element): readonly Element[] {
     const { outputs, inputs, knowledge } = this.linksOf(element);
     if (element.kind !== 'service') return elementsOf(knowledge);
     const given = new Set(elementsOf(inputs));
     const inside = new Set(elementsOf(outputs));
     const called: Element[] = [];
-    // Grows while it is gone through.
+    // The set grows during the loop, so indirectly required decisions are visited too.
     for (const decision of inside) {
       if (given.has(decision)) continue;
       called.push(...elementsOf(this.linksOf(decision).knowledge));
@@ -117,7 +117,7 @@ function cyclesIn(
   );
 }
 
-/** Elements that a finding names. */
+/** A finding about a cycle names at most this many elements. */
 const MAX_NAMED = 5;
 
 function cycleFinding(cycle: readonly Element[], verb: 'require' | 'call'): Finding {
@@ -175,7 +175,7 @@ export function modelsByNamespace(models: readonly DmnModel[]): ReadonlyMap<stri
   return new Map(models.toReversed().map((model) => [model.namespace, model]));
 }
 
-/** Finds elements by what refers to them. */
+/** Resolves references to the elements of a package's decision models. */
 class Directory {
   readonly elements: readonly Element[];
   /** Each model's elements are listed by id. If models share a namespace, other models see only the first. */

@@ -9,7 +9,7 @@ import { isFeelContext, isList, propertyOf } from '../feel/value-kind.ts';
 import type { DecisionElement } from './model.ts';
 import { policyOf } from './table/hit-policies.ts';
 
-/** How a decision's value is made of rows. */
+/** Describes how a decision's value splits into result rows and named outputs. */
 export interface ResultShape {
   /** The names of the outputs. With one output a row is its bare value. */
   readonly names: readonly string[];
@@ -31,12 +31,12 @@ export function rowsOf(value: FeelValue, { names, rows }: ResultShape): readonly
   return other === undefined ? values.map((each) => ({ [only]: each })) : values.filter(isFeelContext);
 }
 
-/** The values of one output, of the rows that have it. */
+/** Lists the values of one output, skipping the rows that lack it. */
 export function columnOf(rows: readonly FeelContext[], name: string): readonly FeelValue[] {
   return rows.map((row) => propertyOf(row, name)).filter((value) => value !== undefined);
 }
 
-/** The rows in that form, or why they do not have it. */
+/** Converts result rows to one of Camunda 7's result forms, such as `singleEntry`, or explains why they do not fit it. */
 export function inForm(
   rows: readonly FeelContext[],
   form: ResultForm,

@@ -1,5 +1,5 @@
 /**
- * Which nodes of a graph reach each other.
+ * Finds the strongly connected components of a graph.
  *
  * Source: R. Tarjan, Depth-first search and linear graph algorithms, 1972; without recursion, since paths may be long.
  */
@@ -9,11 +9,11 @@ interface State<Node> {
   readonly targets: readonly Node[];
   next: number;
   readonly index: number;
-  /** The lowest index that is known to be reached. */
+  /** Tarjan's low-link: the lowest index of an open node that this node is known to reach. */
   low: number;
 }
 
-/** The components, each after those that it reaches. A node that is in no cycle is one by itself. */
+/** Returns the strongly connected components, each after those that it reaches. A node outside any cycle is its own component. */
 export function strongComponents<Node>(
   nodes: readonly Node[],
   targetsOf: (node: Node) => readonly Node[],

@@ -24,7 +24,7 @@ import { anyItem } from '../types/item-types.ts';
 /** A conversion returns undefined for a value that it cannot convert. */
 type Convert = (value: FeelValue, run: Run) => FeelValue | undefined;
 
-/** Parsing a string costs this many units. The number is a guess. */
+/** Parsing a string costs this many units of the evaluation's budget. The number is a guess. */
 const CONVERT_UNITS = 60;
 
 const converters: ReadonlyMap<string, Convert> = new Map<string, Convert>([
@@ -93,7 +93,7 @@ function toNumber(value: FeelValue): FeelValue | undefined {
   return typeof value === 'string' ? (fromText(value.trim().replace(/^\+/, '')) ?? undefined) : undefined;
 }
 
-/** @param limit the type holds whole numbers from minus this to one below it */
+/** Converts a value to an integer from `-limit` to `limit - 1`, or returns undefined if it is not one. */
 function toWhole(value: FeelValue, limit: string): FeelValue | undefined {
   const number = typeof value === 'string' && !/^[+-]?\d+$/.test(value) ? undefined : toNumber(value);
   if (!isFeelNumber(number) || !isInteger(number)) return undefined;

@@ -35,7 +35,7 @@ export function camundaNames(element: DecisionNode, graph: RequirementGraph, kno
     own(links, 'decision').flatMap((link) => aliasesOf(link).map((name) => [name, link])),
   );
 
-  // A known name with a dot would hide the path `order.amount`, which is what such a drawing means.
+  // Names with a dot are left out. An element labelled `order.amount` means that path, and a variable of that name would hide it.
   const loose = [...results.keys(), ...drawn.keys(), ...byName.keys()].filter((name) => !name.includes('.'));
   const types = new Map([
     ...loose.map((name) => [name, namesOnly(drawn.get(name) ?? anyItem)] as const),

@@ -22,7 +22,7 @@ export function dialectOf(root: XmlElement): DmnDialect {
   return isCamunda ? 'camunda7' : 'standard';
 }
 
-/** A prefix that is only declared says nothing: editors leave them behind. */
+/** Whether a decision or its columns use a Camunda attribute. A declared prefix alone proves nothing, as editors leave them behind. */
 function usesCamunda(decision: XmlElement): boolean {
   if (decision.localName !== 'decision') return false;
   const columns = decision.children.flatMap(({ children }) => children);

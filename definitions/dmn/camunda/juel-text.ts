@@ -6,10 +6,10 @@ import { parseExpression } from '../../feel/parse-expression.ts';
 import type { SourceText } from '../model.ts';
 import type { Report } from '../report.ts';
 
-/** An input entry in JUEL is a condition. A test that names `?` is one too, also where the input is a boolean. */
+/** This prefix makes a translated JUEL input entry mention `?`, so FEEL treats it as a condition even if the input is a boolean. */
 const AS_CONDITION = '? = ? and (';
 
-/** One warning for each file is enough. */
+/** The files that have been warned that JUEL behaves differently here. One warning for each file is enough. */
 const warned = new WeakSet<Report>();
 
 /** Translates JUEL into FEEL. If there is no translation, it reports that and returns null. */
@@ -33,7 +33,7 @@ export function feelOfJuel(juel: SourceText, isInputEntry: boolean, report: Repo
   };
 }
 
-/** Before version 7.13 an expression that named no language was JUEL. One that is also valid FEEL is read as FEEL. */
+/** Whether the text is valid JUEL but not valid FEEL. Before Camunda 7.13, an expression that named no language was JUEL. */
 export function isOnlyJuel(source: SourceText): boolean {
   try {
     parseExpression(source.text, { dialect: 'camunda' });

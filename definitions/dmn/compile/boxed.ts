@@ -1,4 +1,4 @@
-/** Boxed expressions to code. Source: DMN 1.5, 7.3 (boxed expressions) and 10.2 (their semantics in FEEL). */
+/** Compiles DMN's boxed expressions to closures. Source: DMN 1.5, 7.3 (boxed expressions) and 10.2 (their semantics in FEEL). */
 import type { BoxedExpression } from '../model.ts';
 import { compileDecisionTable } from '../table/decision-table.ts';
 import { compileContext, compileList, compileRelation } from './context.ts';
@@ -8,10 +8,10 @@ import type { BoxedScope, Compiled } from './scope.ts';
 import { compileText } from './text.ts';
 import { typed } from './typed.ts';
 
-/** The value is of the type that the expression declares, or null. */
+/** Compiles a boxed expression. In standard DMN, a result that does not have the declared type becomes null. */
 export function compileBoxed(node: BoxedExpression, scope: BoxedScope): Compiled {
   const compiled = compileKind(node, scope);
-  // A function's declared type is not enforced, because files mean its result by it as often as the function itself.
+  // A function's declared type is not enforced, because some files mean the function's own type and others its result's.
   if (node.type === null || node.kind === 'function') return compiled;
   // Camunda reads the types of variables and columns only.
   if (scope.compilation.dialect !== 'standard') return compiled;

@@ -9,15 +9,15 @@ import { anyItem, contextItem, listItem, type ItemType } from '../types/item-typ
 import type { BoxedScope, Compiled } from './scope.ts';
 import { typed } from './typed.ts';
 
-/** Units for an entry of a context, or an item of a list, besides what is in it. */
+/** The budget units for a context entry or a list item, in addition to the cost of its value. */
 const ENTRY_UNITS = 3;
 /** A context or a list adds this much to the stack height of its content. */
 const OWN_HEIGHT = 3;
 
-/** Nothing is written: null. */
+/** The compiled form of a missing expression, which evaluates to null. */
 export const nothing: Compiled = { code: () => null, type: anyItem, height: 1 };
 
-/** The value of a variable, as one of its type. */
+/** Compiles a variable's expression, and checks its result against the variable's declared type. */
 export function compileVariable(
   { name, type, place }: Variable,
   value: BoxedExpression | null,
@@ -27,7 +27,7 @@ export function compileVariable(
   return typed(compiled, scope.typeOf(type), `the value of ${quoteText(name)}`, place);
 }
 
-/** An entry sees those before it. With a result, entries that nobody names are not evaluated. */
+/** Compiles a boxed context. Each entry sees the earlier ones. If the context has a result, unreferenced entries are skipped. */
 export function compileContext(node: BoxedContext, scope: BoxedScope): Compiled {
   const parts: { readonly name: string; readonly compiled: Compiled; readonly scope: NameScope }[] = [];
   const types = new Map<string, ItemType>();
@@ -89,7 +89,7 @@ function listOf(items: readonly Compiled[], element: ItemType): Compiled {
   };
 }
 
-/** A list of contexts, a row each. Cells do not see each other. */
+/** Compiles a relation to a list with one context for each row. Its cells cannot refer to each other. */
 export function compileRelation({ columns, rows }: BoxedRelation, scope: BoxedScope): Compiled {
   const names = columns.map(({ name }) => name);
   const rowType = contextItem(new Map(columns.map(({ name, type }) => [name, scope.typeOf(type)])));

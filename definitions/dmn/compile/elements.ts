@@ -1,10 +1,10 @@
 /**
- * The elements of decision models to what computes them.
+ * Compiles the inputs, decisions and knowledge models of a decision model.
  *
- * E1 Elements are compiled in the order of the requirement graph, so that the types of what one requires are known. Of a
- *    function that calls itself, also through others, no more is known than its parameters.
- * E2 Functions see other functions and their arguments alone: what they give depends on nothing else.
- * E3 What an element computes counts to the height of what is running (feel/compile/evaluation.ts, V3).
+ * E1 Elements are compiled in the order of the requirement graph, so the types of an element's requirements are known. For a
+ *    recursive function, only the parameter types are known.
+ * E2 A function sees only its arguments and other functions, so its result depends on nothing else.
+ * E3 Computing an element adds to the evaluation's stack height (feel/compile/evaluation.ts, V3).
  *
  * Source: DMN 1.5, 10.4 (execution semantics of decision services and decisions).
  */
@@ -31,18 +31,18 @@ import { faulty, typed } from './typed.ts';
 /** The look-up that asks for a decision adds this much to the stack height of its logic. */
 const LOOKUP_HEIGHT = 4;
 
-/** An element that can be computed. */
+/** The compiled form of an input, decision, knowledge model or decision service. */
 export interface CompiledElement {
   /** For a function, this is the type of the function and not of its result. */
   readonly type: ItemType;
   readonly compute: Compute;
   /** This is null unless the element is a function. */
   readonly callable: Callable | null;
-  /** Variables of the caller that a decision reads without input data. */
+  /** The names of the caller's variables that a decision reads without declaring them as input data. */
   readonly variables?: readonly string[];
 }
 
-/** A function, as it is called from outside of all decisions. */
+/** A knowledge model or decision service as a function that the engine can call directly. */
 export interface Callable {
   readonly fn: FeelFunction;
   readonly parameters: readonly Parameter[];
@@ -57,7 +57,7 @@ export interface Parameter {
 /** Looks up an element among those that have been compiled so far. */
 export type Known = (element: Element) => CompiledElement | undefined;
 
-/** A value that comes from outside. */
+/** Compiles an input data element, which reads the caller's value and checks its type. */
 export function compileInput(
   element: Extract<Element, { readonly kind: 'input' }>,
   type: ItemType,
@@ -93,7 +93,7 @@ export function compileDecision(
       : typed(logic, boxedScope.typeOf(variable.type), subject, variable.place);
   const { program, layout } = boxedScope.scope;
   const { names } = program;
-  // A table notes its own step.
+  // A decision table records its own evaluation step, so only other kinds of logic get a key for recording here.
   const key = node.logic === null || node.logic.kind === 'decision-table' ? null : placeKey(node.logic.place);
   const compute = (environment: Environment): FeelValue => {
     const { run } = environment;
@@ -143,7 +143,7 @@ export function compileKnowledge(
   return { type: item, compute: () => fn, callable: { fn, parameters, result } };
 }
 
-/** A function that leaves the run as it is. */
+/** Creates a FEEL function with named parameters, which restores the evaluation's source position after each call. */
 export function namedFunction(
   names: readonly string[],
   type: FunctionType,
@@ -153,7 +153,7 @@ export function namedFunction(
     const run = Evaluation.of(givenRun);
     const { place } = run;
     const value = call(args, run);
-    // The caller may have something to say about the call.
+    // The position is restored so that a later warning of the caller points at the call.
     run.place = place;
     return value;
   });

@@ -18,14 +18,14 @@ import type { BoxedScope, Compiled } from './scope.ts';
 import { inText } from './text.ts';
 import { faulty, isAny, typed } from './typed.ts';
 
-/** Units for a call, besides its arguments and the body. */
+/** The budget units for a call, in addition to the cost of its arguments and body. */
 const CALL_UNITS = 8;
 /** A call adds this much to the stack height of its arguments. */
 const CALL_HEIGHT = 4;
 /** This empty span serves a construct that has a place in the file but no text. */
 const start = { from: 0, to: 0 };
 
-/** A function that can be made. */
+/** The compiled body and the types of a boxed function, from which function values are created. */
 export interface CompiledFunction {
   readonly body: FunctionBody;
   readonly type: FunctionType;
@@ -34,7 +34,7 @@ export interface CompiledFunction {
   readonly result: ItemType;
 }
 
-/** @param declared types of the function or of its result, each as it comes: all hold */
+/** Compiles a boxed function. Each `declared` type describes the function or its result, and the result must satisfy them all. */
 export function compileFunctionBody(
   node: BoxedFunction,
   declared: readonly (TypeReference | null)[],
@@ -90,7 +90,7 @@ export function compileFunctionDefinition(node: BoxedFunction, scope: BoxedScope
   return { code: inText(textAt(node.place), CALL_UNITS, makeFunction(body, type)), type: item, height: 2 };
 }
 
-/** Parameters are bound by name. Those that are not are null. */
+/** Compiles a boxed invocation. Arguments are bound by name, and an unbound parameter is null. */
 export function compileInvocation(node: BoxedInvocation, scope: BoxedScope): Compiled {
   const callee = scope.compile(node.callee);
   const values = node.bindings.map(({ value }) => (value === null ? nothing : scope.compile(value)));

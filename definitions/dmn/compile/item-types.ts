@@ -1,4 +1,4 @@
-/** The types of the decision models of a package, each with those of the models that it imports. */
+/** Compiles the item definitions of a package's decision models. Each model also sees the types that it imports. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { shown } from '../../data/xml/shown.ts';
 import type { TypeLookup } from '../../feel/compile/scope.ts';
@@ -11,7 +11,7 @@ import { findingOf, TypeReferences } from '../types/type-references.ts';
 /** An item definition may take these names of built-in types and hide them, because modelers offer no such types. */
 const rarelyTypes: ReadonlySet<string> = new Set(['list', 'range', 'context']);
 
-/** The limit is the same as for the findings of one file. */
+/** At most this many findings about types are reported, the same limit as for one file. */
 const MAX_FINDINGS = 1_000;
 
 /**

@@ -42,7 +42,7 @@ export function compileConditional(node: BoxedConditional, scope: BoxedScope): C
   };
 }
 
-/** Counting such a condition as false would give a plausible answer. Source: the conformance tests (1150, 1151). */
+/** Fails for a condition that is not a boolean, as false would give a plausible wrong result. Source: conformance tests 1150, 1151. */
 function noBoolean(condition: FeelValue, place: Place, frame: Frame): null {
   return fail(frame, 'SUTRA.DMN.TYPE_MISMATCH', place, `the condition: ${describe(condition)} is no boolean`);
 }
@@ -66,7 +66,7 @@ export function compileFilter(node: BoxedFilter, scope: BoxedScope): Compiled {
   });
   return {
     code: inText(textAt(node.place), OWN_UNITS, code),
-    // One element, when the condition turns out to be a number.
+    // The result is not known to be a list: a numeric condition selects a single element.
     type: namesOnly(source.type),
     height: OWN_HEIGHT + Math.max(source.height, condition.height),
   };
@@ -91,7 +91,7 @@ export function compileFor(node: BoxedIteration, scope: BoxedScope): Compiled {
   };
 }
 
-/** Strict, as the standard's conformance tests have it (1153, 1154). */
+/** Compiles `some` or `every`. A condition that is not a boolean makes the result null. Source: conformance tests 1153, 1154. */
 export function compileQuantified(
   node: BoxedIteration,
   quantifier: 'some' | 'every',
@@ -127,6 +127,6 @@ function compileDomain(node: BoxedIteration, scope: BoxedScope): Domain {
 
 function typeOfVariable({ type }: Variable, domain: ItemType, scope: BoxedScope): ItemType {
   if (type === null) return elementOf(domain);
-  // The elements are not looked at for it: it is there for the names inside.
+  // The elements are not checked against this type. It only tells the parser the names of their properties.
   return namesOnly(scope.typeOf(type));
 }

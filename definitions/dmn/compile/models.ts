@@ -1,4 +1,4 @@
-/** All models of a package, element by element. */
+/** Compiles all decision models of a package, one element at a time. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
@@ -26,7 +26,7 @@ export interface CompiledModels {
   readonly elements: readonly Element[];
   readonly known: Known;
   readonly inputs: InputCollector;
-  /** All texts of boxed expressions that could be read. */
+  /** All FEEL texts in boxed expressions that were parsed successfully. */
   readonly texts: readonly ReadText[];
   readonly findings: readonly Finding[];
 }
@@ -34,7 +34,7 @@ export interface CompiledModels {
 /** The list is limited, because a person corrects tens of errors and not thousands. */
 const MAX_FINDINGS = 1_000;
 
-/** Each finding once, and a bounded number of them. */
+/** Collects findings without duplicates, up to `MAX_FINDINGS`. */
 class Findings {
   readonly #all = new Map<string, Finding>();
   #unlistedCount = 0;
@@ -128,7 +128,7 @@ function checkNamespaces(models: readonly DmnModel[], report: (finding: Finding)
   const error = (code: DmnCode, message: string, place: Finding['place']): void => {
     report({ code, severity: 'error', message, place });
   };
-  // Modelers write one namespace into all files that they make; it tells nothing of those that nobody imports.
+  // A duplicate namespace is an error only if it is imported, because modelers write the same namespace into every file.
   const imported = new Set(models.flatMap(({ imports }) => imports.map(({ namespace }) => namespace)));
   for (const model of models) {
     const first = byNamespace.get(model.namespace);

@@ -1,7 +1,7 @@
 /**
- * What a boxed expression sees of names: where their values are, and of which types they are.
+ * Tracks the names that a boxed expression can see, with their types and the locations of their values.
  *
- * S1 Unless the compilation is open, a name that is not known here means nothing: only what is required, imported or declared around is visible.
+ * Only required, imported or locally declared names are visible, unless the model may read any variable of its caller.
  *
  * Source: DMN 1.5, 10.4.2.
  */
@@ -19,15 +19,15 @@ import type { ItemType, ItemTypes } from '../types/item-types.ts';
 
 /** A boxed expression that can be evaluated. */
 export interface Compiled {
-  /** Pays for itself, and sets the text that its warnings are about. */
+  /** Evaluates the expression. It charges its own cost to the budget, and sets the source text that its warnings refer to. */
   readonly code: Code;
-  /** The values are of it. */
+  /** The type that every result of the expression has, unless it is null. */
   readonly type: ItemType;
   /** The evaluation needs this much of the stack (feel/compile/cost.ts). */
   readonly height: number;
 }
 
-/** A FEEL text that was read, and what is known around it. */
+/** A parsed FEEL text, with the names and types that are visible to it. */
 export interface ReadText {
   readonly source: SourceText;
   readonly dialect: FeelDialect;
@@ -35,7 +35,7 @@ export interface ReadText {
   readonly names: ReadonlyMap<string, ItemType>;
   /** This is the type of `?`, or null where the text has no such input. */
   readonly input: ItemType | null;
-  /** In a filter a name may be a property of the element, whatever is known. */
+  /** Whether the text is inside a filter, where even an unknown name may be a property of the element. */
   readonly isInFilter: boolean;
 }
 
@@ -47,7 +47,7 @@ export interface Compilation {
   readonly isOpen: boolean;
   readonly types: ItemTypes;
   readonly report: (finding: Finding) => void;
-  /** Is given every text that could be read. */
+  /** Called with every FEEL text that was parsed successfully. */
   readonly onText: (text: ReadText) => void;
   readonly compile: (node: BoxedExpression, scope: BoxedScope) => Compiled;
 }
@@ -65,7 +65,7 @@ class RequirementScope extends Scope {
     return this.program.variable(name);
   }
 
-  /** A required function is called before a built-in one of its name. A value of that name is not in the way of it. */
+  /** Whether a required function has this name. Such a function hides a built-in one, but a required value does not. */
   declares(name: string): boolean {
     return this.#functions.has(name);
   }
@@ -83,7 +83,7 @@ export class BoxedScope {
   readonly scope: Scope;
   readonly names: ReadonlyMap<string, ItemType>;
   readonly isInFilter: boolean;
-  /** The parser is given these names. */
+  /** The visible names, which the parser needs in order to recognise names that contain spaces or operators. */
   readonly knownNames: KnownNames;
   readonly trees: KnownTrees = { expressions: new Map(), tests: new Map() };
   /** Unknown names that were reported. */
@@ -102,7 +102,7 @@ export class BoxedScope {
     this.knownNames = new Map([...names].map(([name, { knownNames }]) => [name, knownNames]));
   }
 
-  /** Outside of everything, where these are required. */
+  /** Creates the outermost scope of an element's logic, in which the required elements are visible. */
   static outside(compilation: Compilation, required: ReadonlyMap<string, ItemType>): BoxedScope {
     const program = new ProgramScope(
       builtinsOf[compilation.feelDialect],
@@ -114,12 +114,12 @@ export class BoxedScope {
     return new BoxedScope(compilation, scope, required, false);
   }
 
-  /** With names more. @param scope where their values are */
+  /** Returns an inner scope with additional names, whose values `scope` locates. */
   declaring(scope: Scope, names: ReadonlyMap<string, ItemType>): BoxedScope {
     return new BoxedScope(this.compilation, scope, new Map([...this.names, ...names]), this.isInFilter);
   }
 
-  /** A filter's condition. Of what is known outside an element may have another by the same name. @param names its own */
+  /** Returns the scope of a filter's condition. Outer names lose their types, because a property of the element may hide them. */
   filtering(scope: Scope, names: ReadonlyMap<string, ItemType>): BoxedScope {
     const outer = [...this.names].map(([name, type]) => [name, namesOnly(type)] as const);
     return new BoxedScope(this.compilation, scope, new Map([...outer, ...names]), true);

@@ -1,10 +1,10 @@
 /**
- * Decision services.
+ * Compiles decision services.
  *
- * S1 A service is a function of its input data and input decisions. They stand for what the decisions in it require of
- *    that name; it sees nothing else from outside, and nothing of what it computes is seen there.
- * S2 An argument that is not of its type leaves the service without a result.
- * S3 One output is the value itself, several are a context by their names.
+ * S1 A service is a function of its input data and input decisions, whose values the arguments replace. It sees nothing else of
+ *    its caller, and shares no intermediate result with it.
+ * S2 An argument of the wrong type leaves the service without a result.
+ * S3 A single output is returned as it is, and several as a context keyed by their names.
  *
  * Source: DMN 1.5, 6.3.10 and 10.4; for S2 the standard's conformance tests (0085).
  */
@@ -21,7 +21,7 @@ import { resultOf } from './function.ts';
 import type { Compilation } from './scope.ts';
 import { conformed, faulty, isAny } from './typed.ts';
 
-/** Units for a call, besides what is computed. */
+/** The budget units for calling a decision service, in addition to the cost of its decisions. */
 const CALL_UNITS = 20;
 /** A service adds this much to the stack height of its decisions. */
 const SERVICE_HEIGHT = 6;

@@ -1,8 +1,8 @@
 /**
- * FEEL texts of a model: expressions and unary tests, each with its place.
+ * Compiles the FEEL expressions and unary tests of a decision model, keeping their places in the file.
  *
- * T1 A text that cannot be read is reported where it stands, and is null.
- * T2 A warning is about the text that is evaluated (feel/compile/evaluation.ts, V4).
+ * T1 A syntax error is reported at its place, and the expression evaluates to null.
+ * T2 A warning refers to the text that is being evaluated (feel/compile/evaluation.ts, V4).
  */
 import { nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
@@ -40,7 +40,7 @@ function unreadable(source: SourceText, frame: Parameters<Code>[0]): null {
   return fail(frame, 'SUTRA.FEEL.SYNTAX_INVALID', source.placeAt(0), 'the expression cannot be read');
 }
 
-/** Evaluates something of another text. @param units what that costs, each time */
+/** Wraps code so that its warnings refer to `text`, and each run costs `units`. */
 export function inText(text: PlacedText, units: number, code: Code): Code {
   return (frame) => {
     const { run } = frame;
@@ -79,7 +79,7 @@ export function compileTestText(
   };
 }
 
-/** Each of the tests by itself. */
+/** Compiles each test of a comma-separated list separately. A negated list stays one test. */
 export function compileEachTest(
   { tree }: CompiledTests,
   source: SourceText,
@@ -119,7 +119,7 @@ function readTests(source: SourceText, input: ItemType, scope: BoxedScope): Unar
   return tree;
 }
 
-/** No letters outside of strings: no names, whatever is known. */
+/** Matches a text without letters outside strings. It contains no names, so the parser needs no list of known names. */
 const nameless = /^(?:"(?:\\[^]|[^"\\])*"|[^"\p{L}_])*$/u;
 const noNames = new Map<string, null>();
 
@@ -140,7 +140,7 @@ function read<T>(
   }
 }
 
-/** Reports names that nothing has. */
+/** Passes a parsed text on to the static checks, and reports the unknown names in it. */
 function check(
   source: SourceText,
   tree: Expression | UnaryTests,

@@ -1,4 +1,4 @@
-/** Values that are declared to be of a type. */
+/** Checks values against their declared types during evaluation. */
 import type { Place } from '../../../base/engine-error.ts';
 import type { Evaluation } from '../../feel/compile/evaluation.ts';
 import type { FeelValue } from '../../feel/runtime.ts';
@@ -7,12 +7,12 @@ import { conform, TypeFault } from '../types/item-conformance.ts';
 import type { ItemType } from '../types/item-types.ts';
 import type { Compiled } from './scope.ts';
 
-/** A frame, or what else knows its run. */
+/** Any object that refers to the current evaluation, such as a frame. */
 interface Running {
   readonly run: Evaluation;
 }
 
-/** Whether every value is of the type, so that nothing need be looked at. */
+/** Whether the type accepts every value, so that no check is needed. */
 export function isAny({ feelType, checks, base }: ItemType): boolean {
   return feelType.kind === 'any' && checks.length === 0 && base === null;
 }

@@ -1,7 +1,7 @@
 /**
- * The expressions of a decision model: the element of each kind, and what is boxed in it.
+ * Reads the boxed expressions of a decision model from their XML elements.
  *
- * An expression that has no text is none: its value is null where DMN lets it be missing, else it is reported.
+ * A blank expression counts as missing. It evaluates to null where DMN allows that, and is reported as an error elsewhere.
  * Source: DMN 1.5, 7.3 and 10.2.1.
  */
 import type { XmlElement } from '../../data/xml/document.ts';
@@ -41,7 +41,7 @@ const readers: Readonly<Record<string, Reader>> = {
   decisionTable: readTable,
 };
 
-/** The expression inside an element; null when there is none, or it was reported. */
+/** Reads the expression inside an element. Returns null if there is none, or after reporting an error in it. */
 export function readChildExpression(context: ReadContext, parent: XmlElement): BoxedExpression | null {
   const [first, second] = childExpressions(context, parent);
   if (second !== undefined) {
@@ -168,7 +168,7 @@ export function readFunction(context: ReadContext, element: XmlElement): BoxedFu
   return { kind: 'function', ...boxOf(context, element), parameters, body };
 }
 
-/** DMN 1.1 has no attribute for it: tools wrote one of their own, with a letter. */
+/** Reads a function's language. DMN 1.1 has no attribute for it, so tools wrote their own, with `F` for FEEL. */
 function functionKind(element: XmlElement): string {
   const own = attributeOf(element, 'kind');
   if (own !== null) return own;

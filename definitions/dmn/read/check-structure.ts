@@ -2,8 +2,8 @@
  * Checks a DMN file against the element table: every element known and well placed, every attribute known, every id
  * unique.
  *
- * C1 What passes holds nothing that would be ignored: it decides, or it documents.
- * C2 Elements and attributes of other vendors' namespaces are data, wherever they stand, with all that is inside.
+ * C1 Nothing in a valid file is silently ignored: each DMN element is either logic or documentation.
+ * C2 Elements and attributes of other vendors' namespaces are allowed anywhere, and their content is not checked.
  */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { findAttribute } from '../../data/xml/document.ts';
@@ -12,7 +12,7 @@ import type { Report } from '../report.ts';
 import { dmnElements, type ElementRow } from './element-table.ts';
 import { isDmnNamespace, resemblesDmn } from './namespaces.ts';
 
-/** @param root the definitions of a file, whose namespace is that of the whole file */
+/** Reports unknown or misplaced elements and attributes. `root` is the `definitions` element, which sets the file's namespace. */
 export function checkStructure(root: XmlElement, report: Report): void {
   const row = dmnElements.get(root.localName);
   if (row !== undefined) new StructureCheck(root.namespace, report).checkInside(root, row);

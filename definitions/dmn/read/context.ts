@@ -21,7 +21,7 @@ export class ReadContext {
   readonly #expressions: ExpressionCount;
   readonly #allowsLong: boolean;
 
-  /** More than are compiled; this was reported. */
+  /** Whether the file has more expressions than may be compiled. The error has then been reported. */
   get hasTooManyExpressions(): boolean {
     return this.#expressions.isOverLimit;
   }
@@ -42,7 +42,7 @@ export class ReadContext {
     this.#otherLanguage = language.trim() === '' || isFeel(language) ? null : language;
   }
 
-  /** A Camunda 7 file of DMN 1.1. */
+  /** Whether this is a Camunda 7 file in DMN 1.1, whose expressions may be JUEL without saying so. */
   get #isOfEarlyCamunda(): boolean {
     return this.dialect === 'camunda7' && this.#namespace.includes('/20151101/');
   }
@@ -55,7 +55,7 @@ export class ReadContext {
     return element.children.filter((child) => this.isDmn(child) && child.localName === localName);
   }
 
-  /** The one child of a name; null when there is none. A second one is reported. */
+  /** Returns the child element with this name, or null. A second such child is reported as an error. */
   only(element: XmlElement, localName: string): XmlElement | null {
     const [first = null, second] = this.children(element, localName);
     if (second !== undefined) {
@@ -93,13 +93,13 @@ export class ReadContext {
     return null;
   }
 
-  /** The FEEL text of a child with unary tests, of a name. */
+  /** Reads the FEEL text of the child element with this name, or returns null if there is none. */
   childSource(element: XmlElement, localName: string): SourceText | null {
     const child = this.only(element, localName);
     return child === null ? null : this.source(child);
   }
 
-  /** Whether the language is FEEL; reports another, unless that was the file's and is reported there. */
+  /** Whether the element's language, or else the file's default, is FEEL. Any other language is reported as an error. */
   #isFeel(element: XmlElement): boolean {
     const attribute = findAttribute(element, 'expressionLanguage');
     if (attribute === null || attribute.value.trim() === '') {
@@ -119,7 +119,7 @@ export class ReadContext {
     return false;
   }
 
-  /** A boolean attribute; false when it is absent, or was reported here. */
+  /** Reads a boolean attribute. Returns false if it is absent, or after reporting an invalid value. */
   boolean(element: XmlElement, localName: string): boolean {
     const attribute = findAttribute(element, localName);
     if (attribute === null) return false;
@@ -131,7 +131,7 @@ export class ReadContext {
     return value ?? false;
   }
 
-  /** An attribute with one of a few values; null when it is absent, or was reported here. */
+  /** Reads an attribute that must be one of `values`. Returns null if it is absent, or after reporting an invalid value. */
   choice<T extends string>(element: XmlElement, localName: string, values: readonly T[]): T | null {
     const attribute = findAttribute(element, localName);
     if (attribute === null) return null;
@@ -166,7 +166,7 @@ export class ReadContext {
     return variables;
   }
 
-  /** Reports each name that one before has. */
+  /** Reports each name that duplicates an earlier one. */
   distinct(named: readonly { readonly name: string; readonly place: Place }[]): void {
     const seen = new Set<string>();
     for (const { name, place } of named) {
@@ -203,7 +203,7 @@ function typeReference(element: XmlElement, written: string, place: Place): Type
   return namespace === undefined ? { text, place } : { text, namespace, place };
 }
 
-/** A name that may be missing; blank is missing. */
+/** Reads a name attribute, or returns null if it is missing or blank. */
 export function optionalName(element: XmlElement, localName = 'name'): string | null {
   const name = collapse(attributeOf(element, localName) ?? '');
   return name === '' ? null : name;

@@ -1,8 +1,8 @@
 /**
- * The elements of DMN as a table: where each stands, and its attributes.
+ * Lists the allowed children and attributes of each DMN element.
  *
- * E1 The rows are those of all versions from 1.1 to 1.5 together: what a version lacks is read in it too.
- * E2 What documents, draws or explains is not examined, nor is what is inside of it.
+ * E1 The table merges versions 1.1 to 1.5, so a file may use elements that its own version lacks.
+ * E2 Elements for documentation and diagrams are not checked, and neither is their content.
  * Source: the schemas of DMN 1.1 to 1.5.
  */
 
@@ -81,7 +81,7 @@ const rows: Readonly<Record<string, ElementRow>> = {
     ],
     ['name'],
   ),
-  // Inside of a decision service it is a reference.
+  // Inside a decision service, `inputData` is a reference and has `href`.
   inputData: row(['variable'], ['name', 'href']),
   businessKnowledgeModel: row(['encapsulatedLogic', 'variable', ...requirements], ['name']),
   decisionService: row(
@@ -139,7 +139,7 @@ const rows: Readonly<Record<string, ElementRow>> = {
   inputEntry: unaryTests,
   outputEntry: literal,
 
-  // Refused where an expression is read.
+  // `importedValues` passes this check, and is refused later, when its expression is read.
   importedValues: descriptive,
 
   description: descriptive,

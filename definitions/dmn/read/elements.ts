@@ -28,7 +28,7 @@ function readBase(context: ReadContext, element: XmlElement): InputData | null {
     name,
     place,
     variable: {
-      // Modelers leave an empty name where it would be the same.
+      // Modelers leave the variable's name empty if it equals the element's name.
       name: (variable === null ? null : optionalName(variable)) ?? (isKnownById ? id : null) ?? name,
       type: variable === null ? null : context.typeAttribute(variable),
       place: variable === null ? place : context.placeOf(variable),
@@ -103,7 +103,7 @@ function readRequirements(context: ReadContext, references: References, element:
   };
 }
 
-/** A requirement has one target. */
+/** Reports a requirement that does not have exactly one target. */
 function checkTarget(
   context: ReadContext,
   requirement: XmlElement,

@@ -1,10 +1,10 @@
-/** Item definitions: the types of a decision model, as it writes them. Source: DMN 1.5, 7.3.3. */
+/** Reads item definitions, which declare the types of a decision model. Source: DMN 1.5, 7.3.3. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { findAttribute } from '../../data/xml/document.ts';
 import type { ItemDefinition } from '../model.ts';
 import { label, type ReadContext } from './context.ts';
 
-/** The item definitions or the components that an element holds, by the name of the child elements. */
+/** Reads an element's `itemDefinition` or `itemComponent` children, and reports duplicate names. */
 export function readItems(
   context: ReadContext,
   parent: XmlElement,

@@ -1,4 +1,4 @@
-/** The namespaces of DMN 1.1 to 1.5, and how to tell a near miss from another vendor's. */
+/** Lists the namespaces of DMN 1.1 to 1.5, and tells a misspelt DMN namespace from another vendor's. */
 
 /** The namespaces are in the order of their versions. 1.1 and 1.3 have two each, because modelers wrote both. */
 const MODEL_NAMESPACES: readonly string[] = [
@@ -24,7 +24,7 @@ export function isDmnNamespace(namespace: string): boolean {
   return MODEL_NAMESPACES.includes(namespace);
 }
 
-/** Another version or a misspelling of DMN's namespaces: ignoring it would ignore elements. */
+/** Whether the namespace is an unsupported version or a misspelling of DMN's, whose elements must not be silently ignored. */
 export function resemblesDmn(namespace: string): boolean {
   return (
     !isDmnNamespace(namespace) &&
@@ -33,7 +33,7 @@ export function resemblesDmn(namespace: string): boolean {
   );
 }
 
-/** Whether it names FEEL, as a language of expressions or of types: each version has a name of its own for it. */
+/** Whether the URI names FEEL as an expression or type language. Each DMN version has its own URI for it. */
 export function isFeel(uri: string): boolean {
   return FEEL.test(uri.trim());
 }

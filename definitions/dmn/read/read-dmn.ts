@@ -1,11 +1,10 @@
 /**
- * DMN XML to a decision model with the exact place of everything in it.
+ * Parses DMN XML into a decision model that records the exact place of each part.
  *
- * R1 It never throws for bad input: every fault is a finding with a code, one sentence, and a place.
- * R2 It reports all faults of a file. Only a file that is not XML ends at its first few.
- * R3 A file with an error may yield a model: what was reported is left out of it. It serves to find more faults, and must
- *    not be run.
- * R4 What is read holds nothing that would be ignored (check-structure.ts); what cannot be executed is an error.
+ * R1 Bad input never throws. Every error is a finding with a code, a message and a place.
+ * R2 All errors of a file are reported, except that reading stops early if the file is not XML.
+ * R3 A file with errors may still yield a model, without the invalid parts. It serves to find more errors, and must not be run.
+ * R4 Nothing is silently ignored (check-structure.ts). Anything that cannot be executed is an error.
  */
 import { deepFreeze } from '../../../base/deep-freeze.ts';
 import type { Finding } from '../../../base/engine-error.ts';
@@ -34,8 +33,8 @@ export interface DmnResult {
 /**
  * Reads one DMN file.
  * @param file its path in the package
- * @param isOpen as in the original package format: it needs no name and no input data
- * @param allowsDialects false: a file that was made for Camunda is read by the standard all the same
+ * @param isOpen whether the model needs no name and no input data, as in the original package format
+ * @param allowsDialects if false, a file that was made for Camunda is read by the standard all the same
  */
 export function readDmn(
   file: string,

@@ -1,8 +1,7 @@
 /**
- * References between the elements of a decision model.
+ * Reads the references between the elements of a decision model.
  *
- * Those within the file are resolved, to say which are dangling; what a reference to another model names is for whoever
- * has that model to say.
+ * References within the file are checked here. References to other models are checked when all models are compiled together.
  */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { findAttribute } from '../../data/xml/document.ts';
@@ -28,7 +27,7 @@ export class References {
     }
   }
 
-  /** The references of the children of a name, each to one of the kinds. Those that were reported are left out. */
+  /** Reads the `href` of each child with this name. A reference that is invalid, or to a wrong kind, is reported and left out. */
   read(parent: XmlElement, localName: string, kinds: readonly Kind[]): readonly ElementReference[] {
     return this.#context
       .children(parent, localName)

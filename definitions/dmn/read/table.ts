@@ -1,7 +1,7 @@
 /**
- * Decision tables.
+ * Reads decision tables.
  *
- * A blank input entry is `-`, and a blank output entry is null: modelers write cells that were left out so.
+ * A blank input entry is `-`, and a blank output entry is null, because modelers write unused cells as blanks.
  * Source: DMN 1.5, 8.3.
  */
 import type { XmlElement } from '../../data/xml/document.ts';

@@ -16,7 +16,7 @@ import type { ItemType } from '../types/item-types.ts';
 /** Values of these types can be compared directly, without FEEL's equality. */
 export type Key = string | number;
 
-/** An input entry. */
+/** A compiled input entry of a decision table's rule. */
 export interface Cell {
   /** A cell without a test matches every value. */
   readonly test: Test | null;

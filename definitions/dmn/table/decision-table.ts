@@ -37,7 +37,7 @@ interface Input {
   readonly height: number;
   /** The cells of the column are compiled in this scope. */
   readonly cellScope: BoxedScope;
-  /** Holds the input, where the cells know it by a name. */
+  /** The scope that holds the input's value if the column's cells can refer to it by name, and otherwise null. */
   readonly variable: NameScope | null;
 }
 
@@ -141,7 +141,7 @@ function decide(table: Table, frame: Frame): FeelValue {
 function valueOf({ dialect, policy, outputs, place }: Table, hits: readonly Hit[], frame: Frame): FeelValue {
   if (hits.length === 0) {
     const value = outputs.otherwise?.(frame);
-    // Camunda 8 has no empty list and no count of 0, whatever the hit policy.
+    // If no rule matches, Camunda 8 gives the default or null, and never an empty list or a count of 0.
     if (dialect === 'camunda8') return value ?? null;
     if (value !== undefined) return policy.givesList ? [value] : value;
   }

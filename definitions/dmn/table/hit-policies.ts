@@ -34,11 +34,11 @@ export interface Policy {
   readonly limit: number;
   /** The result is a list of the rules' outputs. */
   readonly givesList: boolean;
-  /** The value is made of all hits: a list, or an aggregate. */
+  /** Whether the result combines all matching rules, as a list or an aggregate. */
   readonly collects: boolean;
   /** The policy sorts the hits by priority. */
   readonly usesPriorities: boolean;
-  /** @param place the table's position, for errors */
+  /** Computes the table's result from its matching rules. `place` is the table's position, for errors. */
   readonly choose: (hits: readonly Hit[], place: Place, frame: Frame) => FeelValue;
 }
 

@@ -19,7 +19,7 @@ import { anyItem, contextItem, type ItemType } from '../types/item-types.ts';
 import { ofColumnType } from './column-types.ts';
 import type { Hit } from './hit-policies.ts';
 
-/** Units for an output's context and each of its entries. */
+/** The budget units for a rule's result context, and again for each of its entries. */
 const ENTRY_UNITS = 3;
 
 export interface Outputs {
@@ -78,7 +78,7 @@ function heightOf(outputs: readonly Compiled[]): number {
 
 function compileColumn(output: TableOutput, usesPriorities: boolean, scope: BoxedScope): Column {
   const { allowedValues, name } = output;
-  // To Camunda, output values are suggestions of the Modeler, and the order of priorities.
+  // Camunda does not enforce a column's output values. It uses them only as suggestions in the Modeler and to rank priorities.
   const isStandard = scope.compilation.dialect === 'standard';
   const type = isStandard ? scope.typeOf(output.type) : anyItem;
   const subject = name === null ? 'the output' : `the output ${quoteText(name)}`;
@@ -122,7 +122,7 @@ function checked(compiled: Compiled, allowed: CompiledTests, subject: string, pl
   };
 }
 
-/** One output is the value itself, several are a context by their names. @param omitsBlank a blank cell has no entry */
+/** Combines a rule's outputs: one stays a bare value, and several form a context. With `omitsBlank`, a blank cell has no entry. */
 function together(columns: readonly Column[], outputs: readonly Compiled[], omitsBlank: boolean): Code {
   const [only, ...others] = outputs;
   if (only !== undefined && others.length === 0) return only.code;

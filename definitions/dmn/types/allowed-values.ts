@@ -1,4 +1,4 @@
-/** Allowed values and type constraints: unary tests of a value, which sees nothing but itself. */
+/** Compiles allowed values and type constraints. These are unary tests that see only the tested value. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { shown } from '../../data/xml/shown.ts';
 import type { UnaryTests } from '../../feel/ast.ts';
@@ -13,9 +13,9 @@ import type { DmnCode } from '../codes.ts';
 import type { SourceText } from '../model.ts';
 
 /**
- * The tests of a text: none when it is `-`, or when it was reported.
- * @param knownNames those inside of the value
- * @param report is told of what cannot be read, and of names that nothing has
+ * Compiles the unary tests of allowed values. The result is empty for `-`, and after an error.
+ * @param knownNames the names of the value's properties
+ * @param report receives syntax errors and unknown names
  */
 export function compileAllowedValues(
   source: SourceText,

@@ -1,4 +1,4 @@
-/** The types of expressions, as far as their text tells: what the parser must know of the names inside of values. */
+/** Infers the types of expressions from their syntax, so that the parser knows the property names of their values. */
 import type { Expression, Path } from '../../feel/ast.ts';
 import { givesTruth } from '../../feel/compile/filter.ts';
 import { anyItem, contextItem, listItem, type ItemType } from './item-types.ts';
@@ -7,7 +7,7 @@ type Names = ReadonlyMap<string, ItemType>;
 
 const truth: ItemType = { ...anyItem, name: 'boolean', feelType: { kind: 'boolean' } };
 
-/** `Any` where the text does not tell. All values are of the type, or null. */
+/** Returns a type that every non-null result of the expression has, or `Any` if the syntax does not tell. */
 export function inferredType(node: Expression, names: Names): ItemType {
   switch (node.kind) {
     case 'name':
@@ -46,7 +46,7 @@ export function namesOnly({ knownNames }: ItemType): ItemType {
   return knownNames === null ? anyItem : { ...anyItem, knownNames };
 }
 
-/** One that all values of the types are of. */
+/** Returns the type if all the types are the same, and `Any` otherwise. */
 export function commonItem(types: readonly ItemType[]): ItemType {
   const [first = anyItem, ...others] = types;
   return others.every((type) => type === first) ? first : anyItem;

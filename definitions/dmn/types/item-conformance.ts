@@ -1,10 +1,9 @@
 /**
- * Whether values are of an item type, and how they become so.
+ * Checks values against item types, and applies DMN's implicit conversions.
  *
- * C1 A value is of a type when all that is in it is, and passes the tests of the allowed values at each level.
- * C2 Null goes with every type, but must be among the allowed values where there are any.
- * C3 Only a value as a whole is converted, not what is in it; and only when it is of another type, not when it is one
- *    that is not allowed.
+ * C1 A value has a type if all its parts have their types, and pass the tests of the allowed values at each level.
+ * C2 Null has every type, but must be among the allowed values if there are any.
+ * C3 Only a whole value is converted, never its parts, and only if its type is wrong, not if it is outside the allowed values.
  * Source: DMN 1.5, 7.3.3 (allowed values, type constraint), 10.3.2.9.4 (implicit conversions).
  */
 import { Temporal } from '../../data/values/value.ts';
@@ -19,9 +18,9 @@ import type { ItemType } from './item-types.ts';
 
 /** Explains why a value is not of a type. It names types, entries and positions, but never data. */
 export class TypeFault {
-  /** `type`: it is of another type; `value`: it is none of the allowed values. */
+  /** Says whether the value has the wrong type (`type`), or is not among the allowed values (`value`). */
   readonly condition: 'type' | 'value';
-  /** `a string is no number`, `a string at income[2].amount is no number`. */
+  /** Describes the mismatch, for example `a string at income[2].amount is no number`. */
   readonly message: string;
 
   constructor(condition: 'type' | 'value', message: string) {
@@ -31,8 +30,8 @@ export class TypeFault {
 }
 
 /**
- * The value as one of the type, and one that it allows: as it is, as a list of it, out of the list that it is alone in,
- * or a date as its midnight. Null is null.
+ * Returns the value if it conforms to the type, or else the mismatch. If needed, it wraps the value in a list, unwraps a list of
+ * one, or turns a date into its midnight.
  * @throws FeelEvaluationError, TurnBudgetError
  */
 export function conform(value: FeelValue, type: ItemType, run: Evaluation): FeelValue | TypeFault {
@@ -68,7 +67,7 @@ interface Part {
 
 /** Returns null if the value has the type without any conversion. @throws FeelEvaluationError, TurnBudgetError */
 export function faultOf(value: FeelValue, type: ItemType, run: Evaluation): TypeFault | null {
-  // Values may be deep, and types endless: what is still to be looked at is on the heap, not on the stack.
+  // The check uses a work list instead of recursion, because values may be deep and types recursive.
   const pending: Part[] = [{ value, type, path: null }];
   const tested: Part[] = [];
   for (let part = pending.pop(); part !== undefined; part = pending.pop()) {
@@ -129,7 +128,7 @@ function passesAll({ value, type }: Part, run: Evaluation): boolean {
   return true;
 }
 
-/** The tests' own warnings are muted, because they are about a text that is not the caller's. */
+/** Whether a value passes a test of allowed values. Warnings are muted, as they would point into the type's text, not the caller's. */
 function passes(value: FeelValue, check: TestProgram, run: Evaluation): boolean {
   const test = (): boolean | null => check.evaluate(value, run, nothing);
   return run.evaluateMuted(test, new Frame(run, noVariables, [])) === true;
@@ -141,7 +140,7 @@ function nothing(): undefined {
 
 const noVariables = new Variables([], nothing);
 
-/** Steps of a path in a message. */
+/** A message shows at most this many steps of the path to a wrong value. */
 const MAX_STEPS = 8;
 
 function located({ value, path }: Part): string {

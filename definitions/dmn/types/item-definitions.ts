@@ -1,11 +1,10 @@
 /**
- * Item definitions to types.
+ * Compiles item definitions to types.
  *
- * B1 Types may be in each other, in any order and in themselves. So each is made before what is in it is looked for, and
- *    filled later; what is still to be filled is in a queue, not on the stack.
- * B2 A definition that stands for another one is made after that. Those that stand only for each other are reported, and
- *    stand for `Any`.
- * B3 What is wrong is reported once, where it is written. A type that is not known is `Any`.
+ * B1 Types may contain each other and themselves, in any order. So each type is created empty, and its parts are filled in later
+ *    from a queue, without recursion.
+ * B2 An alias is built after the type that it names. A cycle of aliases is reported, and treated as `Any`.
+ * B3 Each error is reported once, where it is written. An unknown type is `Any`.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { shown } from '../../data/xml/shown.ts';
@@ -28,7 +27,7 @@ interface Draft {
   base: ItemType | null;
 }
 
-/** A part of a type that is being made. */
+/** A mutable version of one member of a union, for filling in a type under construction. */
 type Filled<Union extends { readonly kind: string }, Kind extends string> = {
   -readonly [Key in keyof Extract<Union, { readonly kind: Kind }>]: Extract<
     Union,
@@ -36,7 +35,7 @@ type Filled<Union extends { readonly kind: string }, Kind extends string> = {
   >[Key];
 };
 
-/** A definition, and the model in which its references are meant. */
+/** An item definition, and the model in which its references are resolved. */
 interface Site {
   readonly definition: ItemDefinition;
   readonly model: DmnModel;
@@ -48,9 +47,9 @@ export class ItemDefinitions {
   readonly #references: TypeReferences;
   readonly #report: Report;
   readonly #byDefinition = new Map<ItemDefinition, ItemType>();
-  /** All that were made: one that another one narrows is before that. */
+  /** All types created so far. A base type comes before the types that restrict it. */
   readonly #drafts: Draft[] = [];
-  /** Fill the types that have been made (B1). Grows while it is gone through. */
+  /** The queue of callbacks that fill in the parts of created types (B1). A callback may add more. */
   readonly #fillings: (() => void)[] = [];
   /** Maps a type to the type that it stands for, holds or returns, and whose inner names it therefore shares. */
   readonly #nameSources = new Map<ItemType, { readonly draft: Draft; readonly source: ItemType }>();
@@ -65,12 +64,12 @@ export class ItemDefinitions {
     this.#report = report;
   }
 
-  /** To be called for all models before anything is asked. */
+  /** Adds a model's item definitions. Call it for all models before looking up any type. */
   add(model: DmnModel): void {
     for (const definition of model.items) this.#make({ definition, model });
   }
 
-  /** Makes the types complete. @param lookupOf the types that expressions of a model can name */
+  /** Fills in all types and compiles their allowed values. `lookupOf` finds the types that a model's expressions can name. */
   finish(lookupOf: (model: DmnModel) => TypeLookup): void {
     for (const fill of this.#fillings) fill();
     for (const draft of this.#drafts) this.#findNames(draft);
@@ -86,7 +85,7 @@ export class ItemDefinitions {
     }
   }
 
-  /** `Any` for one that was not added. */
+  /** Returns the type of an item definition, or `Any` if its model was not added. */
   typeOf(definition: ItemDefinition): ItemType {
     return this.#byDefinition.get(definition) ?? anyItem;
   }
@@ -238,7 +237,7 @@ export class ItemDefinitions {
     return found.kind === 'defined' ? this.#make(found) : found.item;
   }
 
-  /** Follows a type to the one whose names are known. A list of nothing but itself has none. */
+  /** Copies property names to a type from the type that it aliases, holds or returns. A list that contains only itself gets none. */
   #findNames(draft: Draft): void {
     const path: Draft[] = [];
     let at: ItemType = draft;
@@ -251,7 +250,7 @@ export class ItemDefinitions {
   }
 }
 
-/** Whether it stands for another type, and is no list of it. */
+/** Whether the definition only names another type, and is not a collection of it. */
 function isAlias({ type, isCollection, components, functionItem }: ItemDefinition): boolean {
   return type !== null && !isCollection && components.length === 0 && functionItem === null;
 }

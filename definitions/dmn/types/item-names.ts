@@ -1,10 +1,10 @@
 /**
- * What the type names of decision models stand for.
+ * Resolves the type names in decision models.
  *
- * N1 A name is looked for as it is written: in the model, then among the types of FEEL. Then its prefix tells where.
- * N2 A prefix is one of XML, as DMN 1.1 has it (`ns1:tLoan`), or the name of an import and a dot (`loans.tLoan`). Of the
- *    names of imports that fit, the longest counts. What is imported there is reached by both names.
- * N3 An import without a name makes the types of the imported model known by their own names.
+ * N1 A name is first looked up as written: in the model, then among FEEL's types. After that its prefix decides where to look.
+ * N2 A prefix is an XML prefix, as in DMN 1.1 (`ns1:tLoan`), or an import's name and a dot (`loans.tLoan`). The longest matching
+ *    import name wins. A type of a nested import needs both import names.
+ * N3 An import without a name makes the imported types visible under their own names.
  */
 import type { DmnModel, ItemDefinition, TypeReference } from '../model.ts';
 import { isFeel } from '../read/namespaces.ts';
@@ -13,21 +13,21 @@ import { feelItems, type ItemType } from './item-types.ts';
 export type FoundType =
   | { readonly kind: 'feel'; readonly item: ItemType }
   | { readonly kind: 'defined'; readonly model: DmnModel; readonly definition: ItemDefinition }
-  /** It would be of a model that is imported and is not there, which is for others to report. */
+  /** The type would belong to an imported model that is missing. That error is reported at the import. */
   | { readonly kind: 'uncertain' };
 
 /** Holds the names by which a model can refer to types. */
 interface Known {
   /** The model's own definitions are listed by name. If two have the same name, the first one counts. */
   readonly own: ReadonlyMap<string, ItemDefinition>;
-  /** Namespaces of its imports, by their names. Of two of a name the first counts. */
+  /** Maps the name of each import to its namespace. If two imports have the same name, the first one counts. */
   readonly named: ReadonlyMap<string, string>;
-  /** Namespaces of those without a name. */
+  /** The namespaces of the imports that have no name. */
   readonly unnamed: ReadonlySet<string>;
   readonly imported: ReadonlySet<string>;
 }
 
-/** Longer names are not looked for behind those of imports: each of their dots may be where one ends. */
+/** A longer type name is not searched for in imports, because each of its dots must be tried as the end of an import's name. */
 const MAX_IMPORTED_LENGTH = 1_000;
 
 /** The type names of models that may import each other. */
@@ -60,7 +60,7 @@ export class TypeNames {
     return known?.imported.has(namespace) === true ? this.#findImported(name, namespace) : null;
   }
 
-  /** A name without a prefix of XML: also one that stands in an expression. */
+  /** Finds a type by a name without an XML prefix, such as a name in an expression. */
   findName(name: string, model: DmnModel): FoundType | null {
     return (
       this.#findOwn(name, model) ??
@@ -70,7 +70,7 @@ export class TypeNames {
     );
   }
 
-  /** All that a model can name without a prefix, for who looks for what was meant. */
+  /** Lists the model's own type names and FEEL's, to suggest one for a misspelt name. */
   namesIn(model: DmnModel): readonly string[] {
     return [...(this.#known.get(model)?.own.keys() ?? []), ...feelItems.keys()];
   }

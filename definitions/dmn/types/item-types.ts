@@ -1,9 +1,9 @@
 /**
- * The types of decision models: those of FEEL, narrowed by allowed values.
+ * Defines the types of decision models: FEEL's types, restricted by allowed values.
  *
- * I1 A type may be in itself, as that of a tree is: then so are `feelType`, `knownNames` and `shape`. Nobody goes through
- *    one without a value that ends it, or without keeping where it has been.
- * I2 A type that stands for another has its `feelType`, `shape` and `knownNames`, and the other one as its `base`.
+ * I1 A type may be recursive, as a tree's is, and then `feelType`, `knownNames` and `shape` are cyclic. Code that walks a type
+ *    must follow a finite value, or track the types that it has visited.
+ * I2 An alias shares `feelType`, `shape` and `knownNames` with the type that it names, and has that type as its `base`.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { anyType, namedTypes, type FeelType } from '../../feel/compile/conformance.ts';
@@ -15,9 +15,9 @@ import type { TypeReference } from '../model.ts';
 export interface ItemType {
   /** Messages call the type by this name, such as `tLoan`, `number` or `list of tLoan`. */
   readonly name: string;
-  /** Without the allowed values. */
+  /** The underlying FEEL type, without the restriction to allowed values. */
   readonly feelType: FeelType;
-  /** The parser is given the names inside the type. This is null if there are none. */
+  /** The names of the type's properties, which the parser needs. It is null if there are none. */
   readonly knownNames: KnownNames | null;
   readonly shape: ItemShape;
   /** Unary tests that a value must pass, besides those of `base`. */
@@ -27,7 +27,7 @@ export interface ItemType {
 }
 
 export type ItemShape =
-  /** `feelType` says all of it. */
+  /** The type has no inner item types, so `feelType` describes its whole structure. */
   | { readonly kind: 'simple' }
   | { readonly kind: 'list'; readonly element: ItemType }
   | { readonly kind: 'context'; readonly entries: ReadonlyMap<string, ItemType> };
@@ -46,7 +46,7 @@ export function simpleItem(name: string, feelType: FeelType): ItemType {
   return { name, feelType, knownNames: null, shape: { kind: 'simple' }, checks: [], base: null };
 }
 
-/** A list of the type. */
+/** Creates the type of a list with the given element type. */
 export function listItem(element: ItemType): ItemType {
   return {
     name: `list of ${element.name}`,
@@ -58,7 +58,7 @@ export function listItem(element: ItemType): ItemType {
   };
 }
 
-/** A context with these entries: of a boxed context, of what an import makes visible. */
+/** Creates the type of a context with these entries, as for a boxed context or the elements of an import. */
 export function contextItem(entries: ReadonlyMap<string, ItemType>): ItemType {
   const feelTypes = new Map([...entries].map(([name, { feelType }]) => [name, feelType]));
   return {
@@ -71,7 +71,7 @@ export function contextItem(entries: ReadonlyMap<string, ItemType>): ItemType {
   };
 }
 
-/** A function. The names inside are those of its result. */
+/** Creates the type of a function. Its known property names are those of its result. */
 export function functionItem(parameters: readonly ItemType[], result: ItemType): ItemType {
   const feelType: FeelType = {
     kind: 'function',
@@ -81,7 +81,7 @@ export function functionItem(parameters: readonly ItemType[], result: ItemType):
   return { ...simpleItem('function', feelType), knownNames: result.knownNames };
 }
 
-/** The same type by other names than FEEL's: DMN 1.1 called them so, and tools went on with it. */
+/** Maps the type names of DMN 1.1, which tools still write, to FEEL's names. */
 const olderNames: Readonly<Record<string, string>> = {
   any: 'Any',
   dateTime: 'date and time',

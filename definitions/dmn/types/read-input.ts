@@ -1,10 +1,9 @@
 /**
- * Values from outside, where there are no dates: as those of an item type.
+ * Converts a caller's values to an item type. Such values often come from JSON, which has no dates.
  *
- * R1 A text in the place of a date, a time or a duration is read as one; one that is none stays a text, and is no value of
- *    the type.
- * R2 What is not given is null, as input data is: an entry of a context that the type has.
- * R3 A value in which nothing is read is the same object.
+ * R1 A string is parsed where the type has a date, time or duration. If it does not parse, it stays a string and fails the check.
+ * R2 A context entry that the type has and the value lacks becomes null, as missing input data does.
+ * R3 A value that needs no conversion is not copied.
  */
 import type { Temporal, TemporalKind } from '../../data/values/value.ts';
 import { payForTemporalText } from '../../feel/builtins/temporal-text-cost.ts';
@@ -26,18 +25,18 @@ const readers: Readonly<Record<TemporalKind, (text: string) => Temporal | null>>
   'years-months-duration': durationFrom,
 };
 
-/** The value as one of the type, and one that it allows. @throws FeelEvaluationError, TurnBudgetError */
+/** Converts a caller's value to the type, or returns the reason why it does not conform. @throws FeelEvaluationError, TurnBudgetError */
 export function readInput(value: FeelValue, type: ItemType, run: Evaluation): FeelValue | TypeFault {
   return conform(withTemporals(value, type, run), type, run);
 }
 
-/** The value with its texts read where the type has a date, a time or a duration. Nothing is checked. */
+/** Parses the strings in a value wherever the type has a date, time or duration. It does not check the type. */
 export function withTemporals(value: FeelValue, type: ItemType, run: Evaluation): FeelValue {
   run.meter.spend(1);
   const { shape } = type;
   if (typeof value === 'string') return readText(value, elementOrSelf(type), run);
   if (isList(value)) {
-    // Alone in a list it may be meant to be what the list holds.
+    // A list of one is converted even if no list is expected, because it may stand for its element.
     const isMeant = shape.kind === 'list' || value.length === 1;
     return isMeant ? readList(value, shape.kind === 'list' ? shape.element : type, run) : value;
   }
@@ -83,11 +82,11 @@ function readEntries(
   if (changes.length === 0) return context;
   const own = Object.entries(context);
   run.meter.spend(own.length);
-  // Defines properties: no name of one reaches a prototype.
+  // `fromEntries` defines own properties, so a key such as `__proto__` cannot change the prototype.
   return Object.fromEntries([...own, ...changes]);
 }
 
-/** Counts what is inside each other, so that no value exhausts the stack. */
+/** Runs the callback one nesting level deeper. Levels are counted, so that a deep value cannot overflow the stack. */
 function within<Result>(run: Evaluation, go: () => Result): Result {
   run.enter(LEVEL_HEIGHT);
   const result = go();

@@ -7,10 +7,10 @@ import type { DmnModel, TypeReference } from '../model.ts';
 import type { FoundType, TypeNames } from './item-names.ts';
 import { anyItem } from './item-types.ts';
 
-/** A search for what was meant costs more than a finding: nobody needs so many. */
+/** Only this many unknown types get a "did you mean" suggestion, because searching for one is expensive. */
 const MAX_SUGGESTIONS = 100;
 
-/** Types of other engines, which a number is here. */
+/** Numeric type names of other engines. The error message suggests `number` for them. */
 const numbersElsewhere: ReadonlySet<string> = new Set([
   'integer',
   'int',
@@ -32,7 +32,7 @@ export class TypeReferences {
     this.names = names;
   }
 
-  /** `Any` for none, for one that was reported, and for one of an import that is not there. */
+  /** Resolves a type reference. Returns `Any` if there is no reference, the type is unknown, or its imported model is missing. */
   find(reference: TypeReference | null, model: DmnModel, report: (finding: Finding) => void): KnownType {
     if (reference === null) return any;
     const found = this.names.find(reference, model);
