@@ -1,11 +1,11 @@
 /**
  * FEEL, as the rest of the engine uses it: expressions that are compiled once and evaluated over variables.
  *
- * F1 What an expression means depends on its text alone, never on the data.
+ * F1 The meaning of an expression depends on its text alone, never on the data.
  * F2 Evaluation reads no clock but the turn's, keeps nothing, and changes and copies nothing it is given.
  * F3 Only the variables that the expression names are asked for, each at most once.
- * F4 An evaluation ends soon: what it does is paid for from the turn's budget (feel/budget.ts).
- * F5 What a compiled expression calls exists: an unknown function is a syntax error.
+ * F4 Every evaluation is bounded: its work is charged to the turn's budget (feel/budget.ts).
+ * F5 Every function that a compiled expression calls exists: an unknown function is a syntax error.
  */
 import { nearestName } from '../base/nearest-name.ts';
 import type { Value } from './data/values/value.ts';
@@ -28,7 +28,7 @@ export type { Warning } from './feel/compile/evaluation.ts';
 
 /**
  * Gives the value of a variable, or undefined when the scope has none of that name.
- * @param isVariable nothing else that the scope offers, such as the `payload` of a message, may stand for it
+ * @param isVariable whether only a real variable counts, and not another name such as a message's `payload`
  */
 export type VariableLookup = (name: string, isVariable?: boolean) => Value | undefined;
 
@@ -36,7 +36,7 @@ export interface CompiledExpression {
   /** The text is as its author wrote it, without a leading `=`. */
   readonly text: string;
   readonly dialect: FeelDialect;
-  /** With offsets into `text`. */
+  /** The syntax tree, whose positions are offsets into `text`. */
   readonly tree: Expression;
   /**
    * The free variables the expression names, in order of appearance. A built-in's name counts only where
@@ -44,11 +44,10 @@ export interface CompiledExpression {
    */
   readonly names: readonly string[];
   /**
-   * Evaluates over `lookup`. `turn` has the time that `now()` and `today()` read, and pays for it: pass the same
-   * one to all that is evaluated for one stimulus. FEEL is total: what has no value is null, and `onWarning` is told
-   * why.
-   * @throws FeelEvaluationError for what costs too much or nests too deep, and for a range or a function as the result
-   * @throws TurnBudgetError when the turn has nothing left
+   * Evaluates the expression with the variables of `lookup`. `turn` holds the budget and the time for `now()` and `today()`; use
+   * the same one for a whole stimulus. An invalid operation gives null, and `onWarning` receives the reason.
+   * @throws FeelEvaluationError if the expression costs too much, nests too deeply, or gives a range or a function
+   * @throws TurnBudgetError if the turn's budget is spent
    */
   readonly evaluate: (
     lookup: VariableLookup,
@@ -78,7 +77,7 @@ function syntaxError(fault: SyntaxFault, text: string, lead: number): FeelSyntax
   return new FeelSyntaxError(fault.message, before.length, (before.at(-1)?.length ?? 0) + 1);
 }
 
-/** A variable never holds a function, so what is called and is no built-in function is a mistake (F5). */
+/** Throws for a call of an unknown function. A variable never holds a function, so such a call is always a mistake (F5). */
 function refuseUnknownFunctions({ calledNames }: Program, dialect: FeelDialect): void {
   for (const [name, { from }] of calledNames) {
     const refusal = refusedBuiltins.get(name);
@@ -114,7 +113,7 @@ function evaluatorOf(program: Program, patterns: RegularExpressions | null): Com
 /** Functions that take regular expressions. */
 const matchers: readonly string[] = ['matches', 'replace', 'split', 'extract'];
 
-/** Where patterns that the expression spells out stay compiled. Null: it has no use for any. */
+/** Creates a cache for the expression's literal regular expressions, or returns null if it names no function that takes one. */
 function patternsOf(tree: Expression): RegularExpressions | null {
   const literals = new Set<string>();
   const names = new Set<string>();

@@ -1,22 +1,22 @@
 /**
- * The syntax tree of FEEL expressions and unary tests: what `parse-expression.ts` makes of a text.
+ * Defines the syntax tree of FEEL expressions and unary tests, which `parse-expression.ts` builds.
  *
- * S1 A tree holds no value that was computed: a number is its text, a name is a name, whatever it stands for.
- *    A built-in function's name is a name like any other, also `date and time`.
- * S2 Parentheses leave no node behind; they count to the span of what is inside.
- * S3 At most MAX_EXPRESSION_DEPTH (parse-tree.ts) nodes inside each other, so a walk may be recursive.
+ * S1 A tree holds no computed value. A number is kept as its text, and names are not resolved. A built-in function's name, even
+ *    `date and time`, is an ordinary name.
+ * S2 Parentheses have no node. They are included in the span of the expression inside them.
+ * S3 Nodes nest at most MAX_EXPRESSION_DEPTH deep (parse-tree.ts), so a walk may be recursive.
  * Source: OMG DMN 1.5, 10.3.1.2 (grammar rules) and 10.3.1.3.
  */
 
-/** Offsets into the text that was parsed; `to` is behind the last character. */
+/** A range of offsets in the parsed text. `to` is exclusive. */
 export interface Span {
   readonly from: number;
   readonly to: number;
 }
 
-/** A name that something is declared or chosen by: a variable, a parameter, a key, a property. */
+/** The name of a variable, parameter, context key or property, with its position. */
 export interface Identifier extends Span {
-  /** Words with one space between them, `Monthly Salary`; as it is declared, where it is written otherwise (parse-names.ts). */
+  /** The name with single spaces between its words, as in `Monthly Salary`. A known name is spelt as declared (parse-names.ts). */
   readonly name: string;
 }
 
@@ -28,7 +28,7 @@ export interface NumberLiteral extends Span {
 
 export interface StringLiteral extends Span {
   readonly kind: 'string';
-  /** With its escapes undone. */
+  /** The string's content, with its escape sequences decoded. */
   readonly value: string;
 }
 
@@ -41,7 +41,7 @@ export interface NullLiteral extends Span {
   readonly kind: 'null';
 }
 
-/** `@"2026-03-01"`. */
+/** A date, time or duration literal, such as `@"2026-03-01"`. */
 export interface AtLiteral extends Span {
   readonly kind: 'at';
   readonly text: string;
@@ -56,14 +56,14 @@ export interface InputValue extends Span {
   readonly kind: 'input';
 }
 
-/** `source.property`. */
+/** A property access: `source.property`. */
 export interface Path extends Span {
   readonly kind: 'path';
   readonly source: Expression;
   readonly property: Identifier;
 }
 
-/** `source[condition]`: by a condition or by an index, which only its value tells. */
+/** A filter or an index: `source[condition]`. Only the condition's value at run time tells which. */
 export interface Filter extends Span {
   readonly kind: 'filter';
   readonly source: Expression;
@@ -79,7 +79,7 @@ export type Arguments =
   | { readonly kind: 'positional'; readonly values: readonly Expression[] }
   | { readonly kind: 'named'; readonly entries: readonly NamedArgument[] };
 
-/** `callee(arguments)`. Without arguments they are positional. */
+/** A function call: `callee(arguments)`. An empty argument list counts as positional. */
 export interface Invocation extends Span {
   readonly kind: 'invocation';
   readonly callee: Expression;
@@ -88,7 +88,7 @@ export interface Invocation extends Span {
 
 export type ArithmeticOperator = '+' | '-' | '*' | '/' | '**';
 
-/** Left-associative all, also `**`. */
+/** A binary arithmetic operation. All operators are left-associative, even `**`. */
 export interface Arithmetic extends Span {
   readonly kind: 'arithmetic';
   readonly operator: ArithmeticOperator;
@@ -96,7 +96,7 @@ export interface Arithmetic extends Span {
   readonly right: Expression;
 }
 
-/** `-operand`; of a number without parentheses it is the number's sign. Binds tighter than `**`. */
+/** A unary minus, which binds tighter than `**`. A minus directly before a number is part of that literal instead. */
 export interface Negation extends Span {
   readonly kind: 'negation';
   readonly operand: Expression;
@@ -106,7 +106,7 @@ export type OrderOperator = '<' | '<=' | '>' | '>=';
 export type EqualityOperator = '=' | '!=';
 export type ComparisonOperator = EqualityOperator | OrderOperator;
 
-/** Left-associative: `a = b = c` compares a truth value with `c`. */
+/** A comparison. It is left-associative, so `a = b = c` compares a boolean with `c`. */
 export interface Comparison extends Span {
   readonly kind: 'comparison';
   readonly operator: ComparisonOperator;
@@ -126,21 +126,19 @@ export interface Between extends Span {
 export interface In extends Span {
   readonly kind: 'in';
   readonly value: Expression;
-  /** One or more. */
+  /** The tests after `in`. There is at least one. */
   readonly tests: readonly Expression[];
 }
 
-/** `and`. */
 export interface Conjunction extends Span {
   readonly kind: 'conjunction';
-  /** Two or more: `a and b and c` is one node, `a and (b and c)` two. */
+  /** The operands of `and`, at least two. `a and b and c` is one node, and `a and (b and c)` is two. */
   readonly operands: readonly Expression[];
 }
 
-/** `or`. */
 export interface Disjunction extends Span {
   readonly kind: 'disjunction';
-  /** Two or more, as in a conjunction. */
+  /** The operands of `or`, at least two. */
   readonly operands: readonly Expression[];
 }
 
@@ -151,14 +149,14 @@ export interface If extends Span {
   readonly alternative: Expression;
 }
 
-/** `start..end` of an iteration: up or down, both ends included. */
+/** The domain `start..end` of an iteration. It counts up or down, and includes both ends. */
 export interface IterationRange extends Span {
   readonly kind: 'iteration-range';
   readonly start: Expression;
   readonly end: Expression;
 }
 
-/** `variable in domain`; it sees the variables before it. */
+/** One clause `variable in domain`. The domain can use the variables of earlier clauses. */
 export interface Iteration {
   readonly variable: Identifier;
   readonly domain: Expression | IterationRange;
@@ -167,7 +165,7 @@ export interface Iteration {
 /** `for … return …`. */
 export interface For extends Span {
   readonly kind: 'for';
-  /** One or more. */
+  /** The `variable in domain` clauses. There is at least one. */
   readonly iterations: readonly Iteration[];
   readonly body: Expression;
 }
@@ -176,18 +174,18 @@ export interface For extends Span {
 export interface Quantified extends Span {
   readonly kind: 'quantified';
   readonly quantifier: 'some' | 'every';
-  /** One or more. */
+  /** The `variable in domain` clauses. There is at least one. */
   readonly iterations: readonly Iteration[];
   readonly condition: Expression;
 }
 
 export interface ContextEntry {
-  /** A string's text with its escapes undone, or a name. */
+  /** The entry's key: a name, or the decoded content of a string literal. */
   readonly key: Identifier;
   readonly value: Expression;
 }
 
-/** `{key: value}`. A key may be there twice. */
+/** A context literal: `{key: value}`. The tree may have the same key twice. */
 export interface ContextLiteral extends Span {
   readonly kind: 'context';
   readonly entries: readonly ContextEntry[];
@@ -198,18 +196,18 @@ export interface ListLiteral extends Span {
   readonly items: readonly Expression[];
 }
 
-/** `[1..5]`, `(1..5)`, `]1..5[` and `< 5`, `>= 5`. */
+/** A range, written as `[1..5]`, `(1..5)` or `]1..5[`, or with one end as `< 5` or `>= 5`. */
 export interface RangeLiteral extends Span {
   readonly kind: 'range';
-  /** Null where nothing is written: `< 5` has no start, while that of `[null..5]` is the literal null. */
+  /** The range's start, or null if none is written, as in `< 5`. The start of `[null..5]` is a null literal instead. */
   readonly start: Expression | null;
   readonly end: Expression | null;
-  /** False where there is no such end. */
+  /** Whether the range includes its start. It is false if there is no start. */
   readonly isStartIncluded: boolean;
   readonly isEndIncluded: boolean;
 }
 
-/** `= 5` and `!= 5` without anything before. */
+/** A unary test for equality, such as `= 5` or `!= 5`, which has no left operand. */
 export interface EqualityTest extends Span {
   readonly kind: 'equality-test';
   readonly operator: EqualityOperator;
@@ -263,10 +261,10 @@ export type Expression =
   | FunctionDefinition
   | InstanceOf;
 
-/** `number`, `days and time duration`, `tLoan.rate`; also `list` and `context` that say nothing of what is inside. */
+/** A type given by its name, such as `number` or `tLoan.rate`. This includes `list` and `context` without type arguments. */
 export interface NamedType extends Span {
   readonly kind: 'named-type';
-  /** One or more; the names that dots divide. */
+  /** The dot-separated parts of the type's name. There is at least one. */
   readonly path: readonly string[];
 }
 
@@ -282,7 +280,7 @@ export interface RangeType extends Span {
 
 export interface ContextType extends Span {
   readonly kind: 'context-type';
-  /** One or more. */
+  /** The names and types of the context's entries. There is at least one. */
   readonly entries: readonly { readonly name: Identifier; readonly type: TypeExpression }[];
 }
 
@@ -295,22 +293,22 @@ export interface FunctionType extends Span {
 /** A type stands after `instance of`, and after the colon of a formal parameter. */
 export type TypeExpression = NamedType | ListType | RangeType | ContextType | FunctionType;
 
-/** `-`: every value passes. */
+/** The unary test `-`, which every value passes. */
 export interface AnyTest extends Span {
   readonly kind: 'any';
 }
 
-/** `test, test` and `not(test, test)`. */
+/** A list of unary tests: `test, test`, or negated, `not(test, test)`. */
 export interface TestList extends Span {
   readonly kind: 'tests';
   readonly isNegated: boolean;
-  /** One or more. */
+  /** The comma-separated tests. There is at least one. */
   readonly tests: readonly Expression[];
 }
 
 export type UnaryTests = AnyTest | TestList;
 
-/** The expressions directly inside of one, in the order of the text. */
+/** Lists a node's direct subexpressions, in source order. */
 export function childExpressions(node: Expression): readonly Expression[] {
   switch (node.kind) {
     case 'number':
@@ -359,7 +357,7 @@ export function childExpressions(node: Expression): readonly Expression[] {
   }
 }
 
-/** In the order of the text, whether they are named or not. */
+/** Lists a call's argument expressions in source order, whether they are named or positional. */
 export function argumentValues(args: Arguments): readonly Expression[] {
   return args.kind === 'positional' ? args.values : args.entries.map(({ value }) => value);
 }

@@ -1,11 +1,10 @@
 /**
- * What expressions may cost: the work that one turn, and one evaluation in it, may do.
+ * Limits the work of one turn, and of each evaluation in it. Work is measured in budget units.
  *
- * K1 Cost is counted and never timed, and does not depend on what was evaluated before: equal input costs the
- *    same, so that it gives the same result (engine/core/advance.ts, A1). So units are whole numbers: what is left
- *    of a sum of fractions depends on what it is taken from.
- * K2 Work is paid for before it is done, or as it goes on: what grows by itself ends while it is small.
- * K3 The ceilings are the operator's (`sutra.feel.…`), and the same for all that is evaluated in one turn.
+ * K1 Cost is counted, never timed, and does not depend on earlier evaluations. So equal input costs the same and gives the same
+ *    result (engine/core/advance.ts, A1). Units are integers, because rounding errors would depend on the amount left.
+ * K2 Work is charged before or while it is done, so a runaway value is stopped while it is still small.
+ * K3 The operator sets the limits (`sutra.feel.…`), and they are the same for all evaluations of a turn.
  */
 import type { Value } from '../data/values/value.ts';
 import { FeelEvaluationError } from './errors.ts';
@@ -14,13 +13,13 @@ import { FeelEvaluationError } from './errors.ts';
 export interface CostLimits {
   /** Units that a turn may spend. */
   readonly turnUnits: number;
-  /** Units that one evaluation may spend: part of a turn, so that one that costs too much is told from too many. */
+  /** The units that one evaluation may spend. A separate limit tells one expensive expression from too many cheap ones. */
   readonly evaluationUnits: number;
-  /** Elements that one evaluation may go through, nested ones multiplied. */
+  /** The most elements that one evaluation may iterate over. Nested iterations multiply. */
   readonly iterations: number;
-  /** Elements of a list that an expression makes. */
+  /** The most elements in a list that an expression creates. */
   readonly listSize: number;
-  /** Lists and contexts inside each other in what an expression gives. */
+  /** The deepest nesting of lists and contexts in an expression's result. */
   readonly depth: number;
 }
 
@@ -38,9 +37,9 @@ export const defaultCostLimits: CostLimits = {
 
 /** Every evaluation costs this much, whatever it does. */
 const BASE_UNITS = 20;
-/** Units for an element of a list that is made: it takes memory. */
+/** The budget units for creating one list element, which takes memory. */
 const MADE_ELEMENT_UNITS = 3;
-/** Characters that are copied, compared or searched for one unit. */
+/** Copying, comparing or searching this many characters costs one budget unit. */
 const CHARACTERS_PER_UNIT = 8;
 
 /** Returns the cost of copying, comparing or searching this many characters. */
@@ -48,7 +47,7 @@ export function characterUnits(count: number): number {
   return Math.ceil(count / CHARACTERS_PER_UNIT);
 }
 
-/** The turn has spent what its expressions may cost together. */
+/** Thrown when a turn has spent its whole budget for work. */
 export class TurnBudgetError extends Error {
   constructor(units: number) {
     super(`the turn does more work than one turn may (${units} units)`);
@@ -56,13 +55,13 @@ export class TurnBudgetError extends Error {
   }
 }
 
-/** Hands out the texts that `uuid()` and `random number()` are computed from. */
+/** Supplies the seeds from which `uuid()` and `random number()` are computed. */
 export interface SeedSource {
-  /** A text that no other call gives, and that the same call gives again when its turn is repeated. */
+  /** Returns a unique seed. The same call returns the same seed if its turn is repeated. */
   nextSeed(): string;
 }
 
-/** The time of a turn and what is left of its budget. All of its expressions are evaluated with the same one. */
+/** Holds a turn's time and its remaining budget. All expressions of the turn share one instance. */
 export class TurnBudget {
   readonly limits: CostLimits;
   readonly #time: number | { readonly nowMs: number };
@@ -70,7 +69,7 @@ export class TurnBudget {
   #unitsLeft: number;
   #objectContents: Map<object, Value> | null = null;
 
-  /** @param time milliseconds since the epoch, or who has them: that one is asked only when an expression needs them */
+  /** @param time milliseconds since the epoch, or an object whose `nowMs` is read only if an expression needs the time */
   constructor(
     time: number | { readonly nowMs: number },
     limits: CostLimits = defaultCostLimits,
@@ -82,7 +81,7 @@ export class TurnBudget {
     this.#unitsLeft = limits.turnUnits;
   }
 
-  /** Read by `now()` and `today()`. */
+  /** The turn's time, which `now()` and `today()` return. */
   get nowMs(): number {
     return typeof this.#time === 'number' ? this.#time : this.#time.nowMs;
   }
@@ -97,18 +96,18 @@ export class TurnBudget {
     return this.#objectContents;
   }
 
-  /** Nothing more can be evaluated. */
+  /** Whether the budget is used up, so that nothing more can be evaluated. */
   get isSpent(): boolean {
     return this.#unitsLeft <= 0;
   }
 
-  /** Takes units for what is being done. May go below zero: who does the work looks at `isSpent`. */
+  /** Subtracts units from the budget. It never throws and may go below zero, so the caller must check `isSpent`. */
   spend(units: number): void {
     this.#unitsLeft -= units;
   }
 }
 
-/** Counts what one evaluation costs. */
+/** Counts the cost of one evaluation, and throws when it exceeds a limit. */
 export class Meter {
   readonly #turn: TurnBudget;
   readonly #grantedUnits: number;
@@ -137,7 +136,7 @@ export class Meter {
     return this.#turn.objectContents;
   }
 
-  /** @throws FeelEvaluationError outside of an instance, where nothing would keep the values apart */
+  /** Returns a seed for a random value. @throws FeelEvaluationError outside an instance, where seeds would not be unique */
   nextSeed(): string {
     const { seeds } = this.#turn;
     if (seeds !== null) return seeds.nextSeed();
@@ -152,12 +151,12 @@ export class Meter {
     return this.#grantedUnits - this.#unitsLeft;
   }
 
-  /** The evaluation is over, however it ended. */
+  /** Charges the evaluation's cost to the turn. Call it when the evaluation ends, even after an error. */
   end(): void {
     this.#turn.spend(this.spentUnits);
   }
 
-  /** @throws FeelEvaluationError, TurnBudgetError when that is more than is left */
+  /** Charges units to the evaluation. @throws FeelEvaluationError, TurnBudgetError if fewer are left */
   spend(units: number): void {
     this.#unitsLeft -= units;
     if (this.#unitsLeft < 0) this.#refuse();
@@ -171,12 +170,12 @@ export class Meter {
     );
   }
 
-  /** For characters that are copied, compared or searched. @throws as `spend` */
+  /** Charges for copying, comparing or searching `count` characters. It throws if the budget is exceeded. */
   spendCharacters(count: number): void {
     this.spend(characterUnits(count));
   }
 
-  /** For elements that are gone through. @throws as `spend` */
+  /** Charges for iterating over `count` elements. It throws if the budget or the limit on iterations is exceeded. */
   iterate(count: number, unitsPerElement: number): void {
     this.#elementsLeft -= count;
     if (this.#elementsLeft < 0) {
@@ -187,7 +186,7 @@ export class Meter {
     this.spend(count * unitsPerElement);
   }
 
-  /** For elements of a list that is made, after those that it has. @throws as `spend` */
+  /** Charges for adding `count` elements to a list that has `madeCount`. It throws if the budget or the list size is exceeded. */
   makeElements(count: number, madeCount = 0): void {
     const { listSize } = this.limits;
     if (madeCount + count > listSize) {

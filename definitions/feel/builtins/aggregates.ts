@@ -1,5 +1,5 @@
 /**
- * List functions that make one value of many: of a list, or of their arguments.
+ * Aggregate functions such as `sum` and `min`, which take a list or several arguments.
  *
  * Source: DMN 1.5, 10.3.4.4, table 75.
  */
@@ -15,7 +15,7 @@ import { described, noNumber, refuse } from './parameter.ts';
 type Items = readonly FeelValue[];
 type Numbers = readonly FeelNumber[];
 
-/** Units to look at an item. */
+/** The budget units for checking one item of a list. */
 const ITEM_UNITS = 2;
 /** Units to divide, or to take a root. */
 const DIVIDE_UNITS = 100;
@@ -41,7 +41,7 @@ function extreme(name: string, sign: -1 | 1): Builtin {
   });
 }
 
-/** A function of numbers. Of none at all the result is `whenEmpty`. */
+/** Defines an aggregate function over numbers. For an empty list it returns `whenEmpty`. */
 function ofNumbers(
   name: string,
   whenEmpty: FeelValue,
@@ -67,7 +67,7 @@ function numbersOf(name: string, items: Items, run: Run): Numbers | null {
   return numbers;
 }
 
-/** The numbers put together one after the other. Null: it gets too large. */
+/** Folds the numbers with `combine`, starting from `first`. Returns null if the result overflows. */
 function folded(
   numbers: Numbers,
   first: FeelNumber,
@@ -140,7 +140,7 @@ function modesOf(numbers: Numbers, run: Run): FeelValue {
   return modes;
 }
 
-/** `all` and `any`: what decides as soon as it is there, wherever; what is no boolean leaves it undecided. */
+/** Defines `all` or `any`. One `decisive` item settles the result; without one, an item that is not a boolean makes it null. */
 function truthOf(name: string, decisive: boolean): Builtin {
   return variadic(name, (items, run) => {
     run.meter.spend(items.length);

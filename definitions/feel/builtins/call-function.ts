@@ -1,4 +1,4 @@
-/** Calling a function that is an argument, with arguments in order. */
+/** Calls a FEEL function that was passed to a built-in function, with positional arguments. */
 import type { FeelFunction, FeelValue, Run, Signature } from '../runtime.ts';
 
 /** A function ready to be called with a number of arguments. */

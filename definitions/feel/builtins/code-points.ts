@@ -1,4 +1,4 @@
-/** Texts by their Unicode code points: what FEEL calls characters. Half of a surrogate pair alone counts as one. */
+/** Measures strings in Unicode code points, which are FEEL's characters. A lone surrogate counts as one. */
 
 const SURROGATE_BITS = 0xfc00;
 const HIGH_SURROGATE = 0xd800;

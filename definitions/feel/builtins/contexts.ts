@@ -2,9 +2,9 @@
  * Context functions.
  *
  * C1 Properties are defined, never assigned, and only own ones are read: `__proto__` is a key like any other.
- * C2 Entries keep their order, but for keys that are whole numbers: JavaScript puts those first.
+ * C2 Entries keep their order, except for keys that are whole numbers: JavaScript puts those first.
  *
- * Source: DMN 1.5, 10.3.4.11, table 81. That `get value` takes a list of keys is what other engines have.
+ * Source: DMN 1.5, 10.3.4.11, table 81. `get value` also takes a list of keys, as in other engines.
  */
 import type { FeelContext, FeelValue, Run, Signature } from '../runtime.ts';
 import { isFeelContext, propertyOf } from '../value-kind.ts';
@@ -34,10 +34,10 @@ const withKeys: Signature = signatureOf(contextParameter, keysParameter, valuePa
 
 /** Units to find a property. */
 const READ_UNITS = 10;
-/** Units for a context that is made, and for each on the path to it. */
+/** The budget units that `context put` pays for each context along its path. */
 const PUT_UNITS = 80;
 
-/** The keys of a path: one, or a list of them. Null, with a warning: they are none. */
+/** Reads a key, or a non-empty list of keys, as a path. Anything else gives a warning and null. */
 function pathOf(name: string, given: FeelValue | undefined, run: Run): readonly string[] | null {
   const key = text.read(given);
   if (key !== wrong) return [key];
@@ -70,7 +70,7 @@ function getEntries(m: FeelContext, run: Run): FeelValue {
   return keys.map((key) => ({ key, value: propertyOf(m, key) ?? null }));
 }
 
-/** `context(entries)`. Null, with a warning: an entry has no key or no value, or two have the same key. */
+/** Implements `context(entries)`. It warns and returns null if an entry lacks its key or value, or a key occurs twice. */
 function contextOf(entries: readonly FeelValue[], run: Run): FeelValue {
   payForProperties(run.meter, entries.length);
   const properties = new Map<string, FeelValue>();
@@ -88,7 +88,7 @@ function contextOf(entries: readonly FeelValue[], run: Run): FeelValue {
   return Object.fromEntries(properties);
 }
 
-/** `context put(context, key, value)` and `context put(context, keys, value)`. What is named `key` must be a string. */
+/** Implements `context put` with one key or a list of keys. An argument that is named `key` must be a string. */
 function contextPut([given, key, newValue]: Arguments, run: Run, byNames?: Signature): FeelValue {
   const start = readArgument('context put', contextParameter, given, run);
   if (start === wrong) return null;
@@ -99,7 +99,7 @@ function contextPut([given, key, newValue]: Arguments, run: Run, byNames?: Signa
   return value === wrong ? null : putInto(start, path, value, run);
 }
 
-/** Contexts on the path are copied, the innermost first. Null, with a warning: the path leads through something else. */
+/** Returns a copy of the context with `value` at the path. It warns and returns null if the path leads through a non-context. */
 function putInto(context: FeelContext, path: readonly string[], value: FeelValue, run: Run): FeelValue {
   const outer: FeelContext[] = [];
   let inner: FeelValue = context;
@@ -120,10 +120,7 @@ function putInto(context: FeelContext, path: readonly string[], value: FeelValue
   return result;
 }
 
-/**
- * `context merge(contexts)`: a later one's value takes the place of an earlier one's. Also `context merge(a, b)`, which
- * other engines take and the standard has not.
- */
+/** Implements `context merge(contexts)`, in which later values win. Like other engines, it also accepts `context merge(a, b)`. */
 function contextMerge(contexts: readonly FeelValue[], run: Run): FeelValue {
   const properties = new Map<string, FeelValue>();
   for (const each of contexts) {

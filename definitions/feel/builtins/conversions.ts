@@ -29,13 +29,13 @@ import { writeValue } from './write-value.ts';
 const from: Parameter<string> = ['from', text];
 const textOrTemporal: Parameter<string | Temporal> = ['from', either(text, temporal)];
 
-/** Units to make a date, time or duration: its text is written. */
+/** The budget units for creating a date, time or duration, which includes formatting it. */
 const MAKE_UNITS = 60;
 
-/** A text that is taken apart and put together. */
+/** Splitting and rejoining a string costs this many times as much as copying its characters. */
 const COPY_COST = 4;
 
-/** Converts a text, or another date, time or duration, for the function of this name. */
+/** Converts the argument of `date()`, `time()` or a similar function. It warns and returns null if that is impossible. */
 function converted(
   name: string,
   value: string | Temporal,
@@ -102,7 +102,7 @@ export const conversions: readonly Builtin[] = [
       converted('date and time', value, temporals.dateTimeFrom, run),
     ),
     binary('date and time', ['date', date], ['time', temporal], (day, time, run) => {
-      // The time may have the name of a zone.
+      // The time may name a time zone, whose look-up must be charged too.
       payForTemporalText(time.text, run);
       return made('date and time', temporals.dateTimeOf(day, time), run);
     }),

@@ -6,20 +6,20 @@ import type { Meter } from '../budget.ts';
 const PROPERTY_UNITS = 2;
 const MANY_PROPERTIES = 64;
 const PROPERTY_OF_MANY_UNITS = 40;
-/** Units to add or compare a number that is no double: 1 µs. */
+/** The budget units for adding or comparing a decimal that does not fit a double, which takes 1 µs. */
 const DECIMAL_UNITS = 40;
 
-/** For a context that is made, or gone through. */
+/** Charges for creating or iterating over a context with `count` properties. */
 export function payForProperties(meter: Meter, count: number): void {
   meter.spend(count * (count < MANY_PROPERTIES ? PROPERTY_UNITS : PROPERTY_OF_MANY_UNITS));
 }
 
-/** For a number that is computed with. */
+/** Charges for one arithmetic operation on the number. A decimal costs more than a double. */
 export function payForNumber(meter: Meter, n: FeelNumber): void {
   meter.spend(typeof n === 'number' ? 1 : DECIMAL_UNITS);
 }
 
-/** For sorting so many, where a comparison takes so many units. */
+/** Charges for sorting `count` items, which takes about n log n comparisons. */
 export function payForSorting(meter: Meter, count: number, unitsPerComparison: number): void {
   meter.spend(count * Math.ceil(Math.log2(count + 1)) * unitsPerComparison);
 }

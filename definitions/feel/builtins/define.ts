@@ -1,21 +1,21 @@
 /**
- * Built-in functions from what they take and what they do.
+ * Defines built-in functions from their parameters and their bodies.
  *
- * D1 A function is called with arguments that are of the kinds of its parameters; else its result is null.
- * D2 Arguments of a variadic function arrive as one list, which a single list among them stands for: `min(1, 2)` and
+ * D1 The body runs only if each argument has its parameter's type. Otherwise the result is null.
+ * D2 A variadic function gets its arguments as one list, and a single list argument stands for that list. So `min(1, 2)` and
  *    `min([1, 2])` are the same.
  */
 import { FeelFunction, type FeelValue, type Invoke, type Run, type Signature } from '../runtime.ts';
 import { isList } from '../value-kind.ts';
 import { readArgument, wrong, type Parameter } from './parameter.ts';
 
-/** A function under its name. */
+/** A built-in function together with its FEEL name. */
 export type Builtin = readonly [name: string, fn: FeelFunction];
 
-/** Units for a call, whatever it does. */
+/** The base cost of calling a built-in function, in budget units. */
 const CALL_UNITS = 5;
 
-/** A signature that knows what its parameters take; a variadic one, what each argument is. */
+/** A signature that includes its parameters' types. A variadic parameter has the type of a single argument. */
 export interface BuiltinSignature extends Signature {
   readonly parameters: readonly Parameter<unknown>[];
 }
@@ -24,7 +24,7 @@ export function isBuiltinSignature(signature: Signature): signature is BuiltinSi
   return 'parameters' in signature;
 }
 
-/** Only the last parameters may be left out. */
+/** Builds a signature from its parameters. Optional parameters must come last. */
 export function signatureOf(...parameters: readonly Parameter<unknown>[]): BuiltinSignature {
   return {
     names: parameters.map(([name]) => name),
@@ -137,7 +137,7 @@ export function givenOf(given: FeelValue | undefined): readonly FeelValue[] {
   return isList(given) ? given : [given];
 }
 
-/** One function of several; the number of arguments tells which. The parts are in the order of their lengths. */
+/** Combines overloads into one function that chooses by the number of arguments. List them with the fewest parameters first. */
 export function overloaded(name: string, parts: readonly Builtin[]): Builtin {
   const functions = parts.map(([, fn]) => ({
     fn,
@@ -152,7 +152,7 @@ export function overloaded(name: string, parts: readonly Builtin[]): Builtin {
   return [name, fn];
 }
 
-/** A function that reads its arguments by itself. It is told by which names it was called, if by names. */
+/** Defines a function that checks its own arguments. For a call with named arguments, `body` also gets the matching signature. */
 export function custom(name: string, signatures: readonly Signature[], body: Invoke): Builtin {
   const fn = new FeelFunction(signatures, (args, run, byNames) => {
     run.meter.spend(CALL_UNITS);

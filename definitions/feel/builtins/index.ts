@@ -2,8 +2,8 @@
  * The built-in functions of FEEL. Source: DMN 1.5, 10.3.4.
  *
  * B1 Equal arguments give equal results and cost the same, in whatever evaluation: no function reads a clock but that of
- *    the turn, or keeps anything that could be seen.
- * B2 A function pays for what it goes through and makes; none takes more than n log n time (../budget.ts).
+ *    the turn, or keeps any observable state.
+ * B2 A function is charged for the data that it reads and creates; none takes more than n log n time (../budget.ts).
  * B3 A wrong argument gives null, and a warning that says which and why.
  */
 import type { FeelFunction } from '../runtime.ts';
@@ -19,7 +19,7 @@ import { temporalFunctions } from './temporals.ts';
 
 export { usePatterns } from './patterns.ts';
 
-/** By their FEEL names, with spaces. */
+/** All standard built-in functions, by their FEEL names, which may contain spaces. */
 export const builtins: ReadonlyMap<string, FeelFunction> = new Map([
   ...conversions,
   ...strings,
@@ -32,7 +32,7 @@ export const builtins: ReadonlyMap<string, FeelFunction> = new Map([
   ...contexts,
 ]);
 
-/** Functions that other engines have and this one refuses, by name, and why. */
+/** Maps the name of each function that other engines have, and standard FEEL refuses here, to the error message. */
 export const refusedBuiltins: ReadonlyMap<string, string> = new Map([
   [
     'random number',

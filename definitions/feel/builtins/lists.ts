@@ -1,8 +1,8 @@
 /**
- * List functions: what is in a list, and lists made of lists.
+ * Built-in functions that search and transform lists.
  *
  * L1 Positions start at 1; those from -1 downwards count from the end. A position that no element has gives null.
- * L2 Elements are found by `=`: those for which it says true (../equality.ts).
+ * L2 An element matches if FEEL's `=` gives true (../equality.ts).
  *
  * Source: DMN 1.5, 10.3.4.4, table 75.
  */
@@ -42,7 +42,7 @@ const listParameter: Parameter<List> = ['list', list];
 const position: Parameter<FeelNumber> = ['position', number];
 const newItem: Parameter<FeelValue> = ['newItem', any];
 
-/** The index of a position in a list (L1). Null, with a warning: there is no such element. */
+/** Converts a FEEL position (from 1, or negative from the end) to an index. It warns and returns null if it is outside the list. */
 function indexAt(name: string, items: List, position: FeelNumber, run: Run): number | null {
   const whole = wholeNumber(position);
   if (whole === null || whole === 0 || Math.abs(whole) > items.length) {
@@ -71,7 +71,7 @@ function append([given, item]: readonly (FeelValue | undefined)[], run: Run): Fe
   return [...items, ...appended];
 }
 
-/** Lists one after the other; what is no list stands for the list of it. Null, with a warning: one is null. */
+/** Concatenates lists, and treats any other value as a list of one. It warns and returns null if an argument is null. */
 function concatenated(name: string, lists: List, run: Run): FeelValue[] | null {
   const result: FeelValue[] = [];
   for (const given of lists) {
@@ -119,7 +119,7 @@ function replaceMatching(items: List, match: FeelFunction, item: FeelValue, run:
   return result;
 }
 
-/** The second argument tells which of the two functions it is. */
+/** Implements `list replace`, whose second argument is either a position or a function that matches items. */
 function listReplace(args: readonly (FeelValue | undefined)[], run: Run): FeelValue {
   const [given, selector, replacement] = args;
   const items = readArgument('list replace', listParameter, given, run);
@@ -145,7 +145,7 @@ function positionsOf(items: List, match: FeelValue, run: Run): FeelValue {
   return positions;
 }
 
-/** Keeps the first of equal elements. */
+/** Removes duplicates from a list, keeping the first of equal elements. */
 function distinct(items: List, run: Run): FeelValue {
   const keys = new ValueKeys(run);
   const seen = new Set<string | number>();
@@ -162,7 +162,7 @@ function flattened(items: List, run: Run): FeelValue {
   const result: FeelValue[] = [];
   const open = [items.values()];
   run.meter.makeElements(items.length);
-  // Not by recursion: the stack ends before the lists do.
+  // The loop avoids recursion, because deeply nested lists would overflow the stack.
   for (let inner = open.at(-1); inner !== undefined; inner = open.at(-1)) {
     const { value, done } = inner.next();
     if (done === true) open.pop();

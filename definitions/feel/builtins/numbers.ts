@@ -18,14 +18,14 @@ const n: Parameter<FeelNumber> = ['n', number];
 const single: Parameter<FeelNumber> = ['number', number];
 const scale: Parameter<FeelNumber> = ['scale', number];
 
-/** 80 µs (number-functions.ts, F1). */
+/** The budget units for `exp` or `log`, which take 80 µs (number-functions.ts, F1). */
 const EXPONENTIAL_UNITS = 2_700;
-/** 40 µs. */
+/** The budget units for a square root, which takes 40 µs. */
 const ROOT_UNITS = 1_400;
-/** The modulo of numbers that are no doubles takes 2 µs, and up to a millisecond if they are far apart. */
+/** The modulo of decimals that do not fit a double takes 2 µs, and up to a millisecond if their exponents differ widely. */
 const MODULO_UNITS = 100;
 const MODULO_EXPONENT_UNITS = 3;
-/** Units of rounding, and more of those to a place that is far away. */
+/** The budget units for rounding. A scale beyond `FAR_SCALE` digits costs `FAR_UNITS` more. */
 const ROUND_UNITS = 8;
 const FAR_SCALE = 22;
 const FAR_UNITS = 60;
@@ -37,7 +37,7 @@ function rounded(name: string, n: FeelNumber, scale: FeelNumber, mode: RoundingM
   return round(n, scale, mode) ?? refuse(run, `"scale" of ${name}() must be from -6111 to 6176`);
 }
 
-/** The scale may be left out. */
+/** Defines a rounding function whose scale is optional and defaults to 0. */
 function toScaleOrInteger(name: string, mode: RoundingMode): Builtin {
   return binary(name, n, ['scale', omittable(number)], (value, places, run) =>
     rounded(name, value, places ?? 0, mode, run),
@@ -97,7 +97,7 @@ export const numbers: readonly Builtin[] = [
   }),
 ];
 
-/** All digits of a number that is no double may be looked at. */
+/** Charges for an operation that may read every digit of a large decimal. */
 function payForWritten(value: FeelNumber, run: Run): void {
   payForNumber(run.meter, value);
   if (typeof value !== 'number') run.meter.spendCharacters(Math.abs(value.e));

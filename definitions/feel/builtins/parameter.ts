@@ -1,12 +1,12 @@
 /**
- * What the parameters of built-in functions take, and how a wrong argument is said.
+ * Defines the parameter types of built-in functions, and the warnings for wrong arguments.
  *
- * P1 A list of one stands for its element where no list is wanted, and what is no list for the list of it where one is.
- *    Null stands for no list.
- * P2 A warning says what kind of value an argument is, never the value.
- * P3 What a parameter does not say that it takes, `read` refuses, but for null and a list of one.
+ * P1 A list of one is unwrapped where a single value is expected, and a single value is wrapped where a list is expected. Null is
+ *    never wrapped.
+ * P2 A warning names the type of an argument, never its value.
+ * P3 `read` refuses every type that `takes` does not list, except perhaps null and a list of one.
  *
- * Source: DMN 1.5, 10.3.2.9.4 (implicit conversions); 10.3.4 for which parameters may be left out, and which be null.
+ * Source: DMN 1.5, 10.3.2.9.4 (implicit conversions); 10.3.4 for the parameters that may be omitted or null.
  */
 import { isFeelNumber, type FeelNumber } from '../../data/values/number.ts';
 import { Temporal } from '../../data/values/value.ts';
@@ -17,15 +17,15 @@ import { isFeelContext, isList, kindOf, type ValueKind } from '../value-kind.ts'
 /** Reading an argument that is not of its parameter's kind gives this symbol. */
 export const wrong: unique symbol = Symbol('wrong argument');
 
-/** A kind of arguments, and what functions get of them. */
+/** The type of a built-in function's parameter. It checks an argument and converts it to `T`. */
 export interface Kind<T> {
   /** The text completes a sentence such as "must be a number". */
   readonly what: string;
-  /** The kinds of values that it takes (P3). Null: all but, perhaps, null. */
+  /** The kinds of value that the parameter accepts (P3). Null means every kind, though a null argument may still be refused. */
   readonly takes: ReadonlySet<ValueKind> | null;
   /** The argument may be left out. */
   readonly isOptional: boolean;
-  /** Undefined is an argument that is left out. */
+  /** Checks and converts an argument, which is undefined if it was omitted. Returns `wrong` if it does not fit. */
   readonly read: (value: FeelValue | undefined) => T | typeof wrong;
 }
 
@@ -84,7 +84,7 @@ export const list: Kind<readonly FeelValue[]> = {
   },
 };
 
-/** Any value, null too. */
+/** The parameter type that accepts any value, including null. */
 export const any: Kind<FeelValue> = {
   what: 'a value',
   takes: null,
@@ -92,7 +92,7 @@ export const any: Kind<FeelValue> = {
   read: (value) => (value === undefined ? wrong : value),
 };
 
-/** May be null. */
+/** Makes a parameter accept null. */
 export function nullable<T>(kind: Kind<T>): Kind<T | null> {
   return {
     what: `${kind.what} or null`,
@@ -102,12 +102,12 @@ export function nullable<T>(kind: Kind<T>): Kind<T | null> {
   };
 }
 
-/** May be left out, or null, which is the same. */
+/** Makes a parameter optional. An omitted argument and null mean the same. */
 export function optional<T>(kind: Kind<T>): Kind<T | null> {
   return { ...nullable(kind), isOptional: true };
 }
 
-/** May be left out, which is read as null, but may not be null. */
+/** Makes a parameter optional, but refuses an explicit null. An omitted argument is read as null. */
 export function omittable<T>(kind: Kind<T>): Kind<T | null> {
   return {
     what: kind.what,
@@ -164,19 +164,19 @@ export function described(value: FeelValue | undefined): string {
   return value === undefined ? 'not given' : descriptions[kindOf(value)];
 }
 
-/** Null, and why: an argument is outside of what the function takes. */
+/** Warns that an argument is invalid, and returns null as the function's result. */
 export function refuse(run: Run, message: string): null {
   run.warn('ARGUMENT', message);
   return null;
 }
 
-/** Null, and why: the result is no number that FEEL can hold. */
+/** Warns that the result is not a number that FEEL can hold, and returns null. */
 export function noNumber(run: Run, message: string): null {
   run.warn('NUMBER', message);
   return null;
 }
 
-/** A position or a length, of which a fraction does not count, as in other engines. Null: it is beyond all lists. */
+/** Truncates a position or length to an integer, as other engines do. Returns null if it is too large for any list. */
 export function wholeNumber(n: FeelNumber): number | null {
   const whole = round(n, 0, 'down');
   return typeof whole === 'number' ? whole : null;

@@ -1,8 +1,8 @@
 /**
  * Regular expressions for `matches`, `replace` and `split` (../regular-expression.ts).
  *
- * One evaluation compiles and pays for a pattern once. Those that an expression spells out can stay compiled from one
- * evaluation to the next: `usePatterns` says where they are.
+ * One evaluation compiles and pays for a pattern once. Literal patterns can stay compiled from one
+ * evaluation to the next, in the cache that `usePatterns` sets.
  */
 import { FeelEvaluationError } from '../errors.ts';
 import { RegularExpressions, type Payer, type RegularExpression } from '../regular-expression.ts';
@@ -15,7 +15,7 @@ const SEARCH_UNITS = 100;
 const patternsByRun = new WeakMap<Run, RegularExpressions>();
 const noLiterals: ReadonlySet<string> = new Set();
 
-/** The evaluation finds its patterns there. Without it, it makes all of them itself. */
+/** Gives an evaluation a cache of compiled regular expressions. Without one, it compiles every pattern itself. */
 export function usePatterns(run: Run, patterns: RegularExpressions): void {
   patternsByRun.set(run, patterns);
 }
@@ -29,8 +29,8 @@ function patternsOf(run: Run): RegularExpressions {
 }
 
 /**
- * The expression that a pattern is. Null, with a warning: it is none, or one that cannot be searched for in linear time.
- * Pays for the text that is searched as well, once.
+ * Compiles a pattern, and charges for the searched string too. It warns and returns null if the pattern is invalid, or cannot be
+ * matched in linear time.
  * @throws FeelEvaluationError, TurnBudgetError when the budget is used up
  */
 export function patternOf(
@@ -47,13 +47,13 @@ export function patternOf(
     const found = patternsOf(run).get(pattern, flags ?? '', payer);
     return found ?? refuse(run, `${functionName}() was given a pattern or flags that are none`);
   } catch (error) {
-    // The same class of errors, for two things: the data is wrong, or the budget is used up.
+    // A bad pattern and an exhausted budget throw the same class of error. Only the bad pattern becomes a warning.
     if (payer.hasThrown || !(error instanceof FeelEvaluationError)) throw error;
     return refuse(run, `${functionName}(): ${error.message}`);
   }
 }
 
-/** Remembers whether it was the budget that threw. */
+/** Wraps a budget, and remembers whether charging it has thrown an error. */
 class WatchedPayer implements Payer {
   readonly #payer: Payer;
   #isSpending = false;

@@ -1,8 +1,8 @@
 /**
- * `range(from)`: ranges from text, `[1..3]`, `(..@"2026-03-01"]`.
+ * Implements `range(from)`, which parses a string such as `[1..3]` or `(..@"2026-03-01"]` in one pass.
  *
- * Read in one pass. Only what is a literal may be an end: a number, a string, or a date, time or duration as an at-literal
- * or as one of four functions of a string. A side without an end has a bracket that excludes.
+ * An endpoint must be a literal: a number, a string, an `@` literal, or `date`, `time`, `date and time` or `duration` of a
+ * string. A side without an endpoint must have an exclusive bracket.
  *
  * Source: DMN 1.5, 10.3.1.2, rules 60, 66 and 67; 10.3.4.1, table 72; 10.3.2.7 (the start is not after the end).
  */
@@ -24,7 +24,7 @@ const AT = /@/y;
 const CALL = /(date\s+and\s+time|date|time|duration)\s*\(/y;
 const CLOSE = /\)/y;
 
-/** Units for a range, and for a character: it is looked at by some patterns. */
+/** Parsing a range costs these budget units, plus `CHARACTER_UNITS` for each character, which several patterns may read. */
 const RANGE_UNITS = 150;
 const CHARACTER_UNITS = 1;
 
@@ -46,12 +46,12 @@ export function rangeFromText(text: string, run: Run): FeelRange | null {
   const high = reader.readEnd();
   const end = reader.take(END);
   if (end === null || !reader.isAtEnd) return null;
-  // Null where something is written that has no value.
+  // An endpoint is null if it is written but invalid, and then the whole range is invalid.
   if (low === null || high === null) return null;
   return rangeOf(low, start === '[', high, end === ']', run);
 }
 
-/** Undefined is a side that has no end. */
+/** Builds a range, or returns null if its endpoints are invalid. An undefined endpoint means that side is unbounded. */
 function rangeOf(
   low: FeelValue | undefined,
   isLowIncluded: boolean,

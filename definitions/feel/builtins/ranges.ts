@@ -1,9 +1,9 @@
 /**
- * Range functions: how points and ranges lie to each other.
+ * Built-in functions that compare points and ranges, such as `before` and `overlaps`.
  *
- * R1 A point is a range from itself to itself, both ends included, where the standard says nothing else.
- * R2 A side without an end is beyond all points. Two such sides are at the same place.
- * R3 Null, with a warning: points and ends do not compare, or the function does not take a point there.
+ * R1 Unless the standard says otherwise, a point is treated as a closed range from itself to itself.
+ * R2 An unbounded side lies beyond all points. Two sides that are unbounded in the same direction are equal.
+ * R3 The result is null, with a warning, if the values cannot be compared or the function does not take a point there.
  *
  * Source: DMN 1.5, 10.3.4.7, table 78.
  */
@@ -25,7 +25,7 @@ interface Orders {
 
 type Relation = (orders: Orders, a: FeelRange, b: FeelRange) => boolean;
 
-/** Units of a function, without comparing: 2 µs. */
+/** The budget units for a range function, apart from its comparisons. It takes 2 µs. */
 const RELATION_UNITS = 40;
 
 /** Names the kinds of a function's two arguments. */
@@ -83,7 +83,7 @@ const coincides: Relation = ({ startToStart, endToEnd }, a, b) =>
   endToEnd === 0 &&
   a.isEndIncluded === b.isEndIncluded;
 
-/** The same of the two in the other order. */
+/** Returns the relation with its two arguments swapped, so that `before` becomes `after`. */
 function inverse(relation: Relation): Relation {
   return ({ startToStart, startToEnd, endToStart, endToEnd }, a, b) =>
     relation(
@@ -102,7 +102,7 @@ function opposite(order: Order): Order {
   return order === 0 ? 0 : order < 0 ? 1 : -1;
 }
 
-/** Whether the side has an end: -1 and 1 are before and after all points (R2). */
+/** An endpoint of a range. `side` is 0 for a real point, and -1 or 1 for an unbounded start or end (R2). */
 interface End {
   readonly side: Order;
   readonly point: FeelValue;
@@ -131,7 +131,7 @@ function ordersOf(a: FeelRange, b: FeelRange, run: Run): Orders | null {
   return { startToStart, startToEnd, endToStart, endToEnd };
 }
 
-/** An argument as a range (R1). Null: it is neither a range nor a point. */
+/** Converts a point or range argument to a range (R1). Returns null for any other value. */
 function operandOf(
   given: FeelValue | undefined,
 ): { readonly isPoint: boolean; readonly range: FeelRange } | null {
@@ -171,7 +171,7 @@ function rangeFunction(name: string, relations: Readonly<Partial<Record<Shape, R
   });
 }
 
-/** Between all shapes alike. */
+/** Defines a range function that applies one relation to every combination of points and ranges. */
 function everywhere(name: string, relation: Relation): Builtin {
   return rangeFunction(name, {
     points: relation,

@@ -1,9 +1,9 @@
 /**
- * `sort`: a list in the order of a function.
+ * Implements `sort`, which orders a list by a comparison function.
  *
- * S1 It is stable: of two that neither precedes the other, the first stays first.
- * S2 It ends, and loses and repeats nothing, whatever the function says.
- * S3 Of n elements it calls the function fewer than n log2 n times. The function pays for itself.
+ * S1 The sort is stable: if neither of two elements precedes the other, they keep their order.
+ * S2 It ends, and neither loses nor repeats an element, even if the function is inconsistent.
+ * S3 For n elements it calls the function fewer than n log2 n times. The function charges its own cost.
  *
  * Source: DMN 1.5, 10.3.4.10, table 80.
  */
@@ -12,10 +12,10 @@ import { callbackOf, type Callback } from './call-function.ts';
 import { binary, type Builtin } from './define.ts';
 import { callable, described, list, refuse } from './parameter.ts';
 
-/** Units to move an element once, without what the function takes. */
+/** The budget units for moving one element in a merge, apart from the cost of the comparison function. */
 const MERGE_UNITS = 3;
 
-/** Null, with a warning: the function is none that orders. */
+/** Sorts by merging. It warns and returns null unless `precedes` takes two arguments and returns a boolean. */
 function sorted(items: readonly FeelValue[], precedes: FeelFunction, run: Run): FeelValue {
   const callback = callbackOf(precedes, 2);
   if (callback === null) return refuse(run, '"precedes" of sort() must take two arguments');
@@ -29,7 +29,7 @@ function sorted(items: readonly FeelValue[], precedes: FeelFunction, run: Run): 
   return runs;
 }
 
-/** Pairs of neighbouring runs of `width` elements, which are in order, made one. */
+/** Does one pass of the merge sort: merges each pair of neighbouring sorted runs of `width` elements. */
 function mergeRuns(
   items: readonly FeelValue[],
   width: number,

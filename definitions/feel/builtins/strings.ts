@@ -18,11 +18,11 @@ const input: Parameter<string> = ['input', text];
 const pattern: Parameter<string> = ['pattern', text];
 const flags: Parameter<string | null> = ['flags', optional(text)];
 
-/** Characters are counted one by one: 6 ns each. */
+/** The cost factor for counting a string's code points, which takes 6 ns for each. */
 const COUNT_COST = 2;
-/** Units to copy a text into a longer one: 100 ns. */
+/** The budget units for each string that `string join` appends, which takes 100 ns. */
 const JOIN_UNITS = 4;
-/** Letters change their case through tables: some 10 ns each. */
+/** The cost factor for changing a string's case, which takes about 10 ns for each letter. */
 const CASE_COST = 4;
 
 function substring(text: string, start: FeelNumber, length: FeelNumber | null, run: Run): FeelValue {
@@ -37,7 +37,7 @@ function substring(text: string, start: FeelNumber, length: FeelNumber | null, r
   }
   const from = offsetAfter(text, 0, position > 0 ? position - 1 : count + position);
   if (length === null) return text.slice(from);
-  // A length that is no JS number is as good as one that reaches to the end, unless it is negative.
+  // A positive length that is too large for a JavaScript number means the rest of the string.
   const taken = wholeNumber(length) ?? (compare(length, 0) > 0 ? count : 0);
   if (taken < 1) return refuse(run, '"length" of substring() must be 1 or more');
   return text.slice(from, offsetAfter(text, from, taken));

@@ -1,13 +1,13 @@
 /** Charges for reading the text of a date, time or duration. */
 import type { Run } from '../runtime.ts';
 
-/** No text that is read is longer (temporal/parse.ts). */
+/** A longer string is never parsed as a date, time or duration (temporal/parse.ts). */
 const MAX_TEXT_LENGTH = 250;
-/** 2 µs. */
+/** The budget units for parsing a date, time or duration, which takes 2 µs. */
 const READ_UNITS = 60;
-/** Guess: which offset a zone has is asked up to four times, which takes 20 µs. */
+/** The extra units for a named time zone. They are a guess: its offset is looked up as many as four times, in 20 µs. */
 const ZONED_UNITS = 600;
-/** A zone that the process does not know yet takes 0.3 ms. That it may is paid for once in each evaluation. */
+/** Loading a time zone for the first time takes 0.3 ms. Each evaluation pays that once for each zone, even if it is cached. */
 const FIRST_OF_ZONE_UNITS = 10_000;
 
 const zonesByRun = new WeakMap<Run, Set<string>>();

@@ -1,5 +1,5 @@
 /**
- * Functions of time: what day a date is, and the time of the turn.
+ * The calendar functions, such as `day of week`, and `now` and `today`, which read the turn's time.
  *
  * Source: DMN 1.5, 10.3.4.9 (table 79), 10.3.4.12 (table 82).
  */

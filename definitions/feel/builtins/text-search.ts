@@ -1,18 +1,17 @@
 /**
- * Searching a text for another.
+ * Finds a substring in linear time.
  *
- * The runtime's own search compares again and again where both repeat themselves (a million `a`, searched for a `b`
- * between many `a`): its time is the product of the lengths. So what is longer than a few characters is searched for in
- * one pass, by what the runtime does not have: the borders of the searched text (Knuth, Morris, Pratt).
+ * JavaScript's own search can take the product of both lengths on repetitive strings, as when a million `a` are searched for a
+ * `b` between many `a`. So a substring of more than a few characters is found with the Knuth-Morris-Pratt algorithm.
  */
 import type { Meter } from '../budget.ts';
 
-/** Up to so many characters the runtime's search is paid for by the length of the text. */
+/** A substring of up to this length is found with `indexOf`, whose worst case is then still linear in the text. */
 const SHORT_LENGTH = 8;
-/** A character of the long search costs more: 5 to 10 ns. */
+/** The extra cost factor when searching for a long substring, which takes 5 to 10 ns for each character. */
 const LONG_COST = 2;
 
-/** Where `searched` is in `text` for the first time; -1: nowhere. Pays for all of both. */
+/** Returns the first index of `searched` in `text`, or -1. It charges for the full length of both. */
 export function indexOfText(text: string, searched: string, meter: Meter): number {
   meter.spendCharacters(text.length + searched.length);
   if (searched.length >= text.length) return text === searched ? 0 : -1;
@@ -39,7 +38,7 @@ function search(text: string, searched: Uint16Array): number {
   return -1;
 }
 
-/** For each beginning of the text, the length of the longest shorter one that it ends with. */
+/** Builds the Knuth-Morris-Pratt table: for each prefix, the length of the longest shorter prefix that is also its suffix. */
 function bordersOf(text: Uint16Array): Uint32Array {
   const borders = new Uint32Array(text.length);
   let length = 0;

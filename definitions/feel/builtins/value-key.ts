@@ -1,10 +1,10 @@
 /**
- * Values as keys of a map, so that finding equal ones takes one look and not as many as there are.
+ * Turns FEEL values into map keys, so that finding an equal value takes one look-up instead of a scan.
  *
- * K1 Two values have the same key if and only if `=` says true of them (../equality.ts): contexts whatever the order of
- *    their entries, times and dates and times by their instants.
- * K2 No key is the beginning of another: what has a variable length is preceded by it, or ends with a sign of its own.
- * K3 A key is paid for as it is made. What two lists share counts twice, as in all that is copied.
+ * K1 Two values have the same key if and only if `=` is true for them (../equality.ts). So the order of a context's entries does
+ *    not matter, and times are keyed by their instants.
+ * K2 No key is a prefix of another: a part of variable length starts with its length, or ends with a terminator.
+ * K3 A key is charged as it is built. A value that two lists share counts twice, as it does when copied.
  */
 import { isFeelNumber } from '../../data/values/number.ts';
 import { Temporal } from '../../data/values/value.ts';
@@ -16,14 +16,14 @@ import { NANOS_PER_SECOND, type DateTimeFields, type TimeFields } from '../tempo
 import { isList, isScalar, propertyOf, type Scalar } from '../value-kind.ts';
 import { payForSorting } from './cost.ts';
 
-/** Units for a value, whatever it is: 250 ns. */
+/** The base cost of building the key of any value, in budget units. It takes 250 ns. */
 const UNITS = 8;
 /** Units to write the key of a date, time or duration: 700 ns. */
 const TEMPORAL_UNITS = 20;
 /** Units for comparing two keys of a context when they are sorted. */
 const COMPARE_UNITS = 4;
 
-/** The keys of one search: functions, which are equal to themselves alone, are numbered as they appear. */
+/** Builds map keys for the values of one search. A function equals only itself, so functions are numbered as they appear. */
 export class ValueKeys {
   readonly #run: Run;
   readonly #functions = new Map<FeelFunction, number>();
@@ -32,15 +32,15 @@ export class ValueKeys {
     this.#run = run;
   }
 
-  /** @throws as `run.meter` does */
+  /** Returns a key that exactly the equal values share. It throws if the budget is exceeded. */
   keyOf(value: FeelValue): string | number {
-    // By far the most are numbers.
+    // Most values are plain numbers, which serve as their own keys.
     if (typeof value !== 'number') return this.#walk(value);
     this.#run.meter.spend(UNITS);
     return value;
   }
 
-  /** Not by recursion: the stack ends before the lists do. */
+  /** Builds the key without recursion, because deeply nested lists would overflow the stack. */
   #walk(value: FeelValue): string {
     const open = [[value].values()];
     let key = '';
@@ -76,7 +76,7 @@ export class ValueKeys {
       this.#run.meter.spendCharacters(value.length);
       return `s${value.length}:${value}`;
     }
-    // Equal numbers have equal forms, and so equal texts.
+    // Equal numbers have the same representation, so their strings are equal too.
     if (isFeelNumber(value)) return `N${value.toString()};`;
     return value instanceof Temporal ? this.#temporal(value) : `F${this.#functionNumber(value)};`;
   }
@@ -106,7 +106,7 @@ export class ValueKeys {
   }
 }
 
-/** Each name, and its value after it. */
+/** Flattens a context into a list of alternating names and values. */
 function entriesOf(context: FeelContext, names: readonly string[]): readonly FeelValue[] {
   return names.flatMap((name): FeelValue[] => [name, propertyOf(context, name) ?? null]);
 }

@@ -1,5 +1,5 @@
 /**
- * Values as text: what `string()` gives of them.
+ * Formats values as FEEL's `string()` does.
  *
  * Inside of lists, contexts and ranges strings have quotes, so that numbers and strings are told apart. A range is written
  * so that `range()` reads it. The standard says nothing of all this.
@@ -14,24 +14,24 @@ import { textOf } from '../temporal/print.ts';
 import { isFeelContext, isList, isScalar, propertyOf, type Scalar } from '../value-kind.ts';
 import { payForProperties } from './cost.ts';
 
-/** Units for a value, whatever it is: 230 ns. */
+/** The base cost of formatting any value, in budget units. It takes 230 ns. */
 const VALUE_UNITS = 6;
-/** A character that may have to be escaped. */
+/** The cost factor for the characters of a quoted string, which must be scanned for escapes. */
 const QUOTED_CHARACTER_COST = 3;
-/** Units for one that is: 120 ns. */
+/** The budget units for escaping one character, which takes 120 ns. */
 const ESCAPE_UNITS = 3;
 /** Units to print a date, time or duration: 1.5 µs. */
 const PRINT_UNITS = 50;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
-/** Keys that need no quotes, nearly all of them first: the other pattern is slow. */
+/** Matches most context keys that need no quotes. It is tried first, because the Unicode pattern is slow. */
 const ASCII_WORD = /^[A-Za-z_]\w*$/;
 const WORD = /^[\p{L}_][\p{L}\p{N}_]*$/u;
 
 /**
- * The text of a value; a string is its own.
+ * Formats a value as a string. A string is returned unchanged.
  * @param hasBareKeys writes `{a b:1}`, as Camunda does, and not `{"a b": 1}`
- * @throws as `run.meter` does
+ * @throws if the budget is exceeded
  */
 export function writeValue(value: FeelValue, run: Run, hasBareKeys = false): string {
   if (typeof value === 'string') return value;
@@ -43,7 +43,7 @@ export function writeValue(value: FeelValue, run: Run, hasBareKeys = false): str
 /** A list or a context that is being written. */
 interface Open {
   readonly values: readonly FeelValue[];
-  /** A list has null here. */
+  /** The keys of a context, or null for a list. */
   readonly keys: readonly string[] | null;
   next: number;
 }
@@ -52,7 +52,7 @@ class ValueWriter {
   readonly #run: Run;
   readonly #hasBareKeys: boolean;
   readonly #open: Open[] = [];
-  /** Pieces are appended and not joined: the runtime copies them once, at the end. */
+  /** The output so far. Appending is cheap, because JavaScript copies the pieces only once, at the end. */
   text = '';
 
   constructor(run: Run, hasBareKeys: boolean) {
@@ -60,7 +60,7 @@ class ValueWriter {
     this.#run = run;
   }
 
-  /** Not by recursion: the stack ends before the lists do. */
+  /** Writes a value without recursion, because deeply nested lists would overflow the stack. */
   write(value: FeelValue): void {
     this.#begin(value);
     for (let inner = this.#open.at(-1); inner !== undefined; inner = this.#open.at(-1)) {
@@ -77,7 +77,7 @@ class ValueWriter {
     }
   }
 
-  /** All of a value, or the opening bracket of one that has elements. */
+  /** Writes a scalar or range completely, or only the opening bracket of a list or context. */
   #begin(value: FeelValue): void {
     this.#run.meter.spend(VALUE_UNITS);
     if (isList(value)) {
@@ -111,11 +111,11 @@ class ValueWriter {
     return '<function>';
   }
 
-  /** Nothing, where there is no end. */
+  /** Formats an endpoint of a range. An unbounded side gives an empty string. */
   #end(end: FeelValue): string {
     if (end === null) return '';
     if (end instanceof Temporal) return `@${this.#quoted(this.#temporal(end))}`;
-    // Ends have an order, so that they have no elements.
+    // Endpoints are comparable values, so they are never lists or contexts.
     return isScalar(end) ? this.#scalar(end) : '';
   }
 

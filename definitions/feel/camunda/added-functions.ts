@@ -78,7 +78,7 @@ function extracted(searched: string, pattern: string, run: Run): FeelValue {
   return found;
 }
 
-/** Each once, in the order of their first appearance. */
+/** Lists each value that occurs more than once, in order of first appearance. */
 function duplicates(items: List, run: Run): FeelValue {
   const keys = new ValueKeys(run);
   const seen = new Map<string | number, { readonly first: FeelValue; count: number }>();
@@ -112,12 +112,12 @@ function lastDayOfMonth(day: Temporal, run: Run): FeelValue {
 function fromJson(json: string, run: Run): FeelValue {
   run.meter.spendCharacters(json.length * JSON_CHARACTER_COST);
   const parsed = parseExactJsonText(json);
-  // The reader gives nothing but values.
+  // The cast is safe, because the JSON parser returns only FEEL values.
   return parsed.ok ? (parsed.value as FeelValue) : refuse(run, '"value" of from json() is no JSON');
 }
 
 function toJson(given: FeelValue, run: Run): string {
-  // The check pays for each part, and bounds the depth for the recursion.
+  // `toVariableValue` charges for each part and limits the depth, which makes the recursion safe.
   const json = toPlainJson(withJavaZones(toVariableValue(given, run.meter)));
   run.meter.spendCharacters(json.length);
   return json;
@@ -143,14 +143,14 @@ function toBase64(given: string, run: Run): string {
 
 function fromBase64(given: string, run: Run): FeelValue {
   run.meter.spendCharacters(given.length * 4);
-  // Node's decoder skips what it cannot read.
+  // The string is validated first, because Node's Base64 decoder silently skips invalid characters.
   const digits = given.length % 4 === 0 ? given.replace(/==?$/, '') : given;
   if (digits.length % 4 !== 1 && !/[^A-Za-z0-9+/]/.test(digits))
     return Buffer.from(digits, 'base64').toString();
   return refuse(run, '"value" of from base64() is not Base64');
 }
 
-/** The text of a repeating interval, for a timer. Without repetitions it has no end. */
+/** Implements `cycle()`, which builds an ISO 8601 repeating interval for a timer. Without a count it repeats for ever. */
 function cycleOf(args: readonly (FeelValue | undefined)[], run: Run): FeelValue {
   const [repetitions = null, interval] = args.length === 1 ? [null, ...args] : args;
   if (!(interval instanceof Temporal) || !interval.kind.endsWith('duration'))
@@ -162,7 +162,7 @@ function cycleOf(args: readonly (FeelValue | undefined)[], run: Run): FeelValue 
     : `R${count}/${interval.text}`;
 }
 
-/** The other arguments describe the value to an AI connector, which reads them from the model. */
+/** `fromAi` returns its first argument. The others describe the value to an AI connector, which reads them from the model. */
 const fromAi = signatureOf(
   value,
   ...['description', 'type', 'schema', 'options'].map((name) => [name, optional(any)] as const),

@@ -66,7 +66,7 @@ function timeOf([first, ...rest]: Arguments, run: Run): FeelValue {
   return standard('time').invoke([typeof first === 'string' ? first.replace(/^T/, '') : first, ...rest], run);
 }
 
-/** With a zone as its second argument: the same instant in that zone. A local time is taken to be of that zone. */
+/** Extends `date and time()` with a zone argument, which converts to that zone. A value without a zone keeps its clock time. */
 function dateTimeOf(args: Arguments, run: Run): FeelValue {
   const [given, zoneName] = args;
   if (typeof zoneName !== 'string') return standard('date and time').invoke(args, run);
@@ -105,7 +105,7 @@ function joined(
   return `${prefix ?? ''}${middle}${suffix ?? ''}`;
 }
 
-/** The index of a position, which may lie outside of the list. */
+/** Converts a FEEL position (from 1, or negative from the end) to an index, which may be outside the list. */
 function indexIn({ length }: List, place: FeelNumber): number {
   const whole = wholeNumber(place) ?? Infinity;
   return whole > 0 ? whole - 1 : length + whole;
@@ -136,7 +136,7 @@ function contextOf(entries: List, run: Run): FeelValue {
   return parts.includes(null) ? null : standard('context merge').invoke([[parts]], run);
 }
 
-/** Contexts that are missing on the path are made. */
+/** Implements Camunda's `context put`, which creates the contexts that are missing along the path. */
 function contextPut(args: Arguments, run: Run, byNames?: Signature): FeelValue {
   const [start, keys, value] = args;
   const { invoke } = standard('context put');
@@ -155,7 +155,7 @@ function contextPut(args: Arguments, run: Run, byNames?: Signature): FeelValue {
   return invoke([start, keys.slice(0, depth), made], run, byNames);
 }
 
-/** By Java's names of rounding modes. */
+/** Maps Java's names of rounding modes to the FEEL functions that round that way. */
 const roundings: ReadonlyMap<string, string> = new Map([
   ['UP', 'round up'],
   ['DOWN', 'round down'],
@@ -211,7 +211,7 @@ export const changedFunctions: readonly Builtin[] = [
   extended('abs', [signatureOf(['number', number])]),
   ternary('decimal', n, ['scale', number], ['mode', optional(text)], decimal),
   ...['round up', 'round down', 'round half up', 'round half down'].map(withOptionalScale),
-  // Earlier names, which Camunda still reads.
+  // These are older names of functions, which Camunda still accepts.
   ['and', standard('all')],
   ['or', standard('any')],
   ['put all', standard('context merge')],

@@ -22,12 +22,12 @@ interface Call {
   readonly run: Run;
 }
 
-/** @param member the language and the method, as `groovy size` */
+/** Calls a method on a string, list or map. `member` holds the language and the method's name, as in `groovy size`. */
 function invoke(base: FeelValue, member: string, args: readonly FeelValue[], run: Run): FeelValue {
   const [language = '', name = ''] = member.split(' ');
   const [first = null] = args;
   if (isCamundaObject(base)) throw unreadableObject();
-  // Groovy's null is an object that has these two methods.
+  // In Groovy, even null has the methods `equals` and `toString`.
   if (base !== null || language === 'groovy') {
     if (name === 'equals') return equalValues(base, first, run) === true;
     if (name === 'toString') return language === 'juel' ? textOf(base, run) : scriptText(base, language, run);
@@ -78,7 +78,7 @@ function ofString(base: string, call: Call): FeelValue | undefined {
   }
 }
 
-/** JUEL and JavaScript convert any argument to a string. Groovy finds no method for it. */
+/** Returns a method's first argument as a string. JUEL and JavaScript convert any value, but Groovy fails for a non-string. */
 function textArgument({ language, name, args: [first = null], run }: Call): string {
   if (language === 'groovy' && typeof first !== 'string') return fail(`${name} takes a string`);
   const written = language === 'juel' ? textOf(first ?? '', run) : scriptText(first, language, run);
@@ -117,7 +117,7 @@ function ofMap(base: FeelContext, { name, args: [key = null], run }: Call): Feel
   return name === 'size' ? length : name === 'isEmpty' ? length === 0 : undefined;
 }
 
-/** @param how the language whose brackets these are, or `get` for Java's method */
+/** Evaluates `base[key]`. `how` names the language whose rules apply, or is `get` for Java's method. */
 function elementAt(base: FeelValue, key: FeelValue, how: string): FeelValue {
   if (isCamundaObject(base)) throw unreadableObject();
   const cannot = (): never => fail(`${base === null ? 'null' : kindOf(base)} has no element at this index`);

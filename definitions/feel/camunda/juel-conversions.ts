@@ -23,10 +23,10 @@ import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
 import { unreadableObject } from './object-values.ts';
 
 const NUMBER = /^([+-]?)(\d*)(?:\.(\d*))?([eE][+-]?\d+)?$/;
-/** Java's numbers have far fewer characters. */
+/** A longer string is not converted to a number. Java's numbers have far fewer characters. */
 const MAX_NUMBER_LENGTH = 400;
 
-/** Null and the empty string are 0. Undefined: JUEL cannot convert the value. */
+/** Converts a value to a number as JUEL does, with null and the empty string as 0. Returns undefined where JUEL throws. */
 export function juelNumber(value: FeelValue): FeelNumber | undefined {
   if (isFeelNumber(value)) return value;
   if (value === null || value === '') return 0;
@@ -37,14 +37,14 @@ export function juelNumber(value: FeelValue): FeelNumber | undefined {
   return readNumberLiteral(`${sign === '-' ? '-' : ''}${digits}${exponent}`) ?? undefined;
 }
 
-/** Every string but `true`, in any case, is false. Undefined: JUEL cannot convert the value. */
+/** Converts a value to a boolean as JUEL does: a string is true only if it is `true`, ignoring case. Undefined means JUEL throws. */
 function juelBoolean(value: FeelValue): boolean | undefined {
   if (typeof value === 'string') return value.length === 4 && value.toLowerCase() === 'true';
   if (value === null) return false;
   return typeof value === 'boolean' ? value : undefined;
 }
 
-/** A Camunda `Date` is stored as a string, and `now()` is not. */
+/** Parses a string that is compared with a date and time, because a Camunda `Date` is stored as a string and `now()` is not. */
 function besideDate(value: FeelValue, other: FeelValue, run: Run): FeelValue {
   if (typeof value !== 'string' || !(other instanceof Temporal) || other.kind !== 'date-time') return value;
   run.meter.spend(temporalUnits(other));
@@ -86,7 +86,7 @@ function compared(left: FeelValue, sign: string, right: FeelValue, run: Run): bo
   return order === 0 ? sign.endsWith('=') : order < 0 === sign.startsWith('<');
 }
 
-/** `base[key]`. Undefined: JUEL throws. */
+/** Evaluates `base[key]` as JUEL does. Returns undefined where JUEL throws. */
 export function elementOf(base: FeelValue, key: FeelValue, isStrict: boolean): FeelValue | undefined {
   if (base === null || key === null) return null;
   if (isList(base)) {
@@ -102,7 +102,7 @@ export function elementOf(base: FeelValue, key: FeelValue, isStrict: boolean): F
   return typeof name === 'string' ? (propertyOf(base, name) ?? null) : null;
 }
 
-/** Names the kind only, because values may be secret. */
+/** Describes a value's type for an error message. The value itself is not shown, because it may be secret. */
 export function kindOf(value: FeelValue): string {
   if (isFeelNumber(value)) return 'a number';
   if (typeof value !== 'object') return `a ${typeof value}`;
@@ -110,13 +110,13 @@ export function kindOf(value: FeelValue): string {
   return isList(value) ? 'a list' : 'a map';
 }
 
-/** To FEEL, a variable such as `count` that is not set is the built-in function of that name. */
+/** A parameter that reads a function as null, because FEEL resolves an unset variable such as `count` to the built-in function. */
 export const data: Kind<FeelValue> = {
   ...any,
   read: (given) => (given instanceof FeelFunction ? null : any.read(given)),
 };
 
-/** JUEL converts a string to the type of the number beside it, and `2.5` is no `Long`. */
+/** Whether a string with a fraction is compared with an integer. JUEL fails then, because it cannot convert `2.5` to a `Long`. */
 function isFractionBesideWhole(text: FeelValue, number: FeelValue): boolean {
   return (
     typeof text === 'string' && /[.eE]/.test(text) && isFeelNumber(number) && !toText(number).includes('.')

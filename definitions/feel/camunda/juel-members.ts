@@ -19,14 +19,14 @@ import { deserialised, javaClasses, unreadableObject } from './object-values.ts'
 
 /** Units for an item of a list or map that is written as text. */
 const ITEM_UNITS = 5;
-/** A class that is not of `java.util`, and no array. Its properties are fixed. */
+/** Matches the class name of a bean, whose properties are fixed: any class that is not in `java.*` and not an array. */
 const BEAN = /^(?!java\.|\[)./;
 
 export function fail(message: string): never {
   throw new FeelEvaluationError(message);
 }
 
-/** @param isJson the base is a Spin node, which has no missing properties */
+/** Reads a property as JUEL does. With `isJson` the base is a Spin JSON node, for which a missing property is an error. */
 function property(base: FeelValue, name: string, isJson: boolean, run: Run): FeelValue {
   if (base === null) return null;
   if (isCamundaObject(base)) throw unreadableObject();
@@ -59,7 +59,7 @@ function javaText(value: FeelValue, className: string, run: Run): string {
   if (isFeelNumber(value)) return toText(value);
   if (value instanceof Temporal) return value.text;
   if (typeof value !== 'object' || value === null) return String(value);
-  // The content of a collection without a type of its own is read into collections too.
+  // If a collection names no custom element class, Java reads its nested values as collections too.
   const inner = /^java\.util\.\w+(?:<(?:java\.\w+\.\w+[, ]*)+>)?$/.test(className) ? className : '';
   if (isList(value) && !className.startsWith('['))
     return `[${value.map((item) => javaText(item, inner, run)).join(', ')}]`;
@@ -99,7 +99,7 @@ function trimmed(base: string): string {
   return base.slice(start, end);
 }
 
-/** A method of null gives null. */
+/** Calls a Java method as JUEL does. Calling a method on null gives null. */
 export function juelMethod(base: FeelValue, name: string, args: readonly FeelValue[], run: Run): FeelValue {
   if (base === null) return null;
   if (isCamundaObject(base)) throw unreadableObject();
@@ -107,7 +107,7 @@ export function juelMethod(base: FeelValue, name: string, args: readonly FeelVal
   if (name === 'toString') return textOf(base, run);
   if (name === 'equals') return equalValues(base, first, run) === true;
   if (name === 'hasProp') return isFeelContext(base) && propertyOf(base, textOf(first, run)) !== undefined;
-  // The form in which a Camunda `Date` is stored.
+  // `toDate` returns the string form in which a Camunda `Date` is stored.
   if (name === 'toDate' && base instanceof Temporal && base.text.endsWith('Z'))
     return new Date(base.text).toISOString().replace('Z', '-00:00');
   const ofText = typeof base === 'string' && Object.hasOwn(textMethods, name) ? textMethods[name] : undefined;
@@ -127,7 +127,7 @@ function json(value: FeelValue, run: Run): FeelValue {
   if (typeof value !== 'string') return value;
   run.meter.spend(value.length);
   const parsed = parseExactJsonText(value);
-  // The reader gives nothing but values.
+  // The cast is safe, because the JSON parser returns only FEEL values.
   return parsed.ok ? (parsed.value as FeelContext) : fail('the string is not JSON');
 }
 
@@ -139,7 +139,7 @@ export const juelMembers: readonly Builtin[] = [
   binary('juelProp', value, name, (base, key, run) => property(base, key, true, run)),
   ternary('juelMethod', value, name, ['arguments', list], juelMethod),
   unary('juelJson', value, json),
-  // `type` is the variable that records a client's type, as `Double 5`.
+  // `type` records the Java type that a client sent, as in `Double 5`. A whole `Double` is then written with `.0`.
   binary('juelText', value, ['type', data], (given, type, run) => {
     const written = given === null ? '' : textOf(given, run);
     return isFeelNumber(given) && type === `Double ${written}` && !written.includes('.')
@@ -150,6 +150,6 @@ export const juelMembers: readonly Builtin[] = [
     given === 0 ? fail('JUEL divides by zero here, which gives no number') : given,
   ),
   unary('juelDouble', value, (given) => (typeof given === 'string' ? (juelNumber(given) ?? given) : given)),
-  // A call with a name is compiled as the question whether that variable exists (compile/invocation.ts).
+  // The body is only a fallback: a call with a name is compiled to a test of whether that variable exists (compile/invocation.ts).
   unary('juelHasVariable', value, () => true),
 ];

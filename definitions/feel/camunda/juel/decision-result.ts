@@ -19,7 +19,7 @@ const singleEntryOf = (rows: string): string => `${only(entriesOf(rows), 'output
 const SINGLE_ROW = only(DECISION_RESULT, 'row');
 const ENTRIES = entriesOf(DECISION_RESULT);
 
-/** FEEL for what `mapDecisionResult` makes of the rows. */
+/** For each value of Camunda's `mapDecisionResult`, the FEEL expression that computes it from the result rows. */
 export const FORMS_OF_ROWS: Readonly<Record<ResultForm, string>> = {
   resultList: DECISION_RESULT,
   singleResult: `${SINGLE_ROW}[1]`,

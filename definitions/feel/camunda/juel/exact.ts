@@ -1,6 +1,6 @@
 /**
- * What the JUEL of a Camunda 7 file becomes where FEEL's own operators and functions would differ from Java's.
- * It calls feel/camunda/juel-members.ts, so the text is in Camunda's FEEL.
+ * Translates the JUEL of a Camunda 7 file where FEEL's own operators and functions would differ from Java's.
+ * The result calls feel/camunda/juel-members.ts, so it is in Camunda's FEEL.
  */
 import { TYPE_TAG } from '../../../data/values/camunda-object.ts';
 import { ALL_VARIABLES } from '../names.ts';
@@ -36,7 +36,7 @@ const UNITS: ReadonlyMap<string, string> = new Map(
   }),
 );
 
-/** Returns null if the ordinary translation is exact, or refuses the node. */
+/** Translates a JUEL node with Java's exact behaviour. Returns null to leave the node to the ordinary translation. */
 export function exactly(node: JuelNode, of: Translate, replacements: Replacements): FeelText | null {
   const { offset } = node;
   const accessor = decisionAccessor(node, of, replacements);
@@ -54,15 +54,15 @@ export function exactly(node: JuelNode, of: Translate, replacements: Replacement
   return isSpin ? called(offset, 'juelJson', [of(first)]) : null;
 }
 
-/** A value as a part of a text. The variable beside a variable tells whether a client sent a `Double`. */
+/** Converts a value to a string as Java does. A variable's companion type variable tells whether a client sent a `Double`. */
 export function exactText(node: JuelNode, value: FeelText): FeelText {
   const hasNote = node.kind === 'name' && value.kind === 'unknown' && /^\w+$/.test(node.name);
-  // At the brace, so that it is not taken for a variable that must exist.
+  // The type variable gets the offset of the opening brace, so that it is not mistaken for a variable that must exist.
   const note = hasNote ? written(node.offset - 1, [`\`${node.name}${TYPE_TAG}\``]) : 'null';
   return called(node.offset, 'juelText', [asValue(value), note], { kind: 'string' });
 }
 
-/** The property that the node reads with a getter. Null: it is something else. */
+/** Returns the property that a getter call such as `getTotal()` reads, or null if the node is not a getter call. */
 export function getterOf(node: JuelNode): string | null {
   const isCandidate = node.kind === 'method' && node.args.length === 0 && !isEngine(node.base);
   return isCandidate && !/^is(?:Empty|Blank|Null)$|^getClass$/.test(node.method)
@@ -74,7 +74,7 @@ function isEngine(node: JuelNode): boolean {
   return node.kind === 'name' && node.name === 'execution';
 }
 
-/** A variable whose name FEEL reads only between backticks. */
+/** Writes a variable's name in backticks if FEEL needs them. Returns null if it does not, or the name cannot be quoted. */
 function quotedVariable(name: string, offset: number, replacements: Replacements): FeelText | null {
   if (isFeelName(name) || replacements.has(name) || !/^[^`\p{C}]+$/u.test(name) || name.includes('__proto__'))
     return null;
@@ -92,7 +92,7 @@ function operation({ operator, left, right, offset }: NodeOf<'binary'>, of: Tran
     const divisor = called(right.offset, 'juelDivisor', [asNumber(of(right))], { kind: 'number' });
     return binaryOperators[operator](of(left), divisor, offset);
   }
-  // FEEL cannot tell `2.0` from `2`, and only beside the first may a string have a fraction.
+  // JUEL can compare a string that has a fraction with `2.0`, but not with `2`. FEEL cannot tell them apart, so the literal is checked.
   const isWholeDouble = (node: JuelNode): boolean =>
     node.kind === 'number' && /[.eE]/.test(node.text) && Number.isInteger(Number(node.text));
   if (!/[<>=]/.test(operator) || isWholeDouble(left) === isWholeDouble(right)) return null;
@@ -111,7 +111,7 @@ function engineCall(
   if (name.kind !== 'string') {
     const all = replacements.get(ALL_VARIABLES);
     if (all === undefined) return null;
-    // At the dot, so that it is not taken for a variable.
+    // The context of all variables gets the offset of the dot, so that it is not mistaken for a variable of the model.
     const [variables, key] = [written(offset - 1, [all]), exactText(name, of(name))];
     return method === 'getVariable'
       ? called(offset, 'juelProperty', [variables, key])

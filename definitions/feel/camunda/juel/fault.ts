@@ -1,9 +1,9 @@
-/** Why a JUEL text cannot be translated. */
+/** Defines the error for a JUEL expression that cannot be translated. */
 
 /**
- * `syntax`: no engine reads it. `call`: a function or a method that FEEL has not. `bean`: a method of what is probably
- * no variable but a Java object. `assignment`, `lambda`: what no expression here does. `name`: FEEL reads the
- * variable's name otherwise. `coercion`: JUEL would convert a value, or fail. `size`: too long, or too deep.
+ * The reason why JUEL is not translated. `syntax`: it is invalid. `call`: FEEL lacks the function or method. `bean`: it probably
+ * calls a Java object. `assignment` and `lambda` are unsupported. `name`: FEEL would misread a variable's name. `coercion`: JUEL
+ * would convert a value, or fail. `size`: it is too long or too deeply nested.
  */
 export type JuelRefusalReason =
   | 'syntax'
@@ -15,7 +15,7 @@ export type JuelRefusalReason =
   | 'coercion'
   | 'size';
 
-/** A fault at an offset of the JUEL text. The message says what to do instead. */
+/** An error at an offset in the JUEL text. Its message says what to write instead. */
 export class JuelFault extends Error {
   readonly reason: JuelRefusalReason;
   readonly offset: number;

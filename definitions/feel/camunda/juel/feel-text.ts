@@ -1,8 +1,8 @@
 /**
- * FEEL that is being written: its text in pieces, each with the place in the JUEL text that it says, and what is known of
- * the value.
+ * Builds translated FEEL from pieces. Each piece keeps its offset in the JUEL source, and each expression has the facts that are
+ * known about its value.
  */
-/** How tight what a text ends in binds. Source: OMG DMN 1.5, 10.3.1.2. */
+/** The precedence levels of FEEL's operators; a higher level binds tighter. Source: OMG DMN 1.5, 10.3.1.2. */
 export const levels = {
   conditional: 0,
   or: 1,
@@ -19,27 +19,27 @@ export type FeelKind = 'unknown' | 'number' | 'string' | 'boolean' | 'null';
 
 export interface FeelPiece {
   readonly text: string;
-  /** In the JUEL text. */
+  /** The offset in the JUEL source that this piece was translated from. */
   readonly offset: number;
   /** Stands for `text` in a translation without JUEL's conversions. Default: `text`. */
   readonly unconverted?: string;
-  /** It converts a value whose type the JUEL text shows, which release 0.1.0 refused to translate. */
+  /** Set if the piece converts a value whose type is evident in the JUEL source. Release 0.1.0 refused to translate that. */
   readonly convertsLiteral?: true;
 }
 
 export interface FeelText {
   readonly pieces: readonly FeelPiece[];
-  /** In the JUEL text: where to point when this cannot be. */
+  /** The offset in the JUEL source at which an error about this expression is reported. */
   readonly offset: number;
   readonly level: number;
   readonly kind: FeelKind;
-  /** Whether a boolean is never null. JUEL's never are; in FEEL a comparison with null is. */
+  /** Whether a boolean expression is never null. JUEL's booleans never are, but a FEEL comparison with null can be. */
   readonly isTotal: boolean;
   /** Holds the content of a string literal or the text of a number literal, and null for anything else. */
   readonly literal: string | null;
-  /** Short and without effort, so that it may stand in a text more than once. */
+  /** Whether the expression is short and cheap, so that a translation may repeat it. */
   readonly isPlain: boolean;
-  /** The names that dots divide, as JUEL has them, where it is nothing else. */
+  /** The dotted path in the JUEL source, such as `order.total`, or null if the expression is not a plain path. */
   readonly path: string | null;
 }
 
@@ -54,13 +54,13 @@ const nothingSaid = {
   path: null,
 } satisfies Said;
 
-/** One text of several; what is a string here says what stands at `offset`. */
+/** Concatenates parts into one FEEL expression. Parts that are plain strings are mapped to `offset` in the JUEL source. */
 export function written(offset: number, parts: readonly (string | FeelText)[], said: Said = {}): FeelText {
   const pieces = parts.flatMap((part) => (typeof part === 'string' ? [{ text: part, offset }] : part.pieces));
   return { ...nothingSaid, ...said, pieces, offset };
 }
 
-/** In parentheses, unless it binds at least as tight. */
+/** Wraps the expression in parentheses if its precedence is lower than `level`. */
 export function atLeast(level: number, text: FeelText): FeelText {
   if (text.level >= level) return text;
   const { pieces, offset } = text;
@@ -75,7 +75,7 @@ export function asValue(text: FeelText): FeelText {
   return written(text.offset, [atLeast(levels.sum, text), ' = true'], said);
 }
 
-/** A call of a built-in function. */
+/** Writes a FEEL call of a built-in function. */
 export function called(
   offset: number,
   name: string,
@@ -86,7 +86,7 @@ export function called(
   return written(offset, [`${name}(`, ...listed, ')'], said);
 }
 
-/** A call of one of JUEL's conversions (feel/camunda/juel-conversions.ts). */
+/** Wraps the operand in a call of one of JUEL's type conversions (feel/camunda/juel-conversions.ts). */
 export function converted(name: string, operand: FeelText, said: Said = {}): FeelText {
   const { offset, pieces, level, isPlain } = operand;
   const [open, close] = level === levels.primary ? ['', ''] : ['(', ')'];
@@ -106,8 +106,8 @@ export function ofLiteral(text: FeelText): FeelText {
 }
 
 /**
- * A text that has its operands more than once. Operands that are not plain become arguments of a function, all of them:
- * its parameters then hide no variable that the body names.
+ * Writes an expression that uses its operands more than once. If any is too costly to repeat, all become arguments of an inline
+ * function, so that its parameters cannot hide a variable that an operand names.
  */
 export function withOperands(
   offset: number,
@@ -127,11 +127,11 @@ export function withOperands(
   return { ...inner, pieces: [...callee.pieces, ...call.pieces], level: levels.primary };
 }
 
-/** Characters that a FEEL string does not hold as they are. */
+/** Matches the characters that must be escaped in a FEEL string. */
 const unsafe = /["\\\n-\r]/g;
 const escapes: Readonly<Record<string, string>> = { '"': '\\"', '\\': '\\\\', '\n': '\\n', '\r': '\\r' };
 
-/** A string literal. */
+/** Writes a string as a FEEL literal, with quotes and escapes. */
 export function quoted(text: string): string {
   const inner = text.replace(
     unsafe,
@@ -140,7 +140,7 @@ export function quoted(text: string): string {
   return `"${inner}"`;
 }
 
-/** Words of FEEL that are no names. Parsing each name to find out would take most of the time of a translation. */
+/** FEEL's reserved words. They are listed because parsing each name to detect them would dominate the time of a translation. */
 const keywords: ReadonlySet<string> = new Set(
   [
     'for in return if then else some every satisfies or and between',
@@ -148,7 +148,7 @@ const keywords: ReadonlySet<string> = new Set(
   ].flatMap((line) => line.split(' ')),
 );
 
-/** Whether FEEL reads it as one name, of a variable or of a property, and as nothing else. */
+/** Whether the string can be written in FEEL as a variable or property name without backticks. */
 export function isFeelName(name: string): boolean {
   return /^[\p{L}_][\p{L}\p{N}_]*$/u.test(name) && !keywords.has(name) && !name.includes('__proto__');
 }

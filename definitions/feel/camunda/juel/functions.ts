@@ -1,4 +1,4 @@
-/** Functions that the engines of the source bring: the few that FEEL has too, and what to do in place of the others. */
+/** Translates the JUEL functions of other engines that FEEL has too, and suggests replacements for the rest. */
 import { shown } from '../../../data/xml/shown.ts';
 import { JuelFault } from './fault.ts';
 import { atLeast, called, type FeelText, levels, written } from './feel-text.ts';
@@ -59,7 +59,7 @@ const remedies: Readonly<Record<string, string | undefined>> = {
   XML: 'XML is decoded by the channel that brings it; write the path of the value',
 };
 
-/** `name(…)` or `prefix:name(…)`. @throws JuelFault for those that FEEL has not */
+/** Translates a call such as `name(…)` or `prefix:name(…)`. @throws JuelFault if FEEL has no equivalent */
 export function functionCall(call: JuelFunctionCall): FeelText {
   const { name, args, offset } = call;
   if (name === 'now' && args.length === 0) return called(offset, 'now', []);

@@ -4,7 +4,7 @@ import { asValue, called, type FeelKind, type FeelText, quoted, written } from '
 import type { Replacements } from './paths.ts';
 import type { JuelNode } from './tree.ts';
 
-/** The kind of each method's result. A method is written with its number of arguments. */
+/** The result type of each method. The patterns match `name/argument count`. */
 const RESULTS: readonly (readonly [FeelKind, RegExp])[] = [
   ['number', /^(?:size\/0|length\/0|indexOf\/1)$/],
   ['string', /^(?:(?:toString|toLowerCase|toUpperCase|trim)\/0|concat\/1|substring\/[12])$/],
@@ -14,7 +14,7 @@ const RESULTS: readonly (readonly [FeelKind, RegExp])[] = [
   ],
 ];
 
-/** @returns null for a node that keeps its ordinary translation */
+/** Translates a method call or index with the source language's exact rules. Returns null to keep the ordinary translation. */
 export function javaCall(
   node: JuelNode,
   of: (inner: JuelNode) => FeelText,

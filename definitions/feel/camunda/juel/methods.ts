@@ -1,10 +1,10 @@
 /**
- * Methods: the few that FEEL has too, and what to do in place of the others.
+ * Translates the Java methods that FEEL has equivalents for, and suggests replacements for the rest.
  *
- * M1 A method is translated where its name and the number of its arguments tell what it is, whatever has it. Whether a name
- *    is a variable or a bean of the source cannot be told: a bean with such a method is read as a variable.
- * M2 What the engine of the source gives as an object, `execution` and `task`, stays a variable of that name with
- *    properties; the caller says what stands for it (paths.ts, Replacements), or whether it is there at all.
+ * M1 A method is recognised by its name and argument count, whatever it is called on. A bean cannot be told from a variable, so a
+ *    bean with such a method is read as a variable.
+ * M2 The other engine's objects `execution` and `task` stay variables with properties. The caller decides whether they exist, and
+ *    what replaces them (`Replacements` in paths.ts).
  */
 import { shown } from '../../../data/xml/shown.ts';
 import { JuelFault } from './fault.ts';
@@ -21,14 +21,14 @@ export interface JuelCall {
   readonly replacements: Replacements;
 }
 
-/** With as many arguments as its row says. */
+/** Translates one method call. Only as many of `args` are meaningful as the method's key in the table says. */
 type Method = (call: JuelCall, args: readonly [FeelText, FeelText]) => FeelText;
 
 const string = { kind: 'string' } as const;
 const number = { kind: 'number' } as const;
 const boolean = { kind: 'boolean' } as const;
 
-/** By name and number of arguments. */
+/** The translations of methods, keyed by `name/argument count`. */
 const methods: Readonly<Record<string, Method | undefined>> = {
   'size/0': ({ base, offset }) =>
     withOperands(offset, [asCollection(base)], ([of = base]) => {
@@ -61,7 +61,7 @@ const methods: Readonly<Record<string, Method | undefined>> = {
   'get/1': ({ base, offset, replacements }, [index]) => element(base, index, offset, replacements),
   'substring/1': (call, [begin]) => substring(call, begin, null),
   'substring/2': (call, [begin, end]) => substring(call, begin, end),
-  // A JSON value of the source is a context here, and what these unwrap is not wrapped.
+  // A Spin JSON value is a plain FEEL value here, so Spin's accessors have nothing to unwrap.
   'prop/1': ({ base, offset, replacements }, [name]) => element(base, name, offset, replacements),
   'elements/0': ({ base }) => base,
   'stringValue/0': ({ base }) => base,
@@ -69,7 +69,7 @@ const methods: Readonly<Record<string, Method | undefined>> = {
   'boolValue/0': ({ base }) => base,
 };
 
-/** @throws JuelFault */
+/** Translates a method call into FEEL. @throws JuelFault if FEEL has no equivalent */
 export function methodCall(call: JuelCall): FeelText {
   const { base, method, args } = call;
   if (base.path === 'execution' || base.path === 'task') return engineCall(call, base.path);
@@ -80,7 +80,7 @@ export function methodCall(call: JuelCall): FeelText {
   throw refusedMethod(call);
 }
 
-/** The base may be a text or a list, which often is known only at run time. */
+/** Translates `contains`. Its base may be a string or a list, which is often known only at run time. */
 function contains({ base, offset }: JuelCall, [sought]: readonly [FeelText, FeelText]): FeelText {
   if (base.kind === 'string') return called(offset, 'contains', [base, sought], boolean);
   return withOperands(offset, [asCollection(base), asValue(sought)], ([of = base, part = sought]) => {
@@ -90,7 +90,7 @@ function contains({ base, offset }: JuelCall, [sought]: readonly [FeelText, Feel
   });
 }
 
-/** FEEL has no substring without characters, so it must be certain that there are some. */
+/** Translates `substring` only for literal bounds that select at least one character, as FEEL cannot take an empty substring. */
 function substring({ base, offset }: JuelCall, begin: FeelText, end: FeelText | null): FeelText {
   const [from, to] = [wholeNumber(begin), end === null ? Infinity : wholeNumber(end)];
   if (from === null || to === null || to <= from) {
@@ -107,7 +107,7 @@ function wholeNumber({ kind, literal }: FeelText): number | null {
   return kind === 'number' && literal !== null && /^\d{1,9}$/.test(literal) ? Number(literal) : null;
 }
 
-/** A method of what the engine of the source calls `execution` or `task`. */
+/** Translates a method call on the other engine's `execution` or `task` object. */
 function engineCall({ base, method, args, offset, replacements }: JuelCall, object: string): FeelText {
   const [first] = args;
   if (method === 'getVariable' && args.length === 1 && first !== undefined) {
