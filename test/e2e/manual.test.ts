@@ -36,11 +36,11 @@ describe('the manual', () => {
     );
   });
 
-  it('lists the fifteen pages of the guide once each, in order', () => {
+  it('lists the sixteen pages of the guide once each, in order', () => {
     const numbers = [...read('docs/README.md').matchAll(/^(\d+)\. \*\*/gm)].map((match) => Number(match[1]));
     assert.deepEqual(
       numbers,
-      Array.from({ length: 15 }, (_, index) => index + 1),
+      Array.from({ length: 16 }, (_, index) => index + 1),
     );
   });
 
@@ -62,10 +62,21 @@ describe('the manual', () => {
     for (const step of steps) await session.follow(step);
   });
 
-  it('enqueues, delays, schedules and limits jobs as their page says', async (t) => {
+  it('enqueues, delays and schedules jobs as their page says', async (t) => {
     const session = await PageSession.open();
     t.after(() => session.close());
     for (const step of stepsOf(read('docs/jobs.md'))) await session.follow(step);
+    const { schedules } = await (await fetch(`${session.url}/sutra/schedules`)).json();
+    assert.deepEqual(
+      schedules.map(({ name }) => name),
+      ['nightly-report'],
+    );
+  });
+
+  it('hands out one job for each customer, as the page on limiting work says', async (t) => {
+    const session = await PageSession.open();
+    t.after(() => session.close());
+    for (const step of stepsOf(read('docs/limiting-work.md'))) await session.follow(step);
     const body = JSON.stringify({ workerId: 'w', channels: ['post-booking'], maxTasks: 9 });
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
     const { tasks } = await (
