@@ -1,24 +1,24 @@
-/** Refuses some texts before they are parsed, because the parser's time grows faster than the text. */
+/** Refuses oversized expressions before they are parsed, because parsing time grows faster than their length. */
 
 /** A longer text is refused. */
 export const MAX_EXPRESSION_LENGTH = 10_000;
-/** Brackets inside each other. */
+/** The deepest nesting of brackets in an expression. */
 export const MAX_BRACKET_DEPTH = 150;
-/** Words of one name. */
+/** The most words in one name. */
 export const MAX_NAME_WORDS = 50;
-/** Words, numbers, strings and signs. */
+/** The most tokens in an expression: words, numbers, strings and symbols. */
 export const MAX_TOKENS = 3_000;
-/** Different words, those in strings left out. */
+/** The most distinct words in an expression, not counting those inside strings. */
 export const MAX_WORDS = 400;
 
-/** Camunda has no limits, and real models have long texts and chains of `if`. A long text may have this many times the characters, */
+/** A Camunda expression may be this many times longer, as Camunda has no limits and real models have long strings and `if` chains. */
 export const LONG_FACTOR = 20;
-/** and this many times the tokens and words. */
+/** A Camunda expression may have this many times more tokens and distinct words than a standard one. */
 const LONG_TOKEN_FACTOR = 4;
-/** Entries of contexts and `in`s. Each can declare a name, and the time for them grows with their square. */
+/** The most context entries and `in`s in a long expression. Each can declare a name, and parsing time grows with their square. */
 const MAX_DECLARATIONS = 1_000;
 
-/** A fault at an offset of the analysed text; the caller turns it into line and column. */
+/** A syntax error at an offset in the expression. The caller converts the offset to a line and column. */
 export class SyntaxFault extends Error {
   readonly offset: number;
 
@@ -28,17 +28,20 @@ export class SyntaxFault extends Error {
   }
 }
 
-/** Words between which a name ends. */
+/** The keywords that end a name of several words. */
 const keywords: ReadonlySet<string> = new Set(
   'for in return if then else some every satisfies or and between instance of function'.split(' '),
 );
 
-/** Comments, strings (also those that do not end), brackets, words, and any other sign but a space. */
+/** Matches one token: a comment or string (even an unterminated one), a bracket, a word, or any other visible character. */
 const token = /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:\\[^]|[^"\\])*"?|[()[\]{}]|[\p{L}\p{N}_]+|\S/gu;
 
 const halfPair = /\p{Surrogate}/u;
 
-/** @param hasManyTokens false: a long text has only longer strings @throws SyntaxFault */
+/**
+ * Checks an expression's size. `isLong` raises the limit on characters, and `hasManyTokens` those on tokens and words.
+ * @throws SyntaxFault
+ */
 export function checkText(text: string, isLong = false, hasManyTokens = isLong): void {
   const maxLength = MAX_EXPRESSION_LENGTH * (isLong ? LONG_FACTOR : 1);
   const times = hasManyTokens ? LONG_TOKEN_FACTOR : 1;
@@ -81,7 +84,7 @@ export function checkText(text: string, isLong = false, hasManyTokens = isLong):
   }
 }
 
-/** Why the text is too large without `LONG_FACTOR`. Null: it is not, or it is refused either way. */
+/** Returns the error message for an expression that fits the raised size limits but not the standard ones, and otherwise null. */
 export function shortLimitFault(text: string): string | null {
   const faultOf = (isLong: boolean): string | null => {
     try {

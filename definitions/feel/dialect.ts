@@ -1,4 +1,4 @@
-/** The two readings of FEEL: the standard's, and that of Camunda's engine for files that were made for it. */
+/** Defines the two dialects of FEEL: the standard's, and Camunda's for files that were made for that engine. */
 import { builtins } from './builtins/index.ts';
 import { addedFunctions } from './camunda/added-functions.ts';
 import { changedFunctions } from './camunda/changed-functions.ts';

@@ -1,10 +1,10 @@
 /**
- * `=` and `is` of FEEL values.
+ * Implements `=` and `is` for FEEL values.
  *
- * E1 The result does not depend on whether two values are the same object; neither does what it costs. A variable that
+ * E1 The result does not depend on whether two values are the same object; neither does the cost. A variable that
  *    was stored and read again is no longer the same object, and must behave as before (budget.ts, K1).
  * E2 Being equal is an equivalence: `ValueKeys` (builtins/value-key.ts) gives the same key to equal values alone.
- * E3 Values may nest as deep as they like: what is still to be compared is on the heap, not on the stack.
+ * E3 Values may nest to any depth, because the comparison uses a work list instead of recursion.
  *
  * Source: DMN 1.5, 10.3.2.15, table 53 (`=`); 10.3.2.2 and table 77 (`is`).
  */
@@ -15,12 +15,12 @@ import { temporalUnits } from './temporal-units.ts';
 import { equalTemporals, isSameTemporal } from './temporal/compare.ts';
 import { isFeelContext, isList, propertyOf } from './value-kind.ts';
 
-/** Units for a value on either side: 130 ns. */
+/** The budget units for comparing one pair of values, which takes 130 ns. */
 const VALUE_UNITS = 3;
-/** Units for a property: both contexts are searched for it. */
+/** The budget units for comparing one property, which is looked up in both contexts. */
 const PROPERTY_UNITS = 4;
 
-/** How dates, times and durations are compared: all else is the same for `=` and `is`. */
+/** Compares two dates, times or durations. This is the only point in which `=` and `is` differ. */
 type CompareTemporals = (left: Temporal, right: Temporal, run: Run) => boolean | null;
 
 /** Lists of the same length whose elements are to be compared, from `next` on. */
@@ -31,12 +31,12 @@ interface Pending {
 }
 
 /**
- * `=`: whether two values are equal. Null: they are of different kinds, or do not compare (temporal/compare.ts). Null is
- * equal to null, and to nothing else.
+ * Implements FEEL's `=`. Returns null if the values have different kinds or cannot be compared (temporal/compare.ts). Null equals
+ * only null.
  *
- * Lists, contexts and ranges are equal when all in them is; what is unequal anywhere makes them unequal, else
- * what is null makes the result null.
- * @throws as `run.meter` does
+ * Lists, contexts and ranges are equal if all their parts are. Any unequal part makes the result false; otherwise any part that
+ * cannot be compared makes it null.
+ * @throws if the budget is exceeded
  */
 export function equalValues(left: FeelValue, right: FeelValue, run: Run): boolean | null {
   return equal(left, right, run, byValue);
@@ -45,7 +45,7 @@ export function equalValues(left: FeelValue, right: FeelValue, run: Run): boolea
 /**
  * `is`: whether two values are the same, so that nothing can tell them apart. A time with `Z` and the same time with
  * another offset are equal, and are not the same.
- * @throws as `run.meter` does
+ * @throws if the budget is exceeded
  */
 export function sameValues(left: FeelValue, right: FeelValue, run: Run): boolean {
   return equal(left, right, run, isSameTemporal) === true;

@@ -3,7 +3,7 @@
 /** The text is not an expression that the engine can run. Lines and columns start at 1. */
 export class FeelSyntaxError extends Error {
   readonly code = 'SUTRA.FEEL.SYNTAX_INVALID' as const;
-  /** Relative to the text given to `compileExpression`. */
+  /** The line of the error within the text that was passed to `compileExpression`. */
   readonly line: number;
   readonly column: number;
 
@@ -15,7 +15,7 @@ export class FeelSyntaxError extends Error {
   }
 }
 
-/** The library threw, or the result is nothing that a variable can hold. Never carries a value. */
+/** An evaluation cannot continue, for example because it exceeds a limit, or because no variable can hold its result. */
 export class FeelEvaluationError extends Error {
   readonly code = 'SUTRA.FEEL.EVALUATION_FAILED' as const;
 

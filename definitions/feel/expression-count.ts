@@ -1,6 +1,6 @@
 /** Bounds the expressions of one BPMN or DMN file, and so the time that compiling one of its elements can take. */
 
-/** Compiling one costs about as much as parsing 4 kB of XML; the largest known model has some hundreds. */
+/** The most expressions in one file. Compiling one costs as much as parsing 4 kB of XML; the largest known model has some hundreds. */
 export const MAX_EXPRESSIONS = 10_000;
 
 export class ExpressionCount {
@@ -8,7 +8,7 @@ export class ExpressionCount {
   #count = 0;
   #length = 0;
 
-  /** @param maxLength of all expressions together, in characters */
+  /** @param maxLength the limit on the total length of the file's expressions, in characters */
   constructor(maxLength: number) {
     this.#maxLength = maxLength;
   }
@@ -17,11 +17,11 @@ export class ExpressionCount {
     return this.#count > MAX_EXPRESSIONS || this.#length > this.#maxLength;
   }
 
-  /** @returns the message to report, for the first expression that is over a limit only */
+  /** Counts an expression. Returns an error message for the first expression that exceeds a limit, and null for all others. */
   add(text: string): string | null {
     if (this.isOverLimit) return null;
     this.#count += 1;
-    // The content of a string costs little, but only without comments and quoted names is it easy to find.
+    // Strings are cheap to compile and are not counted, unless comments, braces or other quotes make them hard to find.
     this.#length += /[`'{]|\/[*/]/.test(text)
       ? text.length
       : text.replaceAll(/"(?:[^"\\]|\\.)*"?/gs, '""').length;

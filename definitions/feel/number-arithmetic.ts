@@ -1,5 +1,5 @@
 /**
- * The four operations on FEEL numbers. The result is canonical, and is the exact one rounded once, half to even; null
+ * Adds, subtracts, multiplies and divides FEEL numbers. The result is canonical, and is the exact one rounded once, half to even; null
  * when it is too large or there is none.
  *
  * Integers and short decimals (prices, quantities, rates) are computed without `Decimal`, when the result is exact.
@@ -14,7 +14,7 @@ export function add(a: FeelNumber, b: FeelNumber): FeelNumber | null {
     const short = addShort(a, b);
     if (short !== null) return short;
   }
-  // Rounded once: a sum below the normal numbers is exact, as a multiple of 1e-6176.
+  // The sum is rounded only once, because a subnormal sum is an exact multiple of 1e-6176.
   return settle(toDecimal(a).plus(toDecimal(b)));
 }
 
@@ -52,19 +52,19 @@ export function absolute(n: FeelNumber): FeelNumber {
   return typeof n === 'number' ? Math.abs(n) : n.absoluteValue();
 }
 
-/** Returns null unless both operands and the sum are short decimals. */
+/** Adds with doubles, as a fast path. Returns null unless both operands and the sum have at most 15 digits. */
 function addShort(a: number, b: number): number | null {
   const placesA = decimalPlaces(a);
   if (placesA < 0) return null;
   const placesB = decimalPlaces(b);
   if (placesB < 0) return null;
   const places = Math.max(placesA, placesB);
-  // One of them may have more than 15 digits. It is below 2e15, and exact too, when the sum has no more.
+  // A scaled operand may have more than 15 digits. If the sum has at most 15, that operand is below 2e15 and so still exact.
   const sum = scale(a, places) + scale(b, places);
   return isShort(sum) ? sum / powerOfTen(places) : null;
 }
 
-/** Returns null unless both operands and the product are short decimals. */
+/** Multiplies with doubles, as a fast path. Returns null unless both operands and the product have at most 15 digits. */
 function multiplyShort(a: number, b: number): number | null {
   const placesA = decimalPlaces(a);
   if (placesA < 0) return null;
@@ -75,7 +75,7 @@ function multiplyShort(a: number, b: number): number | null {
   return isShort(product) && !Number.isNaN(result) ? result + 0 : null;
 }
 
-/** Returns null unless both operands and the quotient are short decimals. `b` must not be 0. */
+/** Divides with doubles, as a fast path. Returns null unless all three numbers have at most 15 digits. `b` must not be 0. */
 function divideShort(a: number, b: number): number | null {
   const placesA = decimalPlaces(a);
   if (placesA < 0) return null;
@@ -88,7 +88,7 @@ function divideShort(a: number, b: number): number | null {
   const quotient = dividend / divisor;
   const quotientPlaces = decimalPlaces(quotient);
   if (quotientPlaces < 0) return null;
-  // The quotient is a double next to the true one. It is that only if multiplying back says so, in exact integers.
+  // The quotient may have been rounded. It is exact only if multiplying it back, in exact integers, gives the dividend.
   const multiple = scale(quotient, quotientPlaces) * divisor;
   const whole = dividend * powerOfTen(quotientPlaces);
   return Number.isSafeInteger(multiple) && multiple === whole ? quotient + 0 : null;

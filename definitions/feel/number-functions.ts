@@ -1,11 +1,10 @@
 /**
- * Power, roots, logarithms and remainders of FEEL numbers. Null is "there is none, or it is too large".
+ * Computes powers, roots, logarithms and remainders of FEEL numbers. A result is null if it is undefined or too large.
  *
- * F1 Each ends soon, whatever its arguments: powers and `modulo` of the largest by the smallest take up to a
- *    millisecond, exponentials and logarithms 80 µs, the rest some microseconds. What leaves the range of numbers is
- *    found by an estimate, not by computing.
- * F2 `squareRoot` and `modulo` are exact or rounded right. The others are rounded from more digits than they have, so
- *    that a result that is exact comes out exact: `4 ** 0.5` is 2.
+ * F1 Each function is fast for all arguments. Powers, and `modulo` of the largest number by the smallest, take up to a
+ *    millisecond, exponentials and logarithms 80 µs, and the rest some microseconds. Overflow is detected by an estimate.
+ * F2 `squareRoot` and `modulo` are exact or correctly rounded. The others are computed with extra digits and then rounded, so
+ *    that an exact result comes out exact: `4 ** 0.5` is 2.
  */
 import type { Decimal } from 'decimal.js';
 import { decimalPlaces, isShort, powerOfTen, scale } from '../data/values/number-scaled.ts';
@@ -21,20 +20,20 @@ import {
 } from '../data/values/number.ts';
 import { absolute, negate } from './number-arithmetic.ts';
 
-/** Powers of ten that are above all numbers, or below when negative. One more than that, for the estimate. */
+/** The decimal exponents beyond which a power overflows or becomes 0, with a margin of one for the error of the estimate. */
 const TOO_LARGE_EXPONENT = 6_146;
 const TOO_SMALL_EXPONENT = -6_178;
-/** e to so much is beyond all numbers. */
+/** `exp(n)` overflows FEEL's numbers if `n` is above this. */
 const TOO_LARGE_FOR_EXP = 14_160;
 const TOO_SMALL_FOR_EXP = -14_230;
-/** For powers that are not exact: up to 5 digits are lost in them, and half of the time is saved (350 µs, not 600). */
+/** Fractional powers use 50 digits. They lose up to 5 of them, and take 350 µs instead of 600 µs at the wider precision. */
 const PowerDecimal = WideDecimal.clone({ precision: 50 });
-/** A power of 2 or more that is exact in a double has at most so many factors. */
+/** With a larger exponent, no power of an integer above 1 is a safe integer. */
 const MAX_FACTORS = 53;
 
 /**
- * `base ** exponent`. `0 ** 0` is 1. Null: too large, 0 to a negative exponent, or a negative base with an exponent that
- * is no integer.
+ * Computes `base ** exponent`; `0 ** 0` is 1. Returns null on overflow, for 0 to a negative power, and for a negative base with a
+ * fractional exponent.
  */
 export function power(base: FeelNumber, exponent: FeelNumber): FeelNumber | null {
   if (exponent === 0 || base === 1) return 1;
@@ -71,7 +70,7 @@ function powerOfInteger(base: FeelNumber, exponent: FeelNumber): number | null {
   return result;
 }
 
-/** A double near the decimal logarithm of a positive number, near also when that is close to 0. Never 0. */
+/** Approximates log10 of a positive number other than 1. It stays accurate near 1, so the result is never 0. */
 function logarithm10(n: Decimal): number {
   if (n.greaterThan(0.5) && n.lessThan(2)) return Math.log1p(n.minus(1).toNumber()) / Math.LN10;
   const [mantissa] = n.toExponential().split('e');
@@ -84,21 +83,21 @@ export function squareRoot(n: FeelNumber): FeelNumber | null {
   return settle(toDecimal(n).squareRoot());
 }
 
-/** e to the power of `n`. Null: it is too large. */
+/** Returns e to the power of `n`, or null on overflow. */
 export function exponential(n: FeelNumber): FeelNumber | null {
   if (compare(n, TOO_LARGE_FOR_EXP) > 0) return null;
   if (compare(n, TOO_SMALL_FOR_EXP) < 0) return 0;
   return compute(n, (exponent) => exponent.exp());
 }
 
-/** The natural logarithm. Null: `n` is not above 0. */
+/** Returns the natural logarithm, or null unless `n` is positive. */
 export function logarithm(n: FeelNumber): FeelNumber | null {
   if (compare(n, 0) <= 0) return null;
   return settle(toDecimal(n).ln());
 }
 
 /**
- * `dividend - divisor * floor(dividend / divisor)`: has the sign of the divisor. Null: the divisor is 0.
+ * Returns `dividend - divisor * floor(dividend / divisor)`, which has the sign of the divisor, or null if the divisor is 0.
  *
  * The floor is that of the exact quotient. The result is rounded only where the dividend is far smaller than the divisor
  * and has the other sign.
@@ -112,7 +111,7 @@ export function modulo(dividend: FeelNumber, divisor: FeelNumber): FeelNumber | 
   return settleWide(new WideDecimal(toDecimal(dividend)).modulo(toDecimal(divisor)));
 }
 
-/** Returns null unless the operands are integers or short decimals. */
+/** Computes the modulo with doubles, as a fast path. Returns null unless the operands are safe integers or have at most 15 digits. */
 function moduloShort(dividend: number, divisor: number): number | null {
   if (Number.isSafeInteger(dividend) && Number.isSafeInteger(divisor)) return floorRest(dividend, divisor);
   const dividendPlaces = decimalPlaces(dividend);
@@ -131,11 +130,11 @@ function floorRest(dividend: number, divisor: number): number {
   return rest !== 0 && rest < 0 !== divisor < 0 ? rest + divisor : rest + 0;
 }
 
-/** Whether `n` is an odd integer. What has a fraction is neither odd nor even. */
+/** Whether `n` is an odd integer. A number with a fraction is neither odd nor even. */
 export function isOdd(n: FeelNumber): boolean {
   if (typeof n === 'number' && Number.isSafeInteger(n)) return n % 2 !== 0;
   const decimal = toDecimal(n);
-  // Places of the last digit that is not 0, which is what decides when it is at the ones.
+  // A number can be odd only if its last non-zero digit is in the ones place.
   if (decimal.precision() - 1 - decimal.e !== 0) return false;
   return Number(decimal.toFixed().at(-1)) % 2 !== 0;
 }

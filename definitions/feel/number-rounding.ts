@@ -1,4 +1,4 @@
-/** FEEL's `decimal`, `floor`, `ceiling` and `round ...`: a number at a number of decimal places. */
+/** Rounds numbers to decimal places, for FEEL's `decimal`, `floor`, `ceiling` and `round ...`. */
 import { Decimal } from 'decimal.js';
 import { decimalPlaces, isShort, powerOfTen, scale as scaleBy } from '../data/values/number-scaled.ts';
 import {
@@ -10,7 +10,7 @@ import {
   type FeelNumber,
 } from '../data/values/number.ts';
 
-/** `up` is away from 0, `down` towards it; the halves are what they say when both neighbours are as near. */
+/** The rounding modes. `up` is away from 0 and `down` towards it. The `half-` modes round to the nearest, and differ only in ties. */
 const modes = {
   floor: Decimal.ROUND_FLOOR,
   ceiling: Decimal.ROUND_CEIL,
@@ -23,12 +23,12 @@ const modes = {
 
 export type RoundingMode = keyof typeof modes;
 
-/** Where the last digit of the largest numbers is. So rounding never makes a number too large. */
+/** The lowest scale is the position of the last digit of the largest numbers, so rounding can never overflow. */
 const MIN_SCALE = -6_111;
 
 /**
- * `n` rounded to `scale` decimal places; below 0, to tens, hundreds and so on. A fraction of `scale` does not count.
- * Null: `scale` is not from -6111 to 6176.
+ * Rounds `n` to `scale` decimal places; a negative scale rounds to tens, hundreds and so on. A fraction of `scale` is ignored.
+ * Returns null if `scale` is not from -6111 to 6176.
  *
  * Source: DMN 1.5, 10.3.4.5 (numeric functions).
  */
@@ -46,7 +46,7 @@ export function round(n: FeelNumber, scale: FeelNumber, mode: RoundingMode): Fee
   return settleWide(new WideDecimal(decimal).dividedBy(unit).toDecimalPlaces(0, modes[mode]).times(unit));
 }
 
-/** Returns null unless the number and the result are short decimals. */
+/** Rounds with doubles, as a fast path. Returns null unless the number and the result have at most 15 digits. */
 function roundShort(n: number, places: number, mode: RoundingMode): number | null {
   const ownPlaces = decimalPlaces(n);
   if (ownPlaces < 0) return null;
@@ -59,7 +59,7 @@ function roundShort(n: number, places: number, mode: RoundingMode): number | nul
 /** Divides an integer below 1e15 by a power of ten, and rounds to an integer. */
 function divideRounded(dividend: number, divisor: number, mode: RoundingMode): number {
   const rest = dividend % divisor;
-  // Exact, and never -0.
+  // Subtracting the remainder first makes the division exact, and avoids -0.
   const down = (dividend - rest) / divisor;
   return rest !== 0 && isAwayFromZero(mode, rest, divisor, down) ? down + Math.sign(rest) : down;
 }

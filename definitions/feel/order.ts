@@ -1,7 +1,7 @@
 /**
- * `<` and `>` of FEEL values.
+ * Implements `<` and `>` for FEEL values.
  *
- * O1 Where two values have an order, exactly one of less, equal and greater holds, and equal is what `=` says.
+ * O1 Where two values have an order, exactly one of less, equal and greater holds, and equality agrees with `=`.
  * O2 Strings are in the order of their Unicode code points, not of the UTF-16 units that JavaScript compares.
  *
  * Source: DMN 1.5, 10.3.2.13, table 54.
@@ -14,16 +14,16 @@ import { compareTemporals, type Order } from './temporal/compare.ts';
 
 export type { Order } from './temporal/compare.ts';
 
-/** Units for two values: 100 ns. */
+/** The budget units for comparing two values, which takes 100 ns. */
 const VALUE_UNITS = 3;
-/** Characters that are paid for at once, so that those after a difference cost nothing. */
+/** Comparing strings is charged in blocks of this many characters, so that blocks after the first difference cost nothing. */
 const BLOCK_LENGTH = 64;
 const FIRST_SURROGATE = 0xd800;
 const AFTER_SURROGATES = 0xe000;
 
 /**
- * What `left` is: less than `right` (-1), equal to it or greater. Null: only numbers, strings, dates, times and
- * durations have an order, each among its own kind, and not all of them (temporal/compare.ts).
+ * Returns -1, 0 or 1 if `left` is less than, equal to or greater than `right`, and null if they have no order. Only numbers,
+ * strings, dates, times and durations are ordered, each within its own kind, and with exceptions (temporal/compare.ts).
  */
 export function compareValues(left: FeelValue, right: FeelValue, run: Run): Order | null {
   run.meter.spend(VALUE_UNITS);
@@ -36,7 +36,7 @@ export function compareValues(left: FeelValue, right: FeelValue, run: Run): Orde
   return null;
 }
 
-/** By code point. */
+/** Compares two strings by their Unicode code points. */
 export function compareTexts(left: string, right: string, run: Run): Order {
   const length = Math.min(left.length, right.length);
   for (let at = 0; at < length; at += 1) {
@@ -49,7 +49,7 @@ export function compareTexts(left: string, right: string, run: Run): Order {
   return left.length < right.length ? -1 : left.length > right.length ? 1 : 0;
 }
 
-/** Units in the order of the code points that they are, or are a half of: surrogates come after all others. */
+/** Ranks a UTF-16 code unit so that units sort in code point order, with surrogates after all others. */
 function codePointRank(unit: number): number {
   if (unit < FIRST_SURROGATE) return unit;
   return unit < AFTER_SURROGATES ? unit + AFTER_SURROGATES : unit - (AFTER_SURROGATES - FIRST_SURROGATE);

@@ -1,13 +1,12 @@
 /**
- * FEEL text to a syntax tree (ast.ts), read with the grammar of `lezer-feel`.
+ * Parses FEEL into a syntax tree (ast.ts), with the grammar of `lezer-feel`.
  *
- * P1 What is read depends on the text and on `knownNames` alone (W4 of parse-names.ts).
- * P2 A text is refused by a SyntaxFault with an offset, and by nothing else. Length, brackets and words are counted before
- *    the parser runs (check-text.ts), depth before anything walks the tree.
- *    The library goes through its own tree by recursion, a thousand levels in the worst of texts: where there is not enough
- *    of the stack left for that, it is a fault too (`withinStack`).
- * P3 Where the library reads a text otherwise than the standard, the standard holds: white space and types of ranges
- *    (parse-text.ts), precedence (parse-infix.ts).
+ * P1 The tree depends only on the text and on `knownNames` (W4 in parse-names.ts).
+ * P2 Bad input always throws a SyntaxFault with an offset. Length, brackets and words are checked before parsing (check-text.ts),
+ *    and depth before the tree is walked. The library recurses up to a thousand levels, and a stack overflow there also becomes a
+ *    SyntaxFault (`withinStack`).
+ * P3 Where the library differs from the standard, the standard wins: in white space and range types (parse-text.ts), and in
+ *    precedence (parse-infix.ts).
  */
 import { parser } from 'lezer-feel';
 import { childExpressions, type Arguments, type Expression, type UnaryTests } from './ast.ts';
@@ -27,12 +26,11 @@ export { MAX_EXPRESSION_DEPTH } from './parse-tree.ts';
 
 export interface ParseOptions {
   /**
-   * Names that may hold `- + * / .` or keywords. Without them only those that the text declares may.
-   * Default: none. A name more than the expression needs costs little, and may change how it is read: with `a-b`, that
-   * is no difference any more.
+   * The names that may contain `- + * / .` or keywords, in addition to those that the expression declares. Default: none. An
+   * unneeded name costs little, but can change the parse: if `a-b` is a known name, it is no longer a subtraction.
    */
   readonly knownNames?: Iterable<string> | KnownNames;
-  /** Default: `standard`. */
+  /** The FEEL dialect whose syntax is accepted. Default: `standard`. */
   readonly dialect?: FeelDialect;
 }
 
@@ -71,7 +69,7 @@ export function parseExpressionList(text: string, options: ParseOptions = {}): r
   });
 }
 
-/** @throws SyntaxFault also where the stack does not last */
+/** Runs the parser, and turns a stack overflow into a SyntaxFault. */
 function withinStack<Tree>(read: () => Tree): Tree {
   try {
     return read();
@@ -91,7 +89,7 @@ function parse(text: string, top: Top, { knownNames = [], dialect }: ParseOption
   if (text.trim() === '') throw new SyntaxFault('the expression is empty', 0);
   checkText(text, dialect === 'camunda');
   const masked = dialect === 'camunda' ? maskCamundaSyntax(text) : text;
-  // A quotation mark between backticks hides what follows it from the first check.
+  // The size is checked again, because a quotation mark between backticks hides the rest of the text from the first check.
   if (masked !== text) checkText(masked, true);
   const prepared = prepareText(text, masked);
   const known = namesOf(knownNames);
@@ -122,7 +120,7 @@ function isKnownNames(names: Iterable<string> | KnownNames): names is KnownNames
   return names instanceof Map;
 }
 
-/** Whether the text itself makes a name known that must be (W2 of parse-names.ts): it is read again then. */
+/** Whether the expression declares a name with an operator or keyword in it, and so needs a second parse (W2 in parse-names.ts). */
 function declaresSpecialNames(text: string, tree: SyntaxTree): boolean {
   let isFound = false;
   tree.iterate({

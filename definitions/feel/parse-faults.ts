@@ -22,7 +22,7 @@ function errorFault(text: string, node: SyntaxNode): SyntaxFault {
   return unexpected(text, from, node.to, partHints[parent] ?? rowHint(text.slice(0, from)));
 }
 
-/** The library gives up on a row of operators that is long, somewhere after so many. */
+/** The parser library fails on a long chain of operators, at some point after this many. */
 const LONG_ROW = 200;
 
 function rowHint(before: string): string {
@@ -32,14 +32,14 @@ function rowHint(before: string): string {
     : '';
 }
 
-/** For what stands from `from` to `to`; where that is nothing, for the word or sign at `from`. */
+/** Builds the error for the unexpected text between `from` and `to`, or for the token at `from` if that range is empty. */
 export function unexpected(text: string, from: number, to: number, hint = ''): SyntaxFault {
   const found = text.slice(from, to).trim() || (/^(?:[\p{L}\p{N}_]+|.)/u.exec(text.slice(from))?.[0] ?? '');
   const signHint = signHints.find(([start]) => text.startsWith(start, from))?.[1];
   return new SyntaxFault(`unexpected '${found.slice(0, 40)}'${signHint ?? hint}`, from);
 }
 
-/** Signs of other languages. */
+/** Hints for operators and quotes that authors bring from other languages. */
 const signHints: readonly (readonly [string, string])[] = [
   ['&&', "; FEEL writes 'and'"],
   ['||', "; FEEL writes 'or'"],

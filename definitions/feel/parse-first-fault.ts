@@ -1,21 +1,21 @@
 /**
- * Reading with the library no further than there is sense.
+ * Stops the parser soon after the first syntax error.
  *
- * After a mistake the library goes on: it tries what the author may have meant, at every character that follows. Of
- * 6,000 hostile ones that takes seconds. Only the first mistake is ever told, so it is kept from going on.
+ * The library tries to recover at every character after an error, which takes seconds for 6,000 hostile characters. Only the
+ * first error is reported, so that work is not needed.
  */
 import type { parser } from 'lezer-feel';
 import type { SyntaxTree } from './parse-nodes.ts';
 
-/** Characters behind a mistake that the library may look at: they tell it what is missing. */
+/** The parser may read this many characters after a syntax error, which it needs to tell what is missing. */
 const LOOK_BEHIND = 200;
 
 /** In strict mode the library throws this message at a mistake. */
 const NO_PARSE = /^No parse at (\d+)$/;
 
 /**
- * The tree of a text; of one with mistakes that of its beginning, with the first of them.
- * @param read configured, but for being strict
+ * Parses a text. If it has a syntax error, the tree covers only its beginning, including the first error.
+ * @param read a parser that is fully configured, except for strict mode
  */
 export function parseToFirstFault(read: typeof parser, text: string): SyntaxTree {
   const at = mistakeIn(read, text);
@@ -23,7 +23,7 @@ export function parseToFirstFault(read: typeof parser, text: string): SyntaxTree
   const rest = text.slice(at);
   const spaceLength = rest.length - rest.trimStart().length;
   const beginning = read.parse(text.slice(0, at + spaceLength + LOOK_BEHIND));
-  // A tree without a mistake would pass for one of the whole text.
+  // If the shortened text has no error, its tree would be mistaken for a valid expression, so the whole text is parsed.
   return hasMistake(beginning) ? beginning : read.parse(text);
 }
 
@@ -38,7 +38,7 @@ function hasMistake(tree: SyntaxTree): boolean {
   return isFound;
 }
 
-/** The tree, or where it cannot be read on. */
+/** Parses in strict mode, and returns the tree or the offset of the first syntax error. */
 function mistakeIn(read: typeof parser, text: string): SyntaxTree | number {
   try {
     return read.configure({ strict: true }).parse(text);

@@ -1,12 +1,12 @@
 /**
- * Operators: what binds tighter, and to which side.
+ * Applies the precedence and associativity of operators.
  *
- * The library reads what follows `in`, `<` and their like to the end: `a in b and c` as `a in (b and c)`. So its order is
- * not kept: the operands and operators of one expression without brackets are put in a row, and that row is read anew.
+ * The library lets `in`, `<` and similar operators take everything to their right, and so reads `a in b and c` as `a in (b and
+ * c)`. So its tree is flattened into a row of operands and operators, and that row is parsed again.
  *
- * O1 From loose to tight: or; and; comparisons, between, in; + -; * /; **; negation; instance of. Source: OMG DMN 1.5,
- *    10.3.1.2: the order of the alternatives is that of precedence, and all infix operators are left-associative.
- * O2 A comparison without a left side (`< 5`) stands where a comparison may, and takes sums: `< a + 1 and b`.
+ * O1 From lowest to highest precedence: or; and; comparisons, between, in; + -; * /; **; negation; instance of. All infix
+ *    operators are left-associative. Source: OMG DMN 1.5, 10.3.1.2, where the alternatives are in order of precedence.
+ * O2 A comparison without a left side (`< 5`) has the precedence of a comparison, and takes a sum: `< a + 1 and b`.
  */
 import type {
   ArithmeticOperator,
@@ -20,11 +20,11 @@ import { SyntaxFault } from './check-text.ts';
 import { unexpected } from './parse-faults.ts';
 import { childrenOf, type SyntaxNode } from './parse-nodes.ts';
 
-/** Reads what is no operator. */
+/** Converts the operands and types in a chain of operators to syntax trees. */
 export interface OperandReader {
   readonly text: string;
   readonly operand: (node: SyntaxNode) => Expression;
-  /** Reads what is as deep as an operand of the row: a test that follows `in`. */
+  /** Reads a test after `in`, without counting another level of nesting. */
   readonly inner: (node: SyntaxNode) => Expression;
   readonly type: (node: SyntaxNode) => TypeExpression;
 }
@@ -38,7 +38,7 @@ export type Item =
   /** This type follows `instance of`. */
   | { readonly kind: 'type'; readonly node: SyntaxNode };
 
-/** The nodes that are parts of a row. */
+/** The parser's nodes that are flattened into one chain of operands and operators. */
 const rowNodes: ReadonlySet<string> = new Set([
   'Disjunction',
   'Conjunction',
@@ -57,10 +57,10 @@ const operatorNodes: ReadonlySet<string> = new Set([
   'ArithOp',
   'CompareOp',
 ]);
-/** Their meaning is in the nodes beside them. */
+/** These tokens are dropped from a chain of operators, because the neighbouring nodes carry their meaning. */
 const silentNodes: ReadonlySet<string> = new Set(['of', '(', ')']);
 
-/** These go on as far as they can, so nothing follows them in a row. */
+/** These expressions extend as far to the right as they can, so no operator can follow them. */
 const openEndedNodes: ReadonlySet<string> = new Set([
   'IfExpression',
   'ForExpression',
@@ -68,15 +68,15 @@ const openEndedNodes: ReadonlySet<string> = new Set([
   'FunctionDefinition',
 ]);
 
-/** @param items those of the row. @throws SyntaxFault */
+/** Builds the tree of a flat chain of operands and operators, by FEEL's precedence. @throws SyntaxFault */
 export function readInfix(reader: OperandReader, items: readonly Item[]): Expression {
   const [only] = items;
-  // Most rows are one operand. The others take much of the stack.
+  // Most chains are a single operand. Reading it directly saves the stack that descending through all precedence levels takes.
   if (items.length === 1 && only?.kind === 'operand') return reader.operand(only.node);
   return new Row(reader, items).read();
 }
 
-/** Without recursion: a long sum is as deep as it is long. */
+/** Flattens a tree into its operands and operators. It avoids recursion, because a long sum's tree is as deep as the sum is long. */
 export function itemsOf(text: string, root: SyntaxNode): readonly Item[] {
   const items: Item[] = [];
   const pending = [root];
@@ -177,7 +177,7 @@ class Row {
     return { tests: [test], to: test.to };
   }
 
-  /** A sum, or a comparison without a left side (O2). */
+  /** Reads a sum, or a comparison without a left side, such as `< 5` (O2). */
   #test(): Expression {
     const item = this.#items[this.#at];
     const sign = this.#sign();

@@ -1,13 +1,13 @@
 /** Reads the values of literals. Source: OMG DMN 1.5, 10.3.1.2 (string literal, string escape sequence, numeric literal). */
 import { SyntaxFault } from './check-text.ts';
 
-/** `\u` and `\U` first with their digits, then without: those are faults. */
+/** Matches an escape sequence. It also matches `\u` and `\U` without their digits, so that these can be reported as errors. */
 const escape = /\\(?:u([\da-fA-F]{4})|U([\da-fA-F]{6})|([uU])|(["'\\nrt]))/g;
 
 const signs: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
 /**
- * A string literal's text, from quote to quote, with its escapes undone. A backslash before anything else stays, as in
+ * Removes a string literal's quotes and decodes its escapes. A backslash before any other character stays, as in
  * `matches(x, "\d")`: to the grammar it is a character like any other.
  * @param offset where the literal begins
  * @throws SyntaxFault for a character that does not exist, and half of a surrogate pair

@@ -1,12 +1,12 @@
 /**
- * Names: which words and signs are one, and how a name is spelled that may be written in several ways.
+ * Decides which words and symbols form one name, and normalises the spelling of names.
  *
- * W1 Words with white space between them are one name, up to a keyword or another sign.
- * W2 A name with one of the signs . / - + * ' or with a keyword among its words is one only where it is known: the
- *    caller knows it, or the text declares it (a key, a parameter, a variable of an iteration). Of several the longest.
- * W3 White space around a sign is nothing: `a - b` is the known name `a-b`, and is spelled as that one.
- * W4 So without names that the caller knows, the text alone tells how it is read.
- * W5 In Camunda's FEEL such a name needs backticks, and is spelled exactly.
+ * W1 Words separated by white space form one name, up to a keyword or a symbol.
+ * W2 A name that contains one of . / - + * ' or a keyword is a special name. It is recognised only if the caller knows it, or the
+ *    expression declares it as a key, parameter or iteration variable. The longest match wins.
+ * W3 White space around a symbol is ignored: `a - b` is the known name `a-b`, and gets that spelling.
+ * W4 So if the caller knows no names, the text alone determines the parse.
+ * W5 In Camunda's FEEL a special name needs backticks, and must be spelt exactly.
  */
 import type { Identifier } from './ast.ts';
 import { SyntaxFault } from './check-text.ts';
@@ -14,8 +14,8 @@ import { childrenOf, type SyntaxNode } from './parse-nodes.ts';
 import type { PreparedText } from './parse-text.ts';
 
 /**
- * The names that a caller knows; for one that stands for a context, or for a list of contexts, or for a function that gives
- * one, with the names inside. May be recursive. `?` is one too, for the names inside of what is tested.
+ * The names that the caller knows. A name of a context, a list of contexts or a function that returns one maps to that context's
+ * property names. The structure may be recursive. The entry `?` gives the properties of the tested value.
  */
 export type KnownNames = ReadonlyMap<string, KnownNames | null>;
 
@@ -31,7 +31,7 @@ const SIGNS = String.raw`[./\-+*'\u2019]`;
 const sign = new RegExp(SIGNS);
 const spacedSign = new RegExp(` ?(${SIGNS}) ?`, 'g');
 
-/** Whether it is one name only where it is known (W2). */
+/** Whether the name contains an operator or a keyword, so that the parser recognises it only if it is known (W2). */
 export function isSpecialName(name: string): boolean {
   if (sign.test(name)) return true;
   const words = name.split(/\s+/);
@@ -42,12 +42,12 @@ function collapse(name: string): string {
   return name.trim().replace(/\s+/g, ' ');
 }
 
-/** Equal for all spellings of one name (W3). */
+/** Normalises a name's white space and apostrophes, so that all its spellings are equal (W3). */
 function bareForm(name: string): string {
   return typedName(collapse(name).replace(spacedSign, '$1'));
 }
 
-/** As it stands in the text that the parser reads (M2 of parse-text.ts). */
+/** Replaces typographic apostrophes in a name by plain ones, as in the text that the parser reads (M2 in parse-text.ts). */
 export function typedName(name: string): string {
   return name.replaceAll('\u2019', "'");
 }
@@ -55,7 +55,7 @@ export function typedName(name: string): string {
 /** White space, and all signs but `?` and `_`, separate the words of a name. */
 const wordBreak = /[\s!-/:->@[-^`{-~\u2019]+/;
 
-/** The words of a text: a name with another one is not in it, and the parser need not know it. */
+/** The set of an expression's words. A name with any other word cannot occur in it, so the parser need not know that name. */
 export class Words {
   readonly #words: ReadonlySet<string>;
 
@@ -72,9 +72,9 @@ export class Words {
 export class NameReader {
   readonly #prepared: PreparedText;
   readonly #isCamunda: boolean;
-  /** Names that can be written in several ways, by their bare form. */
+  /** Maps the normalised form of a name to its declared spellings, for names that can be written in several ways. */
   readonly #spellings = new Map<string, string[]>();
-  /** True when one is known that the parser must be told of (W2). */
+  /** Whether the expression may use a known name that contains an operator or keyword, which the parser must be told of (W2). */
   readonly hasSpecialNames: boolean;
 
   constructor(prepared: PreparedText, words: Words, knownNames: KnownNames, isCamunda: boolean) {
@@ -89,27 +89,27 @@ export class NameReader {
     this.hasSpecialNames = hasSpecialNames;
   }
 
-  /** A variable, a parameter or a key without quotes. @throws SyntaxFault for a name that nothing may have */
+  /** Reads and registers the declaration of a variable, parameter or unquoted key. @throws SyntaxFault for a reserved name */
   declared(node: SyntaxNode): Identifier {
     const identifier = { name: this.#written(node), from: node.from, to: this.#endOf(node) };
     this.declare(identifier);
     return identifier;
   }
 
-  /** The same for one whose name is found out otherwise. @throws SyntaxFault */
+  /** Registers a declared name that has already been read, such as a quoted key. @throws SyntaxFault for a reserved name */
   declare({ name, from }: Identifier): void {
     refuseReserved(name, from);
     this.#addSpelling(name);
   }
 
-  /** A name that stands for a value. @throws SyntaxFault for one that nothing may have */
+  /** Reads a reference to a variable. @throws SyntaxFault for a reserved name */
   reference(node: SyntaxNode): Identifier {
     const identifier = this.chosen(node);
     refuseReserved(identifier.name, node.from);
     return identifier;
   }
 
-  /** A property, an argument, a type: what has it is told elsewhere. */
+  /** Reads the name of a property, argument or type, and gives it its declared spelling if one is known. */
   chosen(node: SyntaxNode): Identifier {
     const name = this.#written(node);
     if (this.#isCamunda) return this.#asCamunda(name, node);
@@ -118,7 +118,7 @@ export class NameReader {
     return { name: spelling, from: node.from, to: this.#endOf(node) };
   }
 
-  /** W5. @throws SyntaxFault */
+  /** Reads a name in Camunda's FEEL. @throws SyntaxFault if it has an arithmetic operator outside backticks (W5) */
   #asCamunda(name: string, node: SyntaxNode): Identifier {
     const to = this.#endOf(node);
     if (!/[-+*/]/.test(this.#prepared.written.slice(node.from, to).replace(/`[^`]*`/g, '')))
@@ -129,7 +129,7 @@ export class NameReader {
 
   #addSpelling(name: string): void {
     const bare = bareForm(name);
-    // Any other is found as it is.
+    // A name with only one possible spelling needs no entry.
     if (bare === name && !sign.test(name)) return;
     const spellings = this.#spellings.get(bare);
     if (spellings === undefined) this.#spellings.set(bare, [name]);
@@ -144,13 +144,13 @@ export class NameReader {
       if (name !== '' && part.from > end) name += ' ';
       end = this.#endOf(part);
       const word = written.slice(part.from, end);
-      // Backticks, and spaces inside of one word, come from camunda/mask-syntax.ts.
+      // Only Camunda's syntax (camunda/mask-syntax.ts) produces a word with backticks around it or spaces in it.
       name += word.startsWith('`') ? word.slice(1, -1) : collapse(word);
     }
     return name;
   }
 
-  /** Where `list ` stands for `range`, the name is a letter longer. */
+  /** Returns a name's end offset. It is one further if the parser was shown `list ` in place of `range`. */
   #endOf(node: SyntaxNode): number {
     const last = node.lastChild ?? node;
     return this.#prepared.isRangeAt(last.from) ? last.to + 1 : last.to;
@@ -159,7 +159,7 @@ export class NameReader {
 
 function* allNames(known: KnownNames): Iterable<string> {
   const seen = new Set<KnownNames>([known]);
-  // Grows while it is gone through.
+  // The set grows during the loop, so nested names are visited too, each map only once.
   for (const names of seen) {
     for (const [name, inside] of names) {
       yield name;
@@ -168,7 +168,7 @@ function* allNames(known: KnownNames): Iterable<string> {
   }
 }
 
-/** No prototype can be reached by a name, however it is written. */
+/** Refuses any name that contains `__proto__`, so that no expression can reach a prototype. */
 function refuseReserved(name: string, offset: number): void {
   if (name.includes('__proto__')) throw new SyntaxFault("'__proto__' cannot be used as a name", offset);
 }

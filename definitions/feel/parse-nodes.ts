@@ -1,10 +1,10 @@
-/** The library's tree: its types, which it does not export, and what it lacks. */
+/** Declares the types of lezer-feel's tree, which it does not export, and helpers that read a node's children. */
 import type { parser } from 'lezer-feel';
 
 export type SyntaxTree = ReturnType<typeof parser.parse>;
 export type SyntaxNode = SyntaxTree['topNode'];
 
-/** All children, also signs and keywords. */
+/** Lists all children of a node, including punctuation and keywords. */
 export function childrenOf(node: SyntaxNode): readonly SyntaxNode[] {
   const children: SyntaxNode[] = [];
   for (let child = node.firstChild; child !== null; child = child.nextSibling) children.push(child);
@@ -15,7 +15,7 @@ export function childrenNamed(node: SyntaxNode, name: string): readonly SyntaxNo
   return childrenOf(node).filter((child) => child.name === name);
 }
 
-/** The first child of that name, which the grammar promises. @throws TypeError when it has changed */
+/** Returns the first child with this name, which the grammar guarantees. @throws TypeError if the grammar has changed */
 export function childNamed(node: SyntaxNode, name: string): SyntaxNode {
   const child = node.getChild(name);
   if (child === null) throw new TypeError(`the grammar of lezer-feel gives ${node.name} without ${name}`);

@@ -1,12 +1,11 @@
 /**
- * What the parser knows of names while it reads: the library asks a context tracker at every word.
+ * Tells the parser which names exist. The library asks a context tracker at every word.
  *
- * K1 Most texts have no name that must be known (W2 of parse-names.ts). They are parsed with a tracker of two states, in
- *    time linear in the text. To the library's own tracker every known name costs time at every word, and a list of
- *    1,500 items half a second.
- * K2 Both read a text without such names alike.
- * K3 To the library's own a known name hides a keyword, also the key `if`. Only texts with special names can do that.
- * K4 What contexts hold is merged only as far as it is asked for, and what is in another twice only once.
+ * K1 Most expressions have no special name (W2 in parse-names.ts), and are parsed in linear time with a two-state tracker. In the
+ *    library's own tracker every known name costs time at every word, and a list of 1,500 items takes half a second.
+ * K2 Both trackers parse an expression without special names identically.
+ * K3 In the library's tracker a known name, even the key `if`, hides a keyword. That affects only texts with special names.
+ * K4 The names inside contexts are merged lazily, and a context that occurs twice is merged only once.
  */
 import { parser, trackVariables, VariableContext } from 'lezer-feel';
 import { SyntaxFault } from './check-text.ts';
@@ -30,7 +29,7 @@ function plainState(tokens: readonly string[]): object {
 const betweenNames = plainState([]);
 const insideName = plainState(['-']);
 
-/** For a text without names that must be known (K1). Begins a name at its first word, and ends it with its node. */
+/** The fast tracker for expressions whose names contain no operator or keyword (K1). It tracks only whether a name has begun. */
 export const plainTracker = Object.assign(trackVariables(), {
   start: betweenNames,
   reduce(state: unknown, term: number): unknown {
@@ -39,10 +38,10 @@ export const plainTracker = Object.assign(trackVariables(), {
   },
 });
 
-/** Names that may be looked at in one text while merging: it has a tenth of a second for them. */
+/** The most names that one parse may visit while merging contexts. They take about a tenth of a second. */
 const MAX_MERGED_NAMES = 200_000;
 
-/** The library's own, with the names that the caller knows and the text may mean. It serves one parse. */
+/** Creates the library's own name tracker for one parse, with those known names that may occur in the expression. */
 export function createNameTracker(words: Words, knownNames: KnownNames): object {
   const Scope = createScopeClass();
   const scopes = new Map<KnownNames, VariableContext>();
@@ -61,7 +60,7 @@ export function createNameTracker(words: Words, knownNames: KnownNames): object 
   return corrected(trackVariables(scopeOf(knownNames), Scope));
 }
 
-/** A record whose values are made when they are asked for: what is known may be recursive. */
+/** Builds a record whose values are computed on first access, because the known names may be recursive. */
 function lazyRecord(values: ReadonlyMap<string, () => unknown>): object {
   const record: object = {};
   for (const [name, make] of values) {
@@ -72,7 +71,7 @@ function lazyRecord(values: ReadonlyMap<string, () => unknown>): object {
   return record;
 }
 
-/** The library's contexts, but for the merging (K4). */
+/** Creates a subclass of the library's variable context that merges lazily, and within a limit (K4). */
 function createScopeClass(): typeof VariableContext {
   let namesLeft = MAX_MERGED_NAMES;
   const spend = (count: number): void => {
@@ -82,7 +81,7 @@ function createScopeClass(): typeof VariableContext {
     throw new SyntaxFault(message, 0);
   };
   return class Scope extends VariableContext {
-    /** The names of all of `values` that are contexts. */
+    /** Merges the names of all those `values` that are contexts into one context. */
     static override of(...values: unknown[]): VariableContext {
       const scopes = [...new Set(values.filter((value) => value instanceof VariableContext))];
       const [first, ...others] = scopes;
@@ -110,10 +109,10 @@ function createScopeClass(): typeof VariableContext {
 }
 
 /**
- * The library's tracker without two of its faults:
- * - To it a filter's value is what stands before the last part of its condition: nothing that has names, where the
- *   condition has several. It is what is filtered.
- * - To it an argument's name is a variable from there on. A parameter of a definition is.
+ * Patches two bugs of the library's tracker:
+ * - If a filter's condition has several parts, the library takes the filter's property names from one of those parts. They must
+ *   come from the filtered list.
+ * - It treats the name of a call's argument as a declared variable. Only a parameter of a function definition is one.
  */
 function corrected(tracker: object): object {
   const reduce: unknown = Reflect.get(tracker, 'reduce');

@@ -1,29 +1,28 @@
 /**
- * The text that the library is given: as long as the one that was written, with the same offsets, and without what it
- * reads otherwise than the standard.
+ * Rewrites the parts of an expression that the library parses differently from the standard. All offsets stay the same.
  *
- * M1 Comments and all kinds of white space are spaces. (To the library a name ends with its line, unless the next is
- *    indented.)
- * M2 The apostrophe of typesetters is that of typewriters: to the library it is no sign of a name.
- * M3 `range<` in a type is `list <`, because it knows no ranges there. `isRangeAt` tells them apart.
+ * M1 Comments and all kinds of white space become spaces, because the library ends a name at a line break unless the next line is
+ *    indented.
+ * M2 A typographic apostrophe becomes a plain one, because the library does not allow it in a name.
+ * M3 `range<` in a type becomes `list <`, because the library has no range types. `isRangeAt` tells them apart.
  */
 import { SyntaxFault } from './check-text.ts';
 
 export interface PreparedText {
   readonly written: string;
   readonly text: string;
-  /** Whether `range` was written where `list ` stands. */
+  /** Whether the `list ` at this offset is a substitute for `range` in the source. */
   readonly isRangeAt: (offset: number) => boolean;
 }
 
-/** Comments and strings, also those that do not end, apostrophes and white space. */
+/** Matches comments and strings, even unterminated ones, typographic apostrophes and white space. */
 const piece = /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:\\.|[^"\\\n-\r])*("?)|\u2019|[\s\u0085\u180e\u200b]+/gu;
 
-/** `range<` where only a type can be, and where nothing else makes sense: `{a: range < 5}` is read back as it was. */
+/** Matches `range<` where a type may begin, skipping strings. A false match, as in `{a: range < 5}`, is undone when names are read. */
 const rangeType = /"(?:\\.|[^"\\])*"|((?:\binstance +of|->|[:<,]) *)range(?= *<)/g;
 
 /**
- * @param masked the text without the syntax of a dialect, as long as `written`
+ * @param masked the source with dialect syntax replaced by harmless characters, of the same length as `written`
  * @throws SyntaxFault for a comment or a string that does not end
  */
 export function prepareText(written: string, masked = written): PreparedText {

@@ -1,4 +1,4 @@
-/** The library's tree to ours: what is no operator (parse-infix.ts has those) and no type. */
+/** Converts lezer-feel's tree to our syntax tree, except for operators (parse-infix.ts) and types (parse-types.ts). */
 import type {
   Arguments,
   ContextEntry,
@@ -18,7 +18,7 @@ import { childAt, childNamed, childrenNamed, childrenOf, type SyntaxNode } from 
 import type { PreparedText } from './parse-text.ts';
 import { TypeReader } from './parse-types.ts';
 
-/** Nodes inside each other. Deeper nesting is refused, so that evaluation cannot exhaust the stack. */
+/** The deepest nesting of nodes in an expression. It keeps evaluation from overflowing the stack. */
 export const MAX_EXPRESSION_DEPTH = 150;
 
 export function tooDeep(offset: number): SyntaxFault {
@@ -31,7 +31,7 @@ export class TreeReader implements OperandReader {
   readonly names: NameReader;
   readonly #written: string;
   readonly #types: TypeReader;
-  /** Nodes that are known to be around what is read: no more than there will be. */
+  /** A lower bound on the nesting depth of the node that is being read. */
   #depth = 0;
 
   constructor(prepared: PreparedText, names: NameReader) {
@@ -41,7 +41,7 @@ export class TreeReader implements OperandReader {
     this.#types = new TypeReader(prepared, names);
   }
 
-  /** @throws SyntaxFault */
+  /** Converts a parser node to an expression, one nesting level deeper. @throws SyntaxFault */
   expression(node: SyntaxNode): Expression {
     return this.#read(node, 1);
   }
@@ -51,7 +51,7 @@ export class TreeReader implements OperandReader {
     return this.#read(node, 0);
   }
 
-  /** An operator has its operands one level further in. */
+  /** Reads an expression and checks its depth. If it has operators, its operands count one level deeper. */
   #read(node: SyntaxNode, ownLevels: number): Expression {
     const items = itemsOf(this.text, node);
     const levels = items.length > 1 ? ownLevels + 1 : ownLevels;
@@ -81,7 +81,7 @@ export class TreeReader implements OperandReader {
     return unescapeString(this.#written.slice(from, to), from);
   }
 
-  /** @param node a `UnaryTests` */
+  /** Converts the parser's `UnaryTests` node to our syntax tree. */
   unaryTests(node: SyntaxNode): UnaryTests {
     const span = { from: node.from, to: node.to };
     if (node.getChild('Wildcard') !== null) return { kind: 'any', ...span };
@@ -105,7 +105,7 @@ const signs: ReadonlySet<string> = new Set(['[', ']', ',']);
 
 type Read = (reader: TreeReader, node: SyntaxNode) => Expression;
 
-/** By the library's names of nodes. */
+/** The function that converts each kind of node, keyed by lezer-feel's name for it. */
 const readers: Readonly<Record<string, Read | undefined>> = {
   NumericLiteral: (reader, { from, to }) => ({
     kind: 'number',
@@ -195,7 +195,7 @@ const readers: Readonly<Record<string, Read | undefined>> = {
   },
 };
 
-/** A key may be a keyword, but a keyword is not to be hidden by it: the library reads a known `null` as a name. */
+/** Reads a name. `null`, `true`, `false` and `?` keep their meaning even if a context key makes the library parse them as names. */
 function readName(reader: TreeReader, node: SyntaxNode): Expression {
   const identifier = reader.names.reference(node);
   const { name, from, to } = identifier;
@@ -249,7 +249,7 @@ function readEntry(reader: TreeReader, entry: SyntaxNode): ContextEntry {
   return { key, value: reader.expression(childAt(entry, -1)) };
 }
 
-/** Escapes are undone first, so that no spelling of a reserved name gets by. */
+/** Reads a context key. Its escapes are decoded first, so that they cannot disguise a reserved name. */
 function readKey(reader: TreeReader, node: SyntaxNode): Identifier {
   const string = node.getChild('StringLiteral');
   if (string === null) return reader.names.declared(childNamed(node, 'Name'));
@@ -258,7 +258,7 @@ function readKey(reader: TreeReader, node: SyntaxNode): Identifier {
   return key;
 }
 
-/** `[` and `]` at the side where they look like a bracket of a list mean that the end is included. */
+/** Reads a range. An end is included if its bracket is square and faces inwards, as in `[1..5]`. */
 function readInterval(reader: TreeReader, node: SyntaxNode): RangeLiteral {
   return {
     kind: 'range',

@@ -1,11 +1,11 @@
-/** Types: what follows `instance of`, and the colon of a formal parameter. */
+/** Parses the types that follow `instance of` or a parameter's colon. */
 import type { ContextType, FunctionType, TypeExpression } from './ast.ts';
 import { SyntaxFault } from './check-text.ts';
 import type { NameReader } from './parse-names.ts';
 import { childNamed, childrenNamed, type SyntaxNode } from './parse-nodes.ts';
 import type { PreparedText } from './parse-text.ts';
 
-/** Types inside each other. The parser loses its way soon after: `list <` may also be a comparison with `list`. */
+/** The deepest nesting of types. The parser fails soon beyond it, because each `list <` could also be a comparison. */
 export const MAX_TYPE_DEPTH = 40;
 
 /** Reads the types of one text. */
@@ -18,7 +18,7 @@ export class TypeReader {
     this.#names = names;
   }
 
-  /** @param node a `Type`. @throws SyntaxFault */
+  /** Converts the parser's `Type` node to a type expression. @throws SyntaxFault if it is nested too deeply */
   read(node: SyntaxNode, depth = 1): TypeExpression {
     const { from, to } = node;
     if (depth > MAX_TYPE_DEPTH)

@@ -1,29 +1,29 @@
 /**
- * Patterns as they are written in FEEL, made patterns of re2js, with an estimate of how large they get.
+ * Converts FEEL's regular expressions to the syntax of re2js, and estimates their compiled size.
  *
- * Not a parser: re2js refuses what is no pattern. This only finds what must be changed, counted or said.
+ * It does not validate them, since re2js does. It only finds the parts that must be rewritten, counted or refused.
  */
 import { FeelEvaluationError } from './errors.ts';
 
 export interface Pattern {
-  /** For re2js. */
+  /** The pattern in the syntax of re2js. */
   readonly source: string;
-  /** Instructions, roughly: its characters, what is repeated counted as often as it is. */
+  /** The approximate number of compiled instructions: the pattern's characters, multiplied by their repetition counts. */
   readonly size: number;
 }
 
-/** Characters of a pattern. */
+/** The most characters in a regular expression. */
 export const MAX_PATTERN_LENGTH = 2_000;
-/** Compiling a pattern of that size takes some milliseconds. */
+/** The largest estimated size of a compiled pattern. Compiling such a pattern takes some milliseconds. */
 const MAX_PATTERN_SIZE = 2_000;
-/** This limit is that of re2js. */
+/** The highest count in a repetition such as `a{1000}` that re2js accepts. */
 const MAX_REPETITIONS = 1_000;
-/** Ranges that a class by its Unicode properties has, roughly. */
+/** The approximate number of character ranges in a Unicode property class, such as `\p{L}`. */
 const PROPERTY_SIZE = 20;
 
 /**
- * @param flags of `s`, `m`, `i`, `x`
- * @throws FeelEvaluationError for what cannot be done in linear time, and for what is too large
+ * Converts a FEEL pattern for re2js. `flags` may contain `s`, `m`, `i` and `x`.
+ * @throws FeelEvaluationError if the pattern is too large, or cannot be matched in linear time
  */
 export function readPattern(pattern: string, flags: string): Pattern {
   if (pattern.length > MAX_PATTERN_LENGTH) throw tooLarge();
@@ -32,7 +32,7 @@ export function readPattern(pattern: string, flags: string): Pattern {
   return { source: reader.source, size: reader.size };
 }
 
-/** A class, which keeps its white space, or white space. A backslash and the next sign that is none stay together. */
+/** Matches a character class, which keeps its white space, a backslash up to the next visible character, or white space. */
 const SPACED = /\[\^?\]?(?:\\[^]|[^\\\]])*\]|\\[ \t\n\r]*[^ \t\n\r]|[ \t\n\r]+/g;
 
 /** Removes the white space that the flag `x` ignores. Source: XPath and XQuery Functions 3.1, 5.6.2. */
@@ -66,7 +66,7 @@ class PatternReader {
 
   constructor(pattern: string, flags: string) {
     this.#pattern = pattern;
-    // re2js leaves out the line feed alone.
+    // In re2js `.` excludes only the line feed, but in FEEL it excludes the carriage return too.
     this.#dot = flags.includes('s') ? '.' : '[^\\n\\r]';
   }
 
@@ -74,7 +74,7 @@ class PatternReader {
     return this.#outer.reduce((sum, { size }) => sum + size, this.#group.size);
   }
 
-  /** Whether there was something. */
+  /** Converts the next element of the pattern. Returns false at the end. */
   readNext(): boolean {
     const sign = this.#pattern[this.#at];
     switch (sign) {
@@ -104,7 +104,7 @@ class PatternReader {
     return true;
   }
 
-  /** Goes on by `length` characters, which add `size`. */
+  /** Consumes `length` characters of the pattern, outputs `text`, and adds `size` to the estimate. */
   #take(length: number, size: number, text = this.#pattern.slice(this.#at, this.#at + length)): void {
     this.source += text;
     this.#at += length;
@@ -126,7 +126,7 @@ class PatternReader {
     else this.#take(property.length, PROPERTY_SIZE);
   }
 
-  /** All of `[…]`. Inside, an opening bracket stands for itself, as it does to most who write one. */
+  /** Reads a whole character class `[…]`. A `[` inside it is taken literally, which is what most authors mean. */
   #readClass(): void {
     const start = this.#at;
     let text = '[';
@@ -186,7 +186,7 @@ class PatternReader {
     if (count > MAX_REPETITIONS) throw tooLarge();
     const { lastSize } = this.#group;
     this.#take(text.length, lastSize * (count - 1));
-    // Another quantifier repeats all of it.
+    // A following quantifier would repeat this whole repetition.
     this.#group.lastSize = lastSize * count;
   }
 }

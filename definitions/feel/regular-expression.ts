@@ -1,49 +1,48 @@
 /**
- * Regular expressions of `matches`, `replace` and `split`, in time linear in the text (library: re2js).
+ * Runs the regular expressions of `matches`, `replace` and `split` in linear time, with re2js.
  *
- * R1 A search never backtracks. What it reads is paid for as it is read, so that searching on and on over the same
- *    text (`a.*b|a`: each match looks as far as the end) ends by the budget too.
- * R2 A pattern is measured before it is compiled: counted repetitions multiply (`(a{100}){100}`).
- * R3 What is no pattern, no set of flags or no replacement gives null, as wrong arguments do everywhere in FEEL.
- *    What may well be a pattern and cannot be searched for in linear time (a back-reference, looking ahead or
- *    behind), or is too large, is an error that says so.
+ * R1 A search never backtracks. Each character is charged as it is read, so the budget also stops repeated scans of one string
+ *    (with `a.*b|a`, each match reads to the end).
+ * R2 A pattern is measured before it is compiled, because counted repetitions multiply (`(a{100}){100}`).
+ * R3 An invalid pattern, flag or replacement gives null, as wrong arguments do everywhere in FEEL. A pattern that is too large,
+ *    or has a back-reference, lookahead or lookbehind, throws an error that says so.
  *
- * Source: XPath and XQuery Functions 3.1, 5.6. Differences: `\d`, `\w`, `\s` and `\b` are those of ASCII, named groups
- * are understood, classes cannot be subtracted, and a pattern that matches nothing at all may be replaced.
+ * Source: XPath and XQuery Functions 3.1, 5.6. Differences: `\d`, `\w`, `\s` and `\b` are ASCII only, named groups are
+ * understood, classes cannot be subtracted, and `replace` accepts a pattern that matches the empty string.
  */
 import { MatcherInput, RE2JS, RE2JSException, type Matcher } from 're2js';
 import { readPattern } from './pattern.ts';
 
 /** The payer is charged for the work of a search. */
 export interface Payer {
-  /** @throws when that is more than is left */
+  /** Charges units to the budget, and throws if fewer are left. */
   spend(units: number): void;
   spendCharacters(count: number): void;
 }
 
 /** Units for compiling one instruction. */
 const COMPILE_UNITS = 20;
-/** A pattern up to this size that the expression spells out is compiled once, for nothing. */
+/** A literal pattern up to this size stays compiled between evaluations, and compiling it is not charged. */
 const SMALL_SIZE = 100;
-/** Patterns that one evaluation makes and keeps. */
+/** One evaluation caches at most this many computed or large patterns. */
 const MAX_MADE = 100;
 const MATCH_UNITS = 14;
 /** Units for each character that is read, and for each instruction that may look at it. */
 const READ_UNITS = 0.5;
 const INSTRUCTION_UNITS = 0.03;
 
-/** The patterns of one expression. */
+/** Compiles and caches the regular expressions of one FEEL expression. */
 export class RegularExpressions {
   readonly #literals: ReadonlySet<string>;
   readonly #kept = new Map<string, RegularExpression | null>();
   readonly #made = new Map<string, RegularExpression | null>();
 
-  /** @param literals texts that the expression spells out: what of them is a pattern stays compiled */
+  /** @param literals the expression's string literals. A small pattern among them stays compiled between evaluations. */
   constructor(literals: ReadonlySet<string>) {
     this.#literals = literals;
   }
 
-  /** Forgets what the evaluation before has made, so that each costs the same. */
+  /** Drops the patterns that the previous evaluation paid for, so that every evaluation costs the same. */
   beginEvaluation(): void {
     if (this.#made.size > 0) this.#made.clear();
   }
@@ -86,7 +85,7 @@ export class RegularExpression {
     this.#compiled = compiled;
   }
 
-  /** Whether it is found anywhere. */
+  /** Whether the pattern matches anywhere in the text. */
   isIn(text: string, payer: Payer): boolean {
     return this.#matcher(text, payer).find();
   }
@@ -102,7 +101,7 @@ export class RegularExpression {
     return found;
   }
 
-  /** `text` with every match replaced; null: the replacement is none (R3). */
+  /** Replaces every match in `text`. Returns null if the replacement string is invalid (R3). */
   replaceIn(text: string, replacement: string, payer: Payer): string | null {
     const template = readReplacement(replacement, this.#compiled.groupCount());
     if (template === null) return null;
@@ -143,12 +142,12 @@ export class RegularExpression {
   }
 }
 
-/** The text as the library reads it (R1). */
+/** A string that charges the budget for each character that re2js reads from it (R1). */
 class PaidText extends String {
   readonly #text: string;
   readonly #payer: Payer;
   readonly #unitsPerRead: number;
-  /** Less than a unit: sums of fractions would depend on what was paid before. */
+  /** The fraction of a unit that is not yet charged. Only whole units are, so that rounding cannot depend on earlier charges. */
   #unpaid = 0;
 
   constructor(text: string, payer: Payer, unitsPerRead: number) {
@@ -175,13 +174,13 @@ class PaidText extends String {
   }
 }
 
-// A subclass of String makes V8 keep `String.prototype` as a dictionary, and then no method of any text in the whole
-// process is inlined. To enumerate an heir of it undoes that (test/arch/fast-prototypes.test.ts).
+// A subclass of String makes V8 keep `String.prototype` as a dictionary, and then no method of any string in the whole
+// process is inlined. Enumerating a String object undoes that (test/arch/fast-prototypes.test.ts).
 for (const _name in Object(''));
 
 /**
- * A replacement as its texts and the numbers of its groups: `$1` is a group, `$0` all that matched, `\$` a dollar,
- * `\\` a backslash. As many digits are read as make the number of a group. Null: it is none.
+ * Parses a replacement into strings and group numbers, or returns null if it is invalid. `$1` is a group, `$0` the whole match,
+ * `\$` a dollar and `\\` a backslash. It reads as many digits as form the number of an existing group.
  */
 function readReplacement(replacement: string, groupCount: number): readonly (string | number)[] | null {
   const parts: (string | number)[] = [];

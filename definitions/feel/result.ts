@@ -1,9 +1,9 @@
 /**
- * What an expression gives, as a value that a variable can hold.
+ * Checks that an expression's result is a value that a variable can hold.
  *
- * R1 Nothing is copied: what of it is a variable's stays that variable's.
- * R2 A range and a function are no values. What is in a result is looked at once for each time that it is there, and
- *    paid for. A large value that was checked before is not looked at again, but costs and fails exactly as if it were.
+ * R1 Nothing is copied, so the result may share parts with variables.
+ * R2 Ranges and functions are refused. Each part is checked and charged every time it occurs. A large value that was checked
+ *    before is not walked again, but costs and fails exactly as if it were.
  */
 import { LargeValueMemo } from '../data/values/large-value-memo.ts';
 import { isFeelNumber } from '../data/values/number.ts';
@@ -14,22 +14,22 @@ import { FeelFunction, FeelRange, type FeelContext, type FeelValue } from './run
 import { isList } from './value-kind.ts';
 
 /**
- * Units for a value in a result, each time that it is there: it is written and read again as often. A million of them take
- * 0.4 s to write and 1.2 s to read.
+ * The budget units for each occurrence of a value in a result, since each is stored and read again. A million take 0.4 s to write
+ * and 1.2 s to read.
  */
 const NODE_UNITS = 8;
 
 /** Remembers the cost of walking a large value, and how many levels of lists and contexts it has. */
 const largeResults = new LargeValueMemo<{ readonly units: number; readonly levels: number }>();
 
-/** @throws FeelEvaluationError for a function or a range, and for what is nested too deep; TurnBudgetError */
+/** Checks that a result can be stored. @throws FeelEvaluationError for a function, a range or deep nesting; TurnBudgetError */
 export function toVariableValue(value: FeelValue, meter: Meter): Value {
   check(value, meter, 0);
-  // A FeelValue without ranges and functions, all through.
+  // The cast is safe, because the check has found no range or function at any depth.
   return value as Value;
 }
 
-/** @returns the value's levels of lists and contexts */
+/** Checks and charges a value recursively, and returns how deeply its lists and contexts nest. */
 function check(value: FeelValue, meter: Meter, depth: number): number {
   meter.spend(typeof value === 'string' ? NODE_UNITS + characterUnits(value.length) : NODE_UNITS);
   if (value === null || typeof value !== 'object' || value instanceof Temporal || isFeelNumber(value))

@@ -1,7 +1,7 @@
 /**
- * What expressions compute with, and what a computation is given.
+ * Defines FEEL's values, and the state that an evaluation passes to functions.
  *
- * R1 A FEEL value is immutable. What variables hold (`Value` of values/value.ts) is used as it is, never copied.
+ * R1 A FEEL value is immutable. A variable's value (`Value` of values/value.ts) is used as it is, never copied.
  * R2 A wrong argument or operand gives null and a warning, never an exception; only the budget throws.
  */
 import type { FeelNumber } from '../data/values/number.ts';
@@ -19,7 +19,7 @@ export type FeelValue =
   | FeelFunction
   | FeelContext;
 
-/** Own, enumerable properties only; `__proto__` is a key like any other. */
+/** A FEEL context. Only its own enumerable properties count, and `__proto__` is an ordinary key. */
 export interface FeelContext {
   readonly [key: string]: FeelValue;
 }
@@ -49,8 +49,8 @@ export class FeelRange {
 }
 
 /**
- * `args` in the order of the signature that fits; those left out are undefined. `byNames`: that signature, where the
- * arguments are given by name.
+ * Calls a function. `args` are in the order of the matching signature, and omitted ones are undefined. `byNames` is that
+ * signature if the call has named arguments.
  */
 export type Invoke = (args: readonly (FeelValue | undefined)[], run: Run, byNames?: Signature) => FeelValue;
 
@@ -68,7 +68,7 @@ export class FeelFunction {
 
 export interface Signature {
   readonly names: readonly string[];
-  /** How many must be given. Default: all. */
+  /** The number of required arguments. Default: all parameters are required. */
   readonly least?: number;
   /** The last name takes any number of arguments, as one list. */
   readonly isVariadic?: boolean;
@@ -76,20 +76,20 @@ export interface Signature {
 
 /** Holds the state of one evaluation. */
 export interface Run {
-  /** The turn's time, and what the evaluation may still cost. */
+  /** Holds the turn's time and the evaluation's remaining budget. */
   readonly meter: Meter;
-  /** Says why a value is null. `from` and `to` are added by the caller that knows the place. */
+  /** Reports why a value is null. The evaluation adds the source position. */
   warn(code: WarningCode, message: string): void;
 }
 
-/** Stable: authors and tools compare them. */
+/** The codes of FEEL warnings. They must not change, because authors and tools rely on them. */
 export type WarningCode =
   | 'ARGUMENT' // an argument of a function is of a wrong type or out of its range
-  | 'CALL' // what is called is no function, or does not take these arguments
+  | 'CALL' // the callee is not a function, or does not take these arguments
   | 'OPERAND' // an operator does not take these types
   | 'COMPARE' // two values have no order
   | 'NAME' // there is no variable of this name
   | 'PROPERTY' // the value has no such property
   | 'INDEX' // a list has no such element
   | 'CONDITION' // a condition is neither true nor false
-  | 'NUMBER'; // a result is no number: division by zero, too large
+  | 'NUMBER'; // there is no numeric result, as after a division by zero or an overflow

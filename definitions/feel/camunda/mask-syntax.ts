@@ -1,5 +1,5 @@
 /**
- * Hides from the parser what only Camunda's FEEL can read: names in backticks, line breaks in strings, and keywords that
+ * Hides from the parser the syntax that only Camunda's FEEL can read: names in backticks, line breaks in strings, and keywords that
  * are used as names. Each is replaced by as many harmless characters, so all offsets stay, and the tree reader takes
  * names and strings from the text as it was written.
  */
@@ -38,7 +38,7 @@ function masked(found: string, before: string, rest: string, offset: number): st
   return isName && !rest.startsWith('{') ? '_'.repeat(found.length) : found;
 }
 
-/** A property (`order.return`), or one of the functions `and(…)` and `or(…)` where no operand stands before it. */
+/** Whether a keyword is used as a name: as a property (`order.return`), or as the function `and(…)` or `or(…)`. */
 function isUsedAsName(keyword: string, before: string, rest: string): boolean {
   if (before === '.') return true;
   if ((keyword !== 'and' && keyword !== 'or') || !rest.trimStart().startsWith('(')) return false;

@@ -1,6 +1,6 @@
-/** Translated expressions share these names of Camunda 7 with the models that hold them. */
+/** Defines the Camunda 7 names that both the JUEL translator and the compiled models use. */
 
-/** In a translated expression, the context of all visible variables. It serves names that are computed. */
+/** The name under which translated JUEL finds all visible variables as a context, to look up a computed variable name. */
 export const ALL_VARIABLES = 'execution.variables';
 
 export const RESULT_FORMS = ['singleEntry', 'singleResult', 'collectEntries', 'resultList'] as const;

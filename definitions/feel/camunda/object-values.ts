@@ -1,4 +1,4 @@
-/** How expressions read values of Camunda 7's type `Object` (values/camunda-object.ts). */
+/** Lets expressions read values of Camunda 7's type `Object` (values/camunda-object.ts). */
 import { classOf, contentOf, isCamundaObject, type CamundaObject } from '../../data/values/camunda-object.ts';
 import type { Value } from '../../data/values/value.ts';
 import type { Meter } from '../budget.ts';
@@ -9,7 +9,7 @@ export function deserialised<Given>(value: Given, meter: Meter): Given | Value {
   return isCamundaObject(value) ? contentInTurn(value, meter) : value;
 }
 
-/** The Java classes of lists and maps that were read from an `Object`. Empty: it is a part of one, of an unknown class. */
+/** The Java class of each list or map read from a Camunda 7 `Object`. It is empty for a nested value, whose class is unknown. */
 export const javaClasses = new WeakMap<object, string>();
 
 /** A turn parses an object once, however many runs of a loop read it. A character costs about one unit. */

@@ -2,7 +2,7 @@
  * `uuid()` and `random number()` without a random source.
  *
  * A turn may be repeated and must give the same results, so each value is a hash of a seed that the turn hands out once.
- * The values are unique and evenly spread, but whoever knows the seed can compute them: they are no secrets.
+ * The values are unique and evenly spread, but anyone who knows the seed can compute them: they are not secret.
  */
 import { createHash } from 'node:crypto';
 import { nullary, type Builtin } from '../builtins/define.ts';
@@ -16,7 +16,7 @@ function nextBytes({ meter }: Pick<Run, 'meter'>): Buffer {
   return createHash('sha256').update(meter.nextSeed()).digest();
 }
 
-/** In the form of version 4 (RFC 9562), which is what Camunda gives and what receivers may check for. */
+/** Returns a UUID formatted as version 4 (RFC 9562), because Camunda gives that version and receivers may check for it. */
 export function uuid(run: Pick<Run, 'meter'>): string {
   const bytes = nextBytes(run);
   bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x40, 6);

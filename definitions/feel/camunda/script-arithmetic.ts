@@ -16,7 +16,7 @@ import { textOf } from './juel-members.ts';
 import { javaClasses } from './object-values.ts';
 import { cannot, isScalar, operate } from './script-operators.ts';
 
-/** Stands in the place of a Java class for a collection that the script has built. One without any class is Spin's JSON. */
+/** The pseudo class name of a collection that a script has built. A collection without any class is treated as Spin JSON. */
 const BUILT = 'script';
 /** The units of the turn's budget for one operation on decimals, which takes some microseconds. */
 const DECIMAL_UNITS = 200;
@@ -46,7 +46,7 @@ function collectionText(value: FeelValue, language: string, run: Run): string {
   return isGroovy ? `[${entries.join(', ') || ':'}]` : '[object Object]';
 }
 
-/** Here and below, null means that the language throws, or gives something that is no value here, such as `NaN`. */
+/** Applies an arithmetic operator as JavaScript does. Returns null if the result has no FEEL value, such as `NaN`. */
 function inJavaScript(left: FeelValue, sign: string, right: FeelValue, run: Run): FeelValue {
   if (sign === '+' && (typeof left === 'string' || typeof right === 'string'))
     return scriptText(left, 'javascript', run) + scriptText(right, 'javascript', run);
@@ -91,7 +91,7 @@ function ofDecimals(left: FeelNumber, sign: string, right: FeelNumber, run: Run)
   const [dividend, divisor] = [toDecimal(left), toDecimal(right)];
   const quotient = dividend.dividedBy(divisor);
   if (sign === '%') return settle(dividend.minus(quotient.truncated().times(divisor)));
-  // A quotient that fills nearly all 34 digits does not end.
+  // A quotient with 30 or more of the 34 possible digits is taken to be non-terminating, and gets rounded.
   if (quotient.precision() < 30) return settle(quotient);
   return settle(
     quotient.toDecimalPlaces(Math.max(dividend.decimalPlaces(), divisor.decimalPlaces(), QUOTIENT_PLACES)),
@@ -110,7 +110,7 @@ function ofLists(left: readonly FeelValue[], sign: string, right: readonly FeelV
   return left.filter((item) => right.every((other) => equalValues(item, other, run) !== true));
 }
 
-/** @param operator the language and the sign, as `groovy -` */
+/** Applies a script's arithmetic operator. `operator` holds the language and the symbol, as in `groovy -`. */
 function calculate(left: FeelValue, operator: string, right: FeelValue, run: Run): FeelValue {
   const [language = '', sign = ''] = operator.split(' ');
   return (
@@ -119,14 +119,14 @@ function calculate(left: FeelValue, operator: string, right: FeelValue, run: Run
   );
 }
 
-/** Beside a number, Groovy takes a string of one character for that character's code. */
+/** Compares two values as Groovy does: a one-character string that is compared with a number counts as its character code. */
 function compareInGroovy(left: FeelValue, operator: string, right: FeelValue, run: Run): FeelValue {
   const beside = (value: FeelValue, other: FeelValue): FeelValue =>
     typeof value === 'string' && value.length === 1 && isFeelNumber(other) ? value.charCodeAt(0) : value;
   return operate(beside(left, right), operator, beside(right, left), run);
 }
 
-/** The mark goes on a copy, because the original may become a variable, and a stored variable keeps no mark. */
+/** Marks a copy of a collection as built by the script. The original may become a variable, which would lose the mark when stored. */
 function built(value: FeelValue, run: Run): FeelValue {
   if (!isList(value) && !isFeelContext(value)) return value;
   const copy = isList(value) ? [...value] : { ...value };

@@ -57,7 +57,7 @@ function sum(left: FeelValue, right: FeelValue, language: string, run: Run): Fee
   return (one === undefined || other === undefined ? null : add(one, other)) ?? cannot('add', left, right);
 }
 
-/** @param isLoose JavaScript's `==`, which compares values of two types as numbers */
+/** Tests two values for equality. `isLoose` selects JavaScript's `==`, which compares values of different types as numbers. */
 function areEqual(left: FeelValue, right: FeelValue, isLoose: boolean, run: Run): boolean {
   if (left === null || right === null) return left === right;
   if (isCamundaObject(left) || isCamundaObject(right)) throw unreadableObject();
@@ -78,7 +78,7 @@ function orderOf(left: FeelValue, right: FeelValue, language: string, run: Run):
   return one === undefined || other === undefined ? null : compareValues(one, other, run);
 }
 
-/** @param operator the language and the sign, as `groovy <=` */
+/** Applies a script's `+` or comparison. `operator` holds the language and the symbol, as in `groovy <=`. */
 export function operate(left: FeelValue, operator: string, right: FeelValue, run: Run): FeelValue {
   const [language = '', sign = ''] = operator.split(' ');
   if (sign === '+') return sum(left, right, language, run);

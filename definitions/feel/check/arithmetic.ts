@@ -1,4 +1,4 @@
-/** `+`, `-`, `*`, `/`, `**` and negation: which kinds they take, and what they give (compile/arithmetic.ts). */
+/** Checks the operand types of `+`, `-`, `*`, `/`, `**` and negation, and infers their results (compile/arithmetic.ts). */
 import type { Arithmetic, ArithmeticOperator, Negation } from '../ast.ts';
 import type { Checker } from './checker.ts';
 import { anyType, describe, kindsOf, simple, unionOf, type StaticType } from './static-type.ts';

@@ -1,7 +1,7 @@
 /**
- * Calls of built-in functions: whether they take the arguments, and what they give.
+ * Checks the arguments of calls of built-in functions, and infers their result types.
  *
- * B1 Of the signatures that the arguments fit, one that takes their kinds is enough: which it is, may depend on the data.
+ * A call passes if any signature accepts its argument types, because the data may decide which signature applies.
  *
  * Source: DMN 1.5, 10.3.2.13 (parameters), 10.3.2.9.4 (conversions).
  */
@@ -52,7 +52,7 @@ interface ArgumentFault {
   readonly message: string;
 }
 
-/** The first argument that the function never takes, or that is not there. Null: there is none. */
+/** Finds the first argument that is missing, or whose type the function never accepts. Returns null if all may be valid. */
 function faultOf(
   name: string,
   { signature, places }: Fit,
@@ -74,21 +74,21 @@ function faultOf(
   return itemsFault(name, values);
 }
 
-/** Which arguments go to each parameter. */
+/** Lists the indexes of the arguments that each parameter receives. */
 function argumentsByParameter(places: Arrangement, count: number): readonly (readonly number[])[] {
   if (places === 'in order') return Array.from({ length: count }, (_, index) => [index]);
   const single = places.ofParameters.map((index) => (index === null ? [] : [index]));
   return places.ofList === null ? single : [...single, places.ofList];
 }
 
-/** Whether an argument may be of the kind, or a list of one that is. */
+/** Whether the parameter may accept an argument of this type, either directly or by unwrapping a list of one. */
 function mayBeTaken(type: StaticType, { takes }: Kind<unknown>): boolean {
   const kinds = kindsOf(type);
   if (takes === null || kinds === null || kinds.some((kind) => takes.has(kind))) return true;
   return membersOf(type).some((member) => member.kind === 'list' && mayBe(member.element, ...takes));
 }
 
-/** The types of the arguments in the order of the parameters; a variadic one has those that are left. */
+/** Orders the arguments' types like the parameters. The arguments of a variadic parameter come last. */
 function inOrder(places: Arrangement, values: readonly StaticType[]): readonly StaticType[] {
   if (places === 'in order') return values;
   const fixed = places.ofParameters.map((index) => (index === null ? anyType : (values[index] ?? anyType)));

@@ -1,6 +1,6 @@
 /**
- * What built-in functions give, by what they are given; and of which kinds the items are that those take which take any
- * number of them. What is not here gives anything. A test holds the table against the functions themselves.
+ * Lists the result types of built-in functions, and the item types of variadic ones. An unlisted function may return any type. A
+ * test compares the table with the functions themselves.
  */
 import type { Expression } from '../ast.ts';
 import type { ValueKind } from '../value-kind.ts';
@@ -17,7 +17,7 @@ import {
   type StaticType,
 } from './static-type.ts';
 
-/** By the types of the arguments in the order of the parameters, and the nodes that they are. */
+/** Computes a function's result type from its arguments' types, in parameter order, and their syntax nodes. */
 type Result = (types: readonly StaticType[], nodes: readonly Expression[]) => StaticType;
 
 function always(type: StaticType): Result {
@@ -28,9 +28,9 @@ const number = always(simple('number'));
 const string = always(simple('string'));
 const boolean = always(simple('boolean'));
 
-/** The list that the first argument is, or the list of it. */
+/** The result is a list with the first argument's element type. A single value counts as a list of one. */
 const sameList: Result = ([list = anyType]) => listOf(elementsOf(list));
-/** A list of what is in the first, or of another item. */
+/** The result is a list whose elements come from the first argument's list or are the other arguments. */
 const withItem: Result = ([list = anyType, ...items]) => listOf(unionOf([elementsOf(list), ...items]));
 const joined: Result = (lists) => listOf(unionOf(lists.map(elementsOf)));
 
@@ -51,13 +51,13 @@ const entries = listOf({
   others: 'impossible',
 });
 
-/** The property of a context by a key that is written. */
+/** The result type of `get value`, which is known only if the key is a string literal. */
 const valueOf: Result = ([context = anyType], [, key]) => {
   if (context.kind !== 'context' || key?.kind !== 'string') return anyType;
   return context.entries.get(key.value) ?? anyType;
 };
 
-/** By the functions' names. */
+/** The result type of each built-in function, by its name. */
 const results: ReadonlyMap<string, Result> = new Map<string, Result>([
   ...named('number', number),
   ...named('string', string),
@@ -126,10 +126,10 @@ export const itemKinds: ReadonlyMap<string, readonly ValueKind[]> = new Map<stri
   ...['min', 'max'].map((name): [string, readonly ValueKind[]] => [name, pointKinds]),
 ]);
 
-/** One item may decide what they give, whatever the others are. */
+/** A single item can decide the result of these functions, even if the other items have wrong types. */
 const decidedByOne: ReadonlySet<string> = new Set(['all', 'any']);
 
-/** The first item that is of no such kind. A single list stands for its items. Null: there is nothing wrong with them. */
+/** Finds the first item of a wrong type in a call such as `sum(…)`, or returns null. A single list stands for its items. */
 export function itemsFault(
   name: string,
   types: readonly StaticType[],

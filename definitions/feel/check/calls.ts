@@ -1,4 +1,4 @@
-/** Calls: what is called exists, and takes these arguments (compile/invocation.ts). */
+/** Checks that a called function exists and accepts the arguments (compile/invocation.ts). */
 import { argumentValues, type Expression, type Identifier, type Invocation } from '../ast.ts';
 import { refusedBuiltins } from '../builtins/index.ts';
 import { CallArguments } from '../compile/arguments.ts';
@@ -31,12 +31,12 @@ export function typeOfInvocation(node: Invocation, checker: Checker): StaticType
   );
 }
 
-/** In a decision model a function that is required comes before a built-in one of its name; a value does not. */
+/** Whether the name is a function that a decision requires. Such a function hides a built-in one, but a required value does not. */
 function isRequired({ name }: Identifier, { scope }: Checker): boolean {
   return scope.mayHoldFunctions === true && scope.names.get(name)?.kind === 'function';
 }
 
-/** A variable that is called. Where none may be a function, there is no such function. */
+/** Returns the type of a variable that is called as a function, or reports that there is no such function. */
 function typeOfVariable(callee: Expression & Identifier, checker: Checker): StaticType {
   const { name } = callee;
   const found = checker.names.find(name);
@@ -70,7 +70,7 @@ function typeOfCall(
   return result;
 }
 
-/** An argument of another type is null, unless it can be made one of the type. */
+/** Reports each argument that cannot be converted to its parameter's type, and so would become null. */
 function checkParameters(
   { arguments: args }: Invocation,
   {
@@ -90,7 +90,7 @@ function checkParameters(
   }
 }
 
-/** Whether a value may be of the type, or be made one (compile/conformance.ts, `coerced`). */
+/** Whether a value of `type` may have the wanted type, or be implicitly converted to it (`coerced` in compile/conformance.ts). */
 function mayBeMade(type: StaticType, wanted: StaticType): boolean {
   const [kinds, wantedKinds] = [kindsOf(type), kindsOf(wanted)];
   if (kinds === null || wantedKinds === null || kinds.some((kind) => wantedKinds.includes(kind))) return true;

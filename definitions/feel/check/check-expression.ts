@@ -1,10 +1,9 @@
 /**
- * Checks of expressions and unary tests before they run: names that nothing has, and kinds of values that never go
- * together.
+ * Checks expressions and unary tests before they run, for unknown names and incompatible types.
  *
- * E1 What is an error is never right, whatever the data: a name that nothing has, a value that there cannot be, a condition
- *    that never holds. It may be refused. Null is no mistake.
- * E2 Where the scope is not known in full, nothing is said.
+ * E1 An error is wrong for all data: an unknown name, an impossible value, or a condition that never holds. So the caller may
+ *    refuse the expression. A null value is never an error.
+ * E2 Nothing is reported that depends on names or types which are not fully known.
  */
 import type { Expression, UnaryTests } from '../ast.ts';
 import type { ValueKind } from '../value-kind.ts';
@@ -28,7 +27,7 @@ export type { CheckScope } from './scope.ts';
 export interface CheckedExpression {
   /** The expression's result has this type. */
   readonly type: StaticType;
-  /** In the order of the text. */
+  /** The errors and warnings, in source order. */
   readonly findings: readonly FeelFinding[];
 }
 
@@ -41,7 +40,7 @@ export interface Expectation {
   readonly wanted: string;
 }
 
-/** @param expected null: anything */
+/** Infers an expression's type and reports its mistakes. If `expected` is null, the result may have any type. */
 export function checkExpression(
   tree: Expression,
   scope: CheckScope,

@@ -1,9 +1,9 @@
 /**
- * A walk over an expression's tree that finds out the types of its nodes, and what can never be right.
+ * Walks an expression's tree to infer the types of its nodes and collect findings.
  *
- * C1 A node is gone through once.
- * C2 What is reported has the type `any`: one mistake is one finding.
- * C3 No more than MAX_FINDINGS of one expression are reported.
+ * C1 Each node is visited once.
+ * C2 A node with a finding gets the type `any`, so that one mistake causes only one finding.
+ * C3 At most MAX_FINDINGS are reported for one expression.
  */
 import { nearestName } from '../../../base/nearest-name.ts';
 import type { Expression, Identifier, Span } from '../ast.ts';
@@ -16,10 +16,10 @@ import type { CheckScope } from './scope.ts';
 import { anyType, type StaticType } from './static-type.ts';
 
 const MAX_FINDINGS = 20;
-/** Names that one mistyped one is compared with. */
+/** A misspelt name is compared with at most this many known names, to suggest a correction. */
 const MAX_CANDIDATES = 300;
 
-/** The type of a node, all that is in it checked. */
+/** Checks a node and its children, and returns the node's type. */
 export type TypeOf = (node: Expression, checker: Checker) => StaticType;
 
 export class Checker {
@@ -39,7 +39,7 @@ export class Checker {
     return new Checker(new ScopeNames(scope), scope, typeOf, []);
   }
 
-  /** The same walk, where other names are known. */
+  /** Returns a checker for an inner scope with other names. It shares this checker's findings. */
   within(names: Names): Checker {
     return new Checker(names, this.scope, this.#typeOf, this.#findings);
   }
@@ -52,7 +52,7 @@ export class Checker {
     return this.scope.types ?? (() => null);
   }
 
-  /** In the order of the text. */
+  /** The errors and warnings so far, in source order. */
   get findings(): readonly FeelFinding[] {
     return this.#findings.toSorted((one, other) => one.from - other.from || one.to - other.to);
   }
@@ -61,7 +61,7 @@ export class Checker {
     return this.#typeOf(node, this);
   }
 
-  /** Reports a mistake. Gives the type of what it is made in (C2). */
+  /** Reports an error, and returns `any` as the node's type so that no further error follows from it (C2). */
   error(code: FeelCode, place: Span, message: string): StaticType {
     return this.report('error', code, place, message);
   }
@@ -75,7 +75,7 @@ export class Checker {
     return anyType;
   }
 
-  /** `; did you mean 'amount'?`, or nothing. */
+  /** Returns a suffix for a message, such as `; did you mean 'amount'?`, or an empty string if no name is similar. */
   suggest({ name }: Identifier, known: Iterable<string>): string {
     if (this.#findings.length >= MAX_FINDINGS) return '';
     const candidates = new Set<string>();

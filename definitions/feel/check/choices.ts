@@ -1,4 +1,4 @@
-/** These checks hold a literal against an enumeration, such as the `enum` of a schema or the options of a form. */
+/** Checks literals against an enumeration, such as the `enum` of a schema or the options of a form. */
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Expression } from '../ast.ts';
 import { constantOf } from '../compile/constants.ts';
@@ -32,7 +32,7 @@ export function checkChoice(type: StaticType, node: Expression, checker: Checker
   }
 }
 
-/** A value that is computed from a choice, such as its negation, need not be one. */
+/** Removes a type's enumeration, because a computed value, such as a negation, need not be among the enumerated values. */
 export function withoutChoices(type: StaticType): StaticType {
   if (!membersOf(type).some((member) => 'values' in member)) return type;
   return unionOf(membersOf(type).map((member) => ('values' in member ? simple(member.kind) : member)));

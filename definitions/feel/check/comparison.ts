@@ -1,4 +1,4 @@
-/** `=`, `!=`, `<`, `<=`, `>`, `>=`, `between` and ranges: which kinds compare (compile/comparison.ts). */
+/** Checks the operand types of `=`, `!=`, `<`, `<=`, `>`, `>=`, `between` and ranges (compile/comparison.ts). */
 import { compare, isFeelNumber } from '../../data/values/number.ts';
 import type { Between, Comparison, EqualityTest, Expression, RangeLiteral, Span } from '../ast.ts';
 import { constantOf } from '../compile/constants.ts';
@@ -26,7 +26,7 @@ export function mayBeEqual(left: StaticType, right: StaticType): boolean {
   return lefts === null || rights === null || lefts.some((kind) => rights.includes(kind));
 }
 
-/** Whether one of them may be less than the other. */
+/** Whether values of the two types may be compared with `<`. */
 export function mayHaveOrder(left: StaticType, right: StaticType): boolean {
   const [lefts, rights] = [kindsOf(left) ?? orderedKinds, kindsOf(right) ?? orderedKinds];
   return orderedKinds.some((kind) => lefts.includes(kind) && rights.includes(kind));
@@ -44,7 +44,7 @@ export function typeOfComparison(node: Comparison, checker: Checker): StaticType
   return refuseEquality(node, [left, right], isSure, checker);
 }
 
-/** `= 5`: a test of the input, or a range where there is no input. */
+/** Checks a test such as `= 5`. It is a boolean where a value is being tested, and a range elsewhere. */
 export function typeOfEqualityTest(node: EqualityTest, checker: Checker): StaticType {
   const operand = checker.typeOf(node.operand);
   const { input } = checker.names;
@@ -56,7 +56,7 @@ export function typeOfEqualityTest(node: EqualityTest, checker: Checker): Static
   return refuseEquality(node, [input, operand], node.operator === '=' && isValue(node.operand), checker);
 }
 
-/** Whether it is written as something that is not null. */
+/** Whether the node is a literal that cannot be null. */
 export function isValue(node: Expression): boolean {
   if (node.kind === 'list' || node.kind === 'context') return true;
   if (node.kind === 'range') return [node.start, node.end].every((end) => end === null || isValue(end));
@@ -64,7 +64,7 @@ export function isValue(node: Expression): boolean {
   return constant !== undefined && constant !== null;
 }
 
-/** The type of what `?` stands for. */
+/** Returns the type of `?`, or reports an error if no value is being tested. */
 export function inputType(node: Span, checker: Checker): StaticType {
   const { input } = checker.names;
   if (input !== null) return input;
@@ -75,7 +75,7 @@ export function inputType(node: Span, checker: Checker): StaticType {
   );
 }
 
-/** Two that are null are equal, and one that is null is unequal to what is not: where both may be, it is only a warning. */
+/** Reports `=` or `!=` between incompatible types. It is only a warning if a null operand could still make it true. */
 function refuseEquality(
   node: Span,
   [left, right]: readonly [StaticType, StaticType],
@@ -95,7 +95,7 @@ function typeOfOrder(node: Span, left: StaticType, right: StaticType, checker: C
   return checker.error('SUTRA.FEEL.TYPE_MISMATCH', node, message);
 }
 
-/** How a string is read that stands for something else. */
+/** The FEEL call that converts a string to each type, for hints in messages. */
 const readers: Readonly<Partial<Record<StaticType['kind'], string>>> = {
   number: 'number(text, null, ".")',
   date: 'date(text)',
@@ -121,7 +121,7 @@ export function typeOfBetween(node: Between, checker: Checker): StaticType {
   return wrong === undefined ? booleanType : typeOfOrder(node, value, wrong, checker);
 }
 
-/** The ends must be of one kind that has an order. */
+/** Checks that both ends of a range have the same ordered type, and returns the range's type. */
 export function typeOfRange(node: RangeLiteral, checker: Checker): StaticType {
   const start = node.start === null ? anyType : checker.typeOf(node.start);
   const end = node.end === null ? anyType : checker.typeOf(node.end);
@@ -139,7 +139,7 @@ export function typeOfRange(node: RangeLiteral, checker: Checker): StaticType {
   };
 }
 
-/** Both ends are of a kind that both may be. */
+/** Returns the element type of a range from the types of its ends, ignoring an end whose type is unknown. */
 function oneOf(start: StaticType, end: StaticType): StaticType {
   if (kindsOf(start) === null) return end;
   return kindsOf(end) === null ? start : unionOf([start, end]);

@@ -1,4 +1,4 @@
-/** `and`, `or`, `if`, filters, and what must be true or false (compile/logic.ts, compile/filter.ts). */
+/** Checks `and`, `or`, `if`, filters and other expressions that must be booleans (compile/logic.ts, compile/filter.ts). */
 import { isFeelNumber, isInteger } from '../../data/values/number.ts';
 import {
   childExpressions,
@@ -24,7 +24,7 @@ import {
   type StaticType,
 } from './static-type.ts';
 
-/** An operand that is no boolean leaves the result to the others: `false and 5` is false. */
+/** Checks `and` or `or`. A non-boolean operand is only a warning, because another operand may decide: `false and 5` is false. */
 export function typeOfJunction(node: Conjunction | Disjunction, checker: Checker): StaticType {
   const word = node.kind === 'conjunction' ? 'and' : 'or';
   for (const operand of node.operands) {
@@ -44,7 +44,7 @@ export function typeOfIf(node: If, checker: Checker): StaticType {
   return unionOf([checker.typeOf(node.consequent), checker.typeOf(node.alternative)]);
 }
 
-/** @param what how it is called in a sentence. Gives its type. */
+/** Checks that a condition can be a boolean, and returns its type. `what` names the condition in messages. */
 export function checkCondition(condition: Expression, what: string, checker: Checker): StaticType {
   const type = checker.typeOf(condition);
   if (mayBe(type, 'boolean')) {
@@ -55,7 +55,7 @@ export function checkCondition(condition: Expression, what: string, checker: Che
   return checker.error('SUTRA.FEEL.TYPE_MISMATCH', condition, message);
 }
 
-/** A literal `true` or `false` gets no warning, because its author means it. */
+/** Warns of a condition that does not depend on any data. A literal `true` or `false` is taken to be deliberate. */
 function warnOfConstant(condition: Expression, what: string, checker: Checker): void {
   if (condition.kind === 'boolean' || isVarying(condition)) return;
   checker.warning(
@@ -65,7 +65,7 @@ function warnOfConstant(condition: Expression, what: string, checker: Checker): 
   );
 }
 
-/** Names of variables, of elements, and of the functions that read the time. Other functions do not vary. */
+/** Whether the expression reads a name, the tested value or the time. Other function calls vary only with their arguments. */
 function isVarying(node: Expression): boolean {
   switch (node.kind) {
     case 'name':
@@ -90,7 +90,7 @@ function isVaryingCall({
   return values.some(isVarying);
 }
 
-/** By a number one element, by a boolean those for which it is true. */
+/** Checks a filter. A numeric condition gives one element, and a boolean condition gives a list. */
 export function typeOfFilter(node: Filter, checker: Checker): StaticType {
   const { condition } = node;
   const element = elementsOf(checker.typeOf(node.source));
@@ -105,7 +105,7 @@ export function typeOfFilter(node: Filter, checker: Checker): StaticType {
   }
   warnOfPosition(condition, checker);
   if (!isSurely(type, 'number')) return anyType;
-  // A position that is null is a condition that does not hold.
+  // A computed index may be null. That counts as a false condition, so the result may also be an empty list.
   return isValue(condition) ? element : unionOf([element, listOf(element)]);
 }
 

@@ -1,7 +1,4 @@
-/**
- * Calls whose arguments are written in the expression, and that have no value because of them: `date("2026-02-30")`,
- * `duration("5 days")`, a pattern that is none.
- */
+/** Finds calls whose literal arguments are invalid, such as `date("2026-02-30")`, `duration("5 days")` or a bad pattern. */
 import type { Expression } from '../ast.ts';
 import { Meter, TurnBudget } from '../budget.ts';
 import { isBuiltinSignature } from '../builtins/define.ts';
@@ -12,7 +9,7 @@ import { FeelEvaluationError } from '../errors.ts';
 import type { FeelFunction, FeelValue, Run, Signature } from '../runtime.ts';
 import { isList, kindOf, type ValueKind } from '../value-kind.ts';
 
-/** Functions that read what a text spells. They are cheap, and give the same whenever they are called. */
+/** The functions that parse a string. They are cheap and deterministic, so the check can run them. */
 const readers: ReadonlySet<string> = new Set([
   'date',
   'time',
@@ -21,7 +18,7 @@ const readers: ReadonlySet<string> = new Set([
   'number',
   'range',
 ]);
-/** Functions that read a pattern. What they search in is no matter. */
+/** The functions that take a regular expression. The check runs them on an empty string, to test only the pattern. */
 const matchers: ReadonlySet<string> = new Set(['matches', 'replace', 'split', 'extract']);
 
 /** A call with constant arguments gives a value of some kind, or null with a reason. */
@@ -35,7 +32,7 @@ export interface Fit {
   readonly places: Arrangement;
 }
 
-/** Returns null if the result depends on the data, or if the function is not checked in this way. */
+/** Runs a call whose arguments are constants. Returns null if they are not, or if the function is not checked in this way. */
 export function resultOfConstants(
   name: string,
   fn: FeelFunction,
@@ -54,7 +51,7 @@ export function resultOfConstants(
     : resultOfCall(fn, args);
 }
 
-/** Null that a function refuses may be meant: it is of every type. */
+/** Whether the parameter accepts null. A call with a refused null is not reported, because null has every type. */
 function takesNull(signature: Signature, index: number): boolean {
   const parameter = isBuiltinSignature(signature) ? signature.parameters[index] : undefined;
   return parameter !== undefined && parameter[1].read(null) !== wrong;

@@ -11,12 +11,12 @@ export type FeelCode =
   | 'SUTRA.FEEL.VALUE_INVALID'
   | 'SUTRA.FEEL.CONDITION_CONSTANT';
 
-/** `error`: whatever the data, there is no value, or it never holds. `warning`: it is hardly meant. */
+/** An `error` has no value, or never holds, whatever the data. A `warning` is probably a mistake. */
 export type Severity = 'error' | 'warning';
 
 export interface FeelFinding extends Span {
   readonly severity: Severity;
   readonly code: FeelCode;
-  /** A sentence without its full stop. It says names and kinds, and what to do. */
+  /** One sentence without a full stop. It may mention names, types and a remedy. */
   readonly message: string;
 }

@@ -1,4 +1,4 @@
-/** `for`, `some` and `every` (compile/iteration.ts, compile/domains.ts). */
+/** Checks the types in `for`, `some` and `every` (compile/iteration.ts, compile/domains.ts). */
 import type { For, Iteration, IterationRange, Quantified } from '../ast.ts';
 import type { Checker } from './checker.ts';
 import { checkCondition } from './conditions.ts';
@@ -16,7 +16,7 @@ import {
 
 /** `partial` is the list of the results so far. */
 const partialType = listOf(anyType);
-/** Only these have steps between them. */
+/** Only ranges of these types can be iterated over. */
 const steppedKinds = ['number', 'date'] as const;
 
 export function typeOfFor(node: For, checker: Checker): StaticType {
@@ -34,7 +34,7 @@ export function typeOfQuantified(node: Quantified, checker: Checker): StaticType
   return simple('boolean');
 }
 
-/** Each variable is known to the domains after it. */
+/** Returns a checker that knows the iteration variables. Each variable is also visible in the domains after it. */
 function withVariables(iterations: readonly Iteration[], checker: Checker): Checker {
   const types = new Map<string, StaticType>();
   const inner = checker.within(new DeclaredNames(checker.names, types));

@@ -1,4 +1,4 @@
-/** Literals, lists, contexts, functions and `instance of`. */
+/** Infers and checks the types of literals, contexts, function definitions and `instance of`. */
 import type { ContextLiteral, Expression, FunctionDefinition, InstanceOf, TypeExpression } from '../ast.ts';
 import { constantOf } from '../compile/constants.ts';
 import { readType } from '../compile/read-types.ts';
@@ -25,7 +25,7 @@ export function typeOfLiteral(node: Literal, checker: Checker): StaticType {
     : simple(kind);
 }
 
-/** An entry sees those before it. */
+/** Infers a context literal's type and reports duplicate keys. Each entry sees the entries before it. */
 export function typeOfContext(node: ContextLiteral, checker: Checker): StaticType {
   const entries = new Map<string, StaticType>();
   const inner = checker.within(new DeclaredNames(checker.names, entries));

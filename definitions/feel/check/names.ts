@@ -1,9 +1,9 @@
 /**
- * Names, and what they stand for, as the compiler resolves them (compile/scope.ts).
+ * Resolves names to types for the checker, by the same rules as the compiler (compile/scope.ts).
  *
- * N1 The innermost declaration of a name holds.
- * N2 In a filter the properties that the element may have come first. Where it may have any, a name may stand for
- *    anything, also one that is known outside.
+ * N1 The innermost declaration of a name wins.
+ * N2 In a filter, the element's properties hide outer names. If the element may have any property, every name may have any type,
+ *    even a name that is known outside.
  */
 import type { CheckScope } from './scope.ts';
 import { anyType, membersOf, unionOf, type StaticType } from './static-type.ts';
@@ -15,7 +15,7 @@ export type Found =
 export abstract class Names {
   abstract find(name: string): Found;
 
-  /** Whether the expression itself declares the name around here. */
+  /** Whether the expression itself declares the name, in this scope or an enclosing one. */
   abstract declares(name: string): boolean;
 
   /** Names that are known, the nearest first. */
@@ -25,7 +25,7 @@ export abstract class Names {
   abstract get input(): StaticType | null;
 }
 
-/** Outside of the expression. */
+/** The names that come from outside the expression. */
 export class ScopeNames extends Names {
   readonly #scope: CheckScope;
 
@@ -52,7 +52,7 @@ export class ScopeNames extends Names {
   }
 }
 
-/** Names more. */
+/** A scope that adds declared names, such as parameters or iteration variables, to an outer scope. */
 export class DeclaredNames extends Names {
   readonly #outer: Names;
   readonly #types: ReadonlyMap<string, StaticType>;
@@ -106,7 +106,7 @@ export class InputNames extends Names {
   }
 }
 
-/** A filter's condition: `item`, and the properties of the element (N2). */
+/** The names inside a filter's condition: `item`, and the properties of the element (N2). */
 export class ElementNames extends Names {
   readonly #outer: Names;
   readonly #element: StaticType;
@@ -126,7 +126,7 @@ export class ElementNames extends Names {
       case 'unlikely':
         return outer.kind === 'unknown' && outer.as === 'error' ? { kind: 'unknown', as: 'warning' } : outer;
       default:
-        // An element that does not have it leaves the name to what is outside.
+        // If an element lacks the property, the name refers to the outer variable, so both types are possible.
         return { kind: 'known', type: outer.kind === 'known' ? unionOf([own, outer.type]) : own };
     }
   }
@@ -148,8 +148,8 @@ export class ElementNames extends Names {
 }
 
 /**
- * The type of an element's property, or that it has none of that name. A context that cannot have it makes a name no more
- * than unlikely: without it the condition does not hold, and the filter gives an empty list.
+ * Returns the type of a filtered element's property, or how certainly it is missing. For a context it is at worst `unlikely`,
+ * because the filter still has a value without the property: an empty list.
  */
 function propertyIn(element: StaticType, name: string): StaticType | 'impossible' | 'unlikely' {
   let isUnlikely = false;

@@ -1,4 +1,4 @@
-/** Names that stand for a value, and paths: what has which properties (compile/names.ts). */
+/** Checks that variables and the properties in paths exist, and infers their types (compile/names.ts). */
 import type { Identifier, NameReference, Path } from '../ast.ts';
 import type { ValueKind } from '../value-kind.ts';
 import type { Checker } from './checker.ts';
@@ -35,7 +35,7 @@ export const properties: Readonly<Partial<Record<ValueKind, Readonly<Record<stri
 export function typeOfName(node: NameReference, checker: Checker): StaticType {
   const found = checker.names.find(node.name);
   if (found.kind === 'known') return found.type;
-  // A variable comes before a built-in function of its name.
+  // An unknown variable may hide a built-in function of the same name, so the name can have any type.
   if (found.as === 'nothing') return anyType;
   if (checker.builtins.has(node.name))
     return { kind: 'function', signature: null, parameters: [], result: anyType };
@@ -49,7 +49,7 @@ export function typeOfPath({ source, property }: Path, checker: Checker): Static
   const found = membersOf(type).map((member) => propertyOf(member, property.name));
   const types = found.filter((each) => typeof each !== 'string');
   if (types.length > 0) return unionOf(types);
-  // A path into a list always gives a list, if only one of nulls.
+  // For a list this is only a warning, because the path still gives a list, although of nulls.
   const severity = found.includes('unlikely') || mayBe(type, 'list') ? 'warning' : 'error';
   return checker.report(severity, 'SUTRA.FEEL.PATH_UNKNOWN', property, noProperty(type, property, checker));
 }
@@ -93,7 +93,7 @@ function noProperty(type: StaticType, property: Identifier, checker: Checker): s
   return `${describe(innermost(type))} has no property '${name}'${hint(type, property, known, checker)}`;
 }
 
-/** The known properties: those that are similar, or all when they are few. */
+/** Builds the hint for an unknown property: a similar name, or else all properties if there are few. */
 function hint(type: StaticType, property: Identifier, known: readonly string[], checker: Checker): string {
   const similar = checker.suggest(property, known);
   if (similar !== '' || membersOf(innermost(type)).some(isLarge)) return similar;

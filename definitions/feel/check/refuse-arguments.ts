@@ -38,7 +38,7 @@ function described(args: Arguments): string {
   return length === 0 ? 'nothing' : length === 1 ? '1 argument' : `${length} arguments`;
 }
 
-/** `(string, start position, length?)`. */
+/** Formats a signature for a message, as in `(string, start position, length?)`. */
 function written({ names, least = names.length, isVariadic = false }: Signature): string {
   const parameters = names.map((name, index) => {
     if (isVariadic && index === names.length - 1) return `${name}...`;

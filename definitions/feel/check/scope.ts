@@ -3,14 +3,14 @@ import type { TypeLookup } from '../compile/scope.ts';
 import type { FeelDialect } from '../dialect.ts';
 import type { StaticType } from './static-type.ts';
 
-/** Names and their types, as a map has them. */
+/** Looks up types by name. A `Map` satisfies this interface. */
 export interface KnownTypes {
   get(name: string): StaticType | undefined;
   keys(): Iterable<string>;
 }
 
 export interface CheckScope {
-  /** The variables that there may be. */
+  /** The known variables and their types. */
   readonly names: KnownTypes;
   /** An unknown name is reported with this severity. It is `nothing` where other names may exist. */
   readonly unknownNames: 'error' | 'warning' | 'nothing';
@@ -20,6 +20,6 @@ export interface CheckScope {
   readonly dialect?: FeelDialect;
   /** This is the type of `?`. Default: null, which gives `?` no meaning. */
   readonly input?: StaticType | null;
-  /** The types of a model. Default: only those of the standard. */
+  /** Looks up the types that a decision model defines. Default: only the standard's types are known. */
   readonly types?: TypeLookup;
 }

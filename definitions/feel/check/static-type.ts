@@ -1,10 +1,10 @@
 /**
- * What is known of a value before anything runs.
+ * Defines static types, which describe a value before the expression runs.
  *
- * T1 Null is of every type: a type tells which kind of value there is, if there is one.
- * T2 A type never says too much. What is not known is `any`; what may be of more than MAX_MEMBERS kinds is, too.
- * T3 Types share parts, and none is gone through deeper than its lists: a type may be much larger than the text that has
- *    it.
+ * T1 Null has every type. A type describes the value only if it is not null.
+ * T2 A type never claims too much. An unknown value is `any`, and so is a union of more than MAX_MEMBERS kinds.
+ * T3 Types share parts, so a type may be much larger than its expression. A walk therefore descends only through lists, and never
+ *    into a context's entries.
  */
 import type { FeelType } from '../compile/conformance.ts';
 import { kindWords } from '../compile/warnings.ts';
@@ -18,7 +18,7 @@ export type Choice = string | number;
 
 export type StaticType =
   | { readonly kind: 'any' }
-  /** `null` is the type of the literal alone. With `values`, a string or a number is one of them. */
+  /** A simple type. Only the literal null has the kind `null`. `values` restricts a string or number to an enumeration. */
   | { readonly kind: SimpleKind; readonly values?: readonly Choice[] }
   | { readonly kind: 'list' | 'range'; readonly element: StaticType }
   | ContextType
@@ -28,7 +28,7 @@ export type StaticType =
 export interface ContextType {
   readonly kind: 'context';
   readonly entries: ReadonlyMap<string, StaticType>;
-  /** Whether there may be entries beside those: `unlikely` where they are allowed, and nobody speaks of them. */
+  /** Whether the context may have unlisted entries. `unlikely` means that its schema allows them but does not mention them. */
   readonly others: 'impossible' | 'unlikely' | 'possible';
   /** These entries are always there. If this is absent, all are. */
   readonly required?: readonly string[];
@@ -45,19 +45,19 @@ export interface FunctionType {
   readonly result: StaticType;
 }
 
-/** Anything but a union. */
+/** Any static type except a union. */
 type Member = Exclude<StaticType, UnionType>;
 
-/** One of several, of different kinds. */
+/** The type of a value that may have one of several kinds. */
 export interface UnionType {
   readonly kind: 'union';
-  /** Two or more; none is a union, `any` or null. */
+  /** The alternatives, at least two. None of them is a union, `any` or null. */
   readonly members: readonly Member[];
 }
 
-/** Kinds that one value may be of, before it may be anything (T2). */
+/** A union of more kinds than this becomes `any` (T2). */
 const MAX_MEMBERS = 4;
-/** Entries of contexts that are put together. Larger ones are any context. */
+/** If merged context types have more entries than this, the result is a context with unknown entries. */
 const MAX_MERGED_ENTRIES = 100;
 
 export const anyType: Member = { kind: 'any' };
@@ -76,7 +76,7 @@ export function choicesOf(type: StaticType): readonly Choice[] | null {
   return 'values' in type ? type.values : null;
 }
 
-/** The kinds that a value may be of. Null: all. */
+/** Lists the kinds that a value of the type may have, or returns null if it may have any kind. */
 export function kindsOf(type: StaticType): readonly ValueKind[] | null {
   switch (type.kind) {
     case 'any':
@@ -94,12 +94,12 @@ export function mayBe(type: StaticType, ...kinds: readonly ValueKind[]): boolean
   return kindsOf(type)?.some((kind) => kinds.includes(kind)) ?? true;
 }
 
-/** Whether it is of that kind when it is not null. */
+/** Whether every non-null value of the type has this kind. */
 export function isSurely(type: StaticType, kind: ValueKind): boolean {
   return type.kind === kind;
 }
 
-/** Its alternatives: of what is no union, itself. */
+/** Lists the members of a union. Any other type is its own only member. */
 export function membersOf(type: StaticType): readonly Member[] {
   return type.kind === 'union' ? type.members : [type];
 }
@@ -122,7 +122,7 @@ export function unionOf(types: readonly StaticType[]): StaticType {
   return merged.length === 1 && only !== undefined ? only : { kind: 'union', members: merged };
 }
 
-/** Types of one kind made one. */
+/** Merges types of the same kind into one type that covers them all. */
 function mergedOf(types: readonly Member[]): Member {
   const [first = anyType] = types;
   if (types.length === 1) return first;
@@ -145,7 +145,7 @@ function mergedOf(types: readonly Member[]): Member {
   }
 }
 
-/** Nothing is known about entries that differ (T3). An entry that a context cannot have is null there. */
+/** Merges context types. An entry whose types differ becomes `any` (T3). A context that cannot have an entry does not affect it. */
 function mergedContexts(types: readonly ContextType[]): ContextType {
   const names = new Set<string>();
   for (const { entries } of types) {
@@ -188,10 +188,10 @@ export function elementsOf(type: StaticType): StaticType {
   return unionOf(membersOf(type).map((member) => (member.kind === 'list' ? member.element : member)));
 }
 
-/** Declared types share parts as well, and may be in themselves. */
+/** Caches the conversions of declared types, which may share parts and be recursive. */
 const ofDeclared = new WeakMap<FeelType, StaticType>();
 
-/** A declared type. What has the entries of a context may have others. */
+/** Converts a declared type to a static type. A context may have more entries than it declares. */
 export function staticTypeOf(type: FeelType): StaticType {
   const known = ofDeclared.get(type);
   if (known !== undefined) return known;

@@ -1,4 +1,4 @@
-/** Tests of a value: what follows `in`, and unary tests (compile/tests.ts). */
+/** Checks the types of unary tests, and of the tests after `in` (compile/tests.ts). */
 import type { Expression, In } from '../ast.ts';
 import { constantOf } from '../compile/constants.ts';
 import { namesInput } from '../compile/tests.ts';
@@ -15,8 +15,8 @@ export function typeOfIn(node: In, checker: Checker): StaticType {
 }
 
 /**
- * Each test must be one that a value of the type can pass. False: something was reported.
- * @param isEither it is enough that one of them can; the others are warned of
+ * Reports the tests that no value of the type can pass, and returns whether there were none.
+ * @param isEither makes them warnings, as long as at least one other test can pass
  */
 export function checkTests(
   tests: readonly Expression[],
@@ -32,7 +32,7 @@ export function checkTests(
   const canPass = isEither && failing.length < tests.length;
   for (const { test, type } of failing) {
     const message = `${describe(value)} never passes this test, which is ${describe(type)}`;
-    // A null value passes a test that is null.
+    // Only a literal test is an error. Any other test may evaluate to null, which a null value passes.
     const isError = isValue(test) && !canPass;
     checker.report(isError ? 'error' : 'warning', 'SUTRA.FEEL.TYPE_MISMATCH', test, message);
   }
@@ -47,7 +47,7 @@ function mayPass(value: StaticType, type: StaticType, test: Expression): boolean
   return membersOf(type).some((member) => mayMatch(value, member));
 }
 
-/** Whether the value may be what a test stands for. */
+/** Whether a value of this type may equal the test's value, or be in its range or list. */
 function mayMatch(value: StaticType, expected: StaticType): boolean {
   if (mayBeEqual(value, expected) || expected.kind === 'function') return true;
   if (expected.kind === 'range') return mayHaveOrder(value, expected.element);

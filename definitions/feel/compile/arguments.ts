@@ -1,32 +1,32 @@
 /**
- * How the arguments of a call fit the signatures of what is called.
+ * Matches the arguments of a call to the signatures of the called function.
  *
- * A1 Of a function's signatures the first one holds that the arguments fit, by their number or by their names.
- * A2 By position all must be there that a signature asks for. By name some may be left out: they are undefined, unless
- *    another signature asks for none but those that are there.
+ * A1 The first signature that fits the arguments' number or names is used.
+ * A2 A positional call must supply every required parameter. A named call may omit some, which are then undefined, but a
+ *    signature whose required parameters are all supplied is preferred.
  *
  * Source: DMN 1.5, 10.3.2.13 (positional and named parameters).
  */
 import type { Arguments } from '../ast.ts';
 import type { FeelValue, Signature } from '../runtime.ts';
 
-/** Which argument, by its number, goes where. */
+/** Maps a function's parameters to the indexes of a call's arguments. */
 interface Places {
-  /** For each parameter; null: none. */
+  /** The index of the argument for each parameter, or null if the parameter gets none. */
   readonly ofParameters: readonly (number | null)[];
   /** These arguments go as one list to the variadic parameter. It is null if there is no such parameter. */
   readonly ofList: readonly number[] | null;
-  /** The signature that has the names of the arguments. Undefined: they have none. */
+  /** The signature that matched the named arguments, or undefined for a positional call. */
   readonly byNames: Signature | undefined;
 }
 
-/** `in order`: the arguments are those of the first parameters. */
+/** How a call's arguments map to parameters. `in order` means that they need no rearranging. */
 export type Arrangement = Places | 'in order';
 
-/** How many arguments there are, or which names they have. */
+/** The number of a call's positional arguments, or the names of its named arguments. */
 export type GivenArguments = number | readonly string[];
 
-/** How one call's arguments fit the functions that it calls, nearly always the same one. */
+/** Matches one call's arguments to signatures. It caches the last match, as a call nearly always reaches the same function. */
 export class CallArguments {
   readonly #given: GivenArguments;
   #last: { readonly signatures: readonly Signature[]; readonly found: Arrangement | null } | null = null;
@@ -79,7 +79,7 @@ function positional(signature: Signature, count: number): Arrangement | null {
   return { ofParameters: fixed, ofList, byNames: undefined };
 }
 
-/** By its name the list of a variadic signature gets one argument. */
+/** Matches named arguments to a signature, or returns null. A variadic parameter can get only one argument by name. */
 function named(signature: Signature, given: readonly string[], least: number): Places | null {
   const { names, isVariadic = false } = signature;
   if (new Set(given).size < given.length || !given.every((name) => names.includes(name))) return null;

@@ -1,7 +1,7 @@
 /**
- * `+`, `-`, `*`, `/`, `**` and negation, of numbers, strings, dates, times and durations.
+ * Compiles `+`, `-`, `*`, `/`, `**` and negation, of numbers, strings, dates, times and durations.
  *
- * A1 Operands that an operator does not take give null. So does what has no result: division by zero, a number or a
+ * A1 Operands that an operator does not take give null. So does an operation without a result: division by zero, a number or a
  *    date that is too large.
  *
  * Source: DMN 1.5, 10.3.2.15, tables 56 to 60 and 62.
@@ -24,20 +24,20 @@ import type { Code, Frame } from './evaluation.ts';
 import type { Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
-/** Units for what takes up to 34 digits, not a double: some 3 µs. */
+/** The budget units for arithmetic on decimals of up to 34 digits, rather than doubles. It takes about 3 µs. */
 const DECIMAL_UNITS = 80;
 /** Units for a power with an exponent that is no integer: 350 µs. */
 const ROOT_UNITS = 12_000;
-/** Units for each bit of an exponent: squares and products of 70 digits. */
+/** The budget units for each bit of an integer exponent, which needs squares and products of 70 digits. */
 const EXPONENT_BIT_UNITS = 80;
 /** Units for an operation with a date, time or duration. */
 const TEMPORAL_UNITS = 60;
-/** And with a number of many digits, which may have thousands of places. */
+/** The budget units for multiplying or dividing a duration by a long number, which may have thousands of decimal places. */
 const LONG_FACTOR_UNITS = 3_000;
 
 interface Operation {
   readonly ofNumbers: (left: FeelNumber, right: FeelNumber) => FeelNumber | null;
-  /** For operands that are not both numbers. Undefined: the operator does not take them. Null: there is no result. */
+  /** Handles operands that are not both numbers. Returns undefined for unsupported types, and null if there is no result. */
   readonly ofOthers: (left: FeelValue, right: FeelValue, frame: Frame) => FeelValue | undefined;
 }
 

@@ -1,9 +1,9 @@
 /**
- * `=`, `!=`, `<`, `<=`, `>`, `>=` and `between`.
+ * Compiles `=`, `!=`, `<`, `<=`, `>`, `>=` and `between`.
  *
  * C1 Null is equal to null and to nothing else. Values of different types are neither equal nor unequal.
  * C2 Two times, or two dates and times, of which one has a zone and the other has none, are unequal. They have no order.
- * C3 Conditions compare with a number or a text most often: for these one look at the type is enough.
+ * C3 Most conditions compare with a constant number or string, so these have a fast path with a single type check.
  *
  * Source: DMN 1.5, 10.3.2.15, tables 52 to 55; for C2 the standard's conformance tests (0068).
  */
@@ -35,7 +35,7 @@ export function compileComparison(node: Comparison, scope: Scope): Code {
   return compareAny(operator, left, scope.compile(node.right), node);
 }
 
-/** `= 5`: of the input. */
+/** Compiles a unary test such as `= 5`, which compares the tested value with its operand. */
 export function compileEqualityTest(node: EqualityTest, scope: Scope): Code {
   const input = compileInput({ kind: 'input', from: node.from, to: node.to }, scope);
   return compileEquality(node, node.operator, input, node.operand, scope);
@@ -133,7 +133,7 @@ export function ordered(
   return warn(frame, node, 'COMPARE', `${describe(left)} and ${describe(right)} have no order`);
 }
 
-/** `low <= value and value <= high`. */
+/** Compiles `value between low and high`, which includes both bounds. */
 export function compileBetween(node: Between, scope: Scope): Code {
   const value = scope.compile(node.value);
   const low = scope.compile(node.low);
@@ -146,7 +146,7 @@ export function compileBetween(node: Between, scope: Scope): Code {
   };
 }
 
-/** `and`, of what is three-valued already. */
+/** FEEL's three-valued `and` of two booleans that may be null. */
 export function both(left: boolean | null, right: boolean | null): boolean | null {
   if (left === false || right === false) return false;
   return left === true && right === true ? true : null;

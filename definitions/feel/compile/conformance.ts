@@ -1,16 +1,15 @@
 /**
- * Types: which values are of one, and how a value becomes one of another.
+ * Checks values against types, and applies implicit conversions.
  *
- * T1 Null is of no type but `Null`; inside of a list, a context or a range, and as an argument, it goes with all.
- * T2 A context is of a type when it has all entries of the type, whatever else it has.
- * T3 Of a function the parameters may take more than the type says, and the result be more exactly what it says. Where
- *    nothing is known of a result, it is `Any`. `instance of` needs proof; a function that is passed or returned as a
- *    value of a type is taken on trust where it or the type says `Any`.
- * T4 A type may be in itself, as that of a tree is. So types are not gone through by recursion; nor are values, which may
- *    then be as deep as they like.
+ * T1 Null is an instance only of `Null`. Inside a list, context or range, and as an argument, it fits every type.
+ * T2 A context has a type if it has all the type's entries. It may have more.
+ * T3 A function may accept wider parameters than its type says, and return a narrower result. An unknown result is `Any`.
+ *    `instance of` needs proof, but a function that is passed or returned is trusted wherever it or the type says `Any`.
+ * T4 A type may be recursive, as a tree's is. So neither types nor values are walked recursively, and values may nest to any
+ *    depth.
  *
- * Source: DMN 1.5, 10.3.2.9 (type conformance and conversion), 10.3.2.15, table 61 (instance of). There `list` and `context` alone are no types; here they are those of any list
- * and any context.
+ * Source: DMN 1.5, 10.3.2.9 (type conformance and conversion), 10.3.2.15, table 61 (instance of). The standard has no bare `list`
+ * or `context` type; here they mean any list and any context.
  */
 import { isFeelNumber } from '../../data/values/number.ts';
 import { Temporal, type TemporalKind } from '../../data/values/value.ts';
@@ -62,15 +61,15 @@ export class TypedFunction extends FeelFunction {
   }
 }
 
-/** `value instance of type`. */
+/** Evaluates `value instance of type`. */
 export function isInstance(value: FeelValue, type: FeelType, run: Evaluation): boolean {
   return value === null ? type.kind === 'null' : conforms(value, type, run, false);
 }
 
-/** A value, or a type, that is yet to be found to be of a type. */
+/** A value or type that has yet to be checked, with the type that it must conform to. */
 type Pending<Subject> = readonly [subject: Subject, type: FeelType];
 
-/** Null goes with every type (T1). @param isTrusting whether `Any` in the type of a function fits everything (T3) */
+/** Whether the value has the type; null always does (T1). With `isTrusting`, `Any` in a function's type fits everything (T3). */
 export function conforms(value: FeelValue, type: FeelType, run: Evaluation, isTrusting = true): boolean {
   const pending: Pending<FeelValue>[] = [[value, type]];
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
@@ -80,7 +79,7 @@ export function conforms(value: FeelValue, type: FeelType, run: Evaluation, isTr
   return true;
 }
 
-/** Whether a value is of a type as far as can be said without what is in it; that is then pending. */
+/** Checks only the outermost level of a value against the type, and adds its elements or entries to `pending`. */
 function conformsOutside(
   value: FeelValue,
   type: FeelType,
@@ -133,7 +132,7 @@ function hasEntries(
   return true;
 }
 
-/** A built-in function has no declared type, and may take several numbers of arguments. */
+/** Returns a function's type. A built-in function declares none, so its type is derived from the argument counts that it accepts. */
 function typeOfFunction(value: FeelFunction, wanted: FunctionType, isTrusting: boolean): FunctionType {
   if (value instanceof TypedFunction) return value.type;
   if (isTrusting && new CallArguments(wanted.parameters.length).placesIn(value.signatures) !== null)
@@ -142,7 +141,7 @@ function typeOfFunction(value: FeelFunction, wanted: FunctionType, isTrusting: b
   return { kind: 'function', parameters: signature?.names.map(() => anyType) ?? [], result: anyType };
 }
 
-/** Whether every value of a type is one of the other. Types that are in themselves conform unless something is found (T4). */
+/** Whether every value of `type` also has the type `other`. Recursive types conform unless a mismatch is found (T4). */
 function typesConform(type: FeelType, other: FeelType, run: Evaluation, isTrusting: boolean): boolean {
   const pending: Pending<FeelType>[] = [[type, other]];
   const seen = new Map<FeelType, Set<FeelType>>();
@@ -187,8 +186,8 @@ function functionsConform(type: FunctionType, other: FunctionType, pending: Pend
 }
 
 /**
- * The value as one of the type: as it is, as a list of it, out of the list that it is alone in, or a date as its
- * midnight of UTC. Undefined: none of these. Null is null.
+ * Converts a value to the type if needed, by wrapping it in a list, unwrapping a list of one, or turning a date into its midnight
+ * in UTC. Returns undefined if no conversion fits. Null stays null.
  */
 export function coerced(value: FeelValue, type: FeelType, run: Evaluation): FeelValue | undefined {
   if (conforms(value, type, run)) return value;

@@ -1,10 +1,10 @@
-/** Literals, and lists of them: values that are known before anything runs. */
+/** Evaluates literals, and lists of literals, at compile time. */
 import { fromText } from '../../data/values/number-text.ts';
 import type { Expression } from '../ast.ts';
 import type { FeelValue } from '../runtime.ts';
 import { temporalFromText } from '../temporal/functions.ts';
 
-/** The value of a literal. Undefined: the node is none, or stands for no value. */
+/** Returns the value of a literal or a list of literals. Returns undefined for any other node, and for an invalid literal. */
 export function constantOf(node: Expression): FeelValue | undefined {
   switch (node.kind) {
     case 'number':

@@ -1,15 +1,15 @@
 /**
- * What nodes cost, and how high they are, as far as that is known before they run.
+ * Estimates at compile time what a node costs in budget units, and how much stack it needs (its height).
  *
- * C1 What is inside of a node counts, whether it will be evaluated or not; so that it need not be counted while it
- *    runs. What is evaluated for each element, or at each call, is paid for then.
+ * C1 A node's cost includes all its children, even those that will be skipped, so that nothing need be counted while it runs.
+ *    Loop bodies, filter conditions and function bodies are charged each time they run.
  */
 import { childExpressions, type Expression, type Iteration } from '../ast.ts';
 
 /** Units for going on to the next element of an iteration or a filter. */
 const ELEMENT_UNITS = 2;
 
-/** Units of a node without those inside it; 1 where none are said. */
+/** The budget units for each kind of node, without its children. An unlisted kind costs 1. */
 const nodeUnits: Partial<Record<Expression['kind'], number>> = {
   name: 2,
   path: 2,
@@ -23,7 +23,7 @@ const nodeUnits: Partial<Record<Expression['kind'], number>> = {
   quantified: 3,
   filter: 5,
 };
-/** And for each entry of a context, item of a list, argument of a call. */
+/** The additional budget units for each entry of a context, item of a list or argument of a call. */
 const CHILD_UNITS = 2;
 const costlyChildren: ReadonlySet<Expression['kind']> = new Set(['context', 'list', 'invocation']);
 
@@ -35,12 +35,12 @@ export function unitsOf(node: Expression): number {
   return sum(children.map(unitsOf)) + own;
 }
 
-/** Units for each element that is gone through: those of what is evaluated for it. */
+/** Returns the cost of one step of a loop or filter that evaluates these nodes for each element. */
 export function unitsPerElement(nodes: readonly Expression[]): number {
   return ELEMENT_UNITS + sum(nodes.map(unitsOf));
 }
 
-/** The parts of a node that are evaluated at most once when it is. */
+/** Lists the children that run at most once for each evaluation of the node, which excludes loop and function bodies. */
 function onceEvaluated(node: Expression): readonly Expression[] {
   switch (node.kind) {
     case 'for':
@@ -60,7 +60,7 @@ export function domainParts({ domain }: Iteration): readonly Expression[] {
   return domain.kind === 'iteration-range' ? [domain.start, domain.end] : [domain];
 }
 
-/** Heights of nodes without those inside them; 1 where none are said. One is some 140 bytes of stack, measured cold. */
+/** The stack that each kind of node needs without its children, by default 1. One unit is about 140 bytes, measured cold. */
 const nodeHeights: Partial<Record<Expression['kind'], number>> = {
   conjunction: 2,
   disjunction: 2,

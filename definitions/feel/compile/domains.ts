@@ -1,9 +1,9 @@
 /**
- * What iterations go through.
+ * Computes the elements that `for`, `some` and `every` iterate over.
  *
- * D1 A list; or the whole numbers or the dates from one to another, which a range has only upwards; anything else but
- *    null is a list of one, except in Camunda's FEEL.
- * D2 It is paid for, with what is done for each element, before it is made.
+ * D1 A domain is a list, or the integers or dates between two ends. A range value must ascend. Any other value but null counts as
+ *    a list of one, except in Camunda's FEEL.
+ * D2 The whole iteration, including the work for each element, is charged before the elements are created.
  *
  * Source: DMN 1.5, 10.3.2.14, and the standard's conformance tests (0084): no letters, times or durations.
  */
@@ -17,13 +17,13 @@ import { compileList } from './names.ts';
 import type { Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
-/** Units for a date that is made. */
+/** The budget units for creating each date when iterating over a range of dates. */
 const DATE_UNITS = 40;
 
-/** The elements. Null: there is nothing that could be gone through. */
+/** Evaluates the elements of an iteration. Returns null if the value cannot be iterated over. */
 export type Domain = (frame: Frame) => readonly FeelValue[] | null;
 
-/** @param units what is done for each element (D2) */
+/** Compiles the domain of an iteration. `units` is the cost of the work for each element, which is charged in advance (D2). */
 export function compileDomain(node: Expression | IterationRange, scope: Scope, units: number): Domain {
   if (node.kind === 'iteration-range') {
     const start = scope.compile(node.start);
@@ -72,7 +72,7 @@ function stepsOfRange(range: FeelRange, frame: Frame, units: number): readonly F
   return first > last ? [] : upOrDown(first, last, start.isDate, frame, units);
 }
 
-/** Up or down, with both ends. Null: they have no steps between them. */
+/** Lists the integers or dates from `start` to `end` inclusive, up or down. Returns null for ends of any other type. */
 function steps(start: FeelValue, end: FeelValue, frame: Frame, units: number): readonly FeelValue[] | null {
   const [first, last] = [positionOf(start), positionOf(end)];
   if (first === null || last === null || first.isDate !== last.isDate) return null;
@@ -80,7 +80,7 @@ function steps(start: FeelValue, end: FeelValue, frame: Frame, units: number): r
 }
 
 interface Position {
-  /** The number, or the number of the day. */
+  /** The integer itself, or for a date the days since 1970-01-01. */
   readonly at: number;
   readonly isDate: boolean;
 }

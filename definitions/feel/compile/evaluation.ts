@@ -1,10 +1,10 @@
 /**
- * What compiled code has while it runs.
+ * Holds the state that compiled code uses while it runs.
  *
- * V1 An evaluation is synchronous, and is over when its budget is: after an exception nobody goes on with it.
- * V2 Variables are looked up when they are first read, and once: they do not change meanwhile.
- * V3 Calls inside each other are counted by the height of what they run, so that no recursion exhausts the stack.
- * V4 Whoever evaluates another text sets `text`, and sets it back: a place is always one in it.
+ * V1 An evaluation is synchronous, and ends when its budget is spent. It is never continued after an exception.
+ * V2 A variable is looked up once, when it is first read. Variables do not change during an evaluation.
+ * V3 Nested calls add up their estimated stack use (their height), so that no recursion overflows the stack.
+ * V4 Code that evaluates another source text sets `text` and restores it afterwards, so a position always refers to `text`.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import type { Span } from '../ast.ts';
@@ -15,21 +15,21 @@ import type { FeelValue, Run, WarningCode } from '../runtime.ts';
 /** Gives the value of a variable, or undefined when there is none of that name. */
 export type ValueLookup = (name: string) => FeelValue | undefined;
 
-/** Why a value is null, and which part of the expression's text says so. */
+/** Explains why a value is null, and points at the part of the expression that caused it. */
 export interface Warning extends Span {
   readonly code: WarningCode;
   readonly message: string;
 }
 
-/** A text of a file. */
+/** An expression's source text that can map its offsets to places in its file. */
 export interface PlacedText {
   /** The place of the character at `index` of the text. */
   readonly placeAt: (index: number) => Place;
 }
 
 /**
- * What may be running inside each other, by the heights of nodes (cost.ts). All of it takes half of the stack, of which
- * there is a megabyte; the rest is for who evaluates, and for what goes through deep values.
+ * The limit on an evaluation's estimated stack use, in the height units of cost.ts. It is about half of the 1 MB stack. The rest
+ * is for the caller, and for walking deep values.
  */
 export const MAX_RUNNING_HEIGHT = 4_000;
 /** A call adds this to the height of the function's body, also when a built-in function makes it from a loop. */
@@ -39,24 +39,23 @@ const nowhere: Span = { from: 0, to: 0 };
 
 function ignore(): void {}
 
-/** A run that knows where it is. */
+/** The state of one evaluation, including its source position and its stack use. */
 export class Evaluation implements Run {
   readonly meter: Meter;
-  /** The node that is evaluated, as far as it may warn: set before `warn` is called. */
+  /** The source position that the next warning refers to. Set it before calling `warn`. */
   place: Span = nowhere;
-  /** The text that `place` is in. Null: there is but one. */
+  /** The source text that `place` refers to, or null if the evaluation has only one text. */
   text: PlacedText | null = null;
   readonly #onWarning: (warning: Warning, text: PlacedText | null) => void;
   #height = 0;
   #isMuted = false;
 
-  /** @param meter one that has begun */
   constructor(meter: Meter, onWarning: (warning: Warning, text: PlacedText | null) => void = ignore) {
     this.meter = meter;
     this.#onWarning = onWarning;
   }
 
-  /** The run itself, when it is one of these. Any other does not carry on how high the calls are. */
+  /** Returns the run if it is an `Evaluation`, and otherwise wraps it in one whose count of stack use starts at zero. */
   static of(run: Run): Evaluation {
     if (run instanceof Evaluation) return run;
     return new Evaluation(run.meter, ({ code, message }) => run.warn(code, message));
@@ -73,7 +72,7 @@ export class Evaluation implements Run {
     return this.#isMuted;
   }
 
-  /** Evaluates something only to see what it would be: what it has to say is no matter. */
+  /** Evaluates code with warnings suppressed, for a caller that only probes its value. */
   evaluateMuted(code: Code, frame: Frame): FeelValue {
     const wasMuted = this.#isMuted;
     this.#isMuted = true;
@@ -82,7 +81,7 @@ export class Evaluation implements Run {
     return value;
   }
 
-  /** A function begins, or a program. @throws FeelEvaluationError when too much is running inside each other */
+  /** Adds the stack use of a function or program that begins. @throws FeelEvaluationError if calls are nested too deeply */
   enter(height: number): void {
     this.#height += height + CALL_HEIGHT;
     if (this.#height > MAX_RUNNING_HEIGHT) {
@@ -92,13 +91,13 @@ export class Evaluation implements Run {
     }
   }
 
-  /** It has ended. */
+  /** Subtracts the stack use that `enter` added, when the function or program has ended. */
   leave(height: number): void {
     this.#height -= height + CALL_HEIGHT;
   }
 }
 
-/** The variables of one evaluation of a program (V2). Functions that it gives go on reading these. */
+/** Caches the variables of one evaluation (V2). Functions that the evaluation creates keep reading the same variables. */
 export class Variables {
   readonly #names: readonly string[];
   readonly #lookup: ValueLookup;
@@ -110,7 +109,7 @@ export class Variables {
     this.#values = new Array<FeelValue | undefined>(names.length);
   }
 
-  /** @param index of the program's names. Undefined: there is none of that name. */
+  /** Returns the variable at this index in the program's list of names, or undefined if no such variable exists. */
   read(index: number): FeelValue | undefined {
     const known = this.#values[index];
     if (known !== undefined) return known;

@@ -1,9 +1,9 @@
 /**
- * The compiler: a syntax tree to a closure for each of its nodes, which computes the node's value.
+ * Compiles a syntax tree to closures, one for each node, that compute the nodes' values.
  *
- * E1 All that the text tells is found out here: what names mean, which values are constant, what it costs.
- * E2 Evaluation gives null with a warning where there is no value; it throws only for its budget, and for values and
- *    calls that nest too deep.
+ * E1 Everything that the source alone determines is worked out here: the meaning of names, constant values and costs.
+ * E2 An invalid operation gives null and a warning. Evaluation throws only if it exceeds its budget, or if values or calls nest
+ *    too deeply.
  */
 import type { Expression } from '../ast.ts';
 import { compileArithmetic, compileNegation } from './arithmetic.ts';

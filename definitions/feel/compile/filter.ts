@@ -1,11 +1,11 @@
 /**
- * Filters: `list[condition]` and `list[index]`.
+ * Compiles filters: `list[condition]` and `list[index]`.
  *
- * F1 Whether it is an index tells the value that is computed for the first element: a number is one. Of an empty list
+ * F1 The expression in brackets is an index if it gives a number for the first element. For an empty list it is evaluated once
  *    without an element.
- * F2 Indexes count from 1, and from the end below 0.
- * F3 What is no list is a list of one, except in Camunda's FEEL. Of null there is nothing.
- * F4 An element passes when the condition is true for it, and not when it is null.
+ * F2 Indexes count from 1, and negative ones from the end.
+ * F3 A single value counts as a list of one, except in Camunda's FEEL. Filtering null gives null.
+ * F4 An element passes if the condition is true for it, and not if it is null.
  *
  * Source: DMN 1.5, 10.3.2.5; 10.3.2.15, table 68.
  */
@@ -22,16 +22,16 @@ import { describe, warn } from './warnings.ts';
 
 export interface FilterParts {
   readonly source: Code;
-  /** Where that stands. */
+  /** The position of the filtered expression, for warnings. */
   readonly sourcePlace: Span;
-  /** In the scope of an element. */
+  /** The filter's condition or index, compiled in a scope that has the current element. */
   readonly test: Code;
   readonly testPlace: Span;
-  /** Where the element is. */
+  /** The slot of the frame that holds the current element. */
   readonly slot: number;
   /** The test costs this much for one element. */
   readonly units: number;
-  /** The value of the test is never a number. */
+  /** Whether the test is known to be a condition, and so never a numeric index. */
   readonly isTruth: boolean;
   /** Gives the filter's value when a condition is no boolean. Default: the element is left out, with a warning. */
   readonly refuse?: (condition: FeelValue, frame: Frame) => null;
@@ -114,7 +114,7 @@ function elementAt(list: readonly FeelValue[], index: FeelValue, place: Span, fr
   return warn(frame, place, 'INDEX', `a list of ${length} has no element of this number`);
 }
 
-/** @param first what the condition is for the first element */
+/** Returns the elements that pass the filter. `first` is the condition's value for the first element, which is already known. */
 function passing(
   list: readonly FeelValue[],
   first: FeelValue,

@@ -8,13 +8,13 @@ import {
 } from '../ast.ts';
 
 export interface FreeName extends Identifier {
-  /** It stands in a filter's condition, where it may name a property of the element. */
+  /** Whether the name is in a filter's condition, where it may be a property of the element. */
   readonly mayBeProperty: boolean;
-  /** It is called as a function. */
+  /** Whether the name is called as a function. */
   readonly isCalled: boolean;
 }
 
-/** In the order of the text; a name as often as it is there. */
+/** Lists every use of a name that the expression does not declare, in source order and with repetitions. */
 export function freeNamesOf(tree: Expression | UnaryTests): readonly FreeName[] {
   const found: FreeName[] = [];
   const roots = tree.kind === 'any' ? [] : tree.kind === 'tests' ? tree.tests : [tree];

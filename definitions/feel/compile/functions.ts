@@ -1,8 +1,8 @@
 /**
- * Function definitions, and `instance of`.
+ * Compiles function definitions and `instance of`.
  *
- * F1 A call pays for the body, and counts to the height of what is running (evaluation.ts, V3).
- * F2 An argument that is not of its parameter's type, and cannot be made so, is null.
+ * F1 Each call is charged for the function's body, and adds to the evaluation's stack use (evaluation.ts, V3).
+ * F2 An argument that cannot be converted to its parameter's type becomes null.
  */
 import type { FunctionDefinition, InstanceOf, Span } from '../ast.ts';
 import type { FeelValue } from '../runtime.ts';
@@ -23,17 +23,17 @@ import { describe, warn } from './warnings.ts';
 interface Parameter {
   readonly place: Span;
   readonly name: string;
-  /** It is null if no type has the name that is written. */
+  /** The parameter's type, or null if it names an unknown type. */
   readonly type: FeelType | null;
 }
 
 /** Converts an argument to its parameter's type. Undefined: the function is not run, and its result is null. */
 export type Accept = (value: FeelValue, frame: Frame) => FeelValue | undefined;
 
-/** The body of a function, compiled, and what goes with it. */
+/** A function's compiled body, with its scope, its parameter conversions and its cost. */
 export interface FunctionBody {
   readonly scope: FunctionScope;
-  /** In the order of the scope's parameters. */
+  /** The conversion for each argument, in the order of the parameters. */
   readonly parameters: readonly Accept[];
   readonly code: Code;
   readonly units: number;
@@ -61,7 +61,7 @@ export function compileFunction(node: FunctionDefinition, scope: Scope): Code {
   return makeFunction(body, typeOfDefinition(node, types));
 }
 
-/** Makes the function, with what it captures (scope.ts, N3). */
+/** Returns code that creates the function value, capturing the outer values that its body uses (scope.ts, N3). */
 export function makeFunction(body: FunctionBody, type: FunctionType): Code {
   const { captures, parameters } = body.scope;
   const signatures = [{ names: parameters }];
@@ -74,7 +74,7 @@ export function makeFunction(body: FunctionBody, type: FunctionType): Code {
       const { place, text: textOfCall } = run;
       run.text = text;
       const result = callBody(body, args, captured, variables, run);
-      // The caller may have something to say about the call.
+      // The position is restored so that a later warning of the caller points at the call.
       run.place = place;
       run.text = textOfCall;
       return result;
@@ -82,7 +82,7 @@ export function makeFunction(body: FunctionBody, type: FunctionType): Code {
   };
 }
 
-/** Runs a function's body (F1). @param captured in the order of the scope's captures */
+/** Runs a function's body. `captured` holds the outer values that it uses, in the order of `scope.captures`. */
 export function callBody(
   { scope, parameters, code, units, height }: FunctionBody,
   args: readonly (FeelValue | undefined)[],

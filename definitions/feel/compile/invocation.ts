@@ -1,10 +1,9 @@
 /**
- * Calls.
+ * Compiles function calls.
  *
- * I1 A name that is called is the built-in function of that name, unless the expression declares it: also where an
- *    element that is filtered has a property of that name.
- * I2 A call whose arguments do not fit is null, as is a call of what is no function. The arguments are not evaluated
- *    then.
+ * I1 A called name means the built-in function unless the expression declares that name. A filtered element's property does not
+ *    hide a built-in function.
+ * I2 A call gives null, without evaluating its arguments, if they fit no signature or the callee is not a function.
  *
  * Source: DMN 1.5, 10.3.2.15, table 63.
  */
@@ -16,7 +15,7 @@ import { compileBorrowed } from './names.ts';
 import { readerOf, type Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
-/** Functions that keep nothing of a list but elements, so that a list that still grows need not be copied for them. */
+/** These functions keep no reference to their list argument, so a loop's growing `partial` list need not be copied for them. */
 const borrowers: ReadonlySet<string> = new Set(
   ['count', 'sum', 'product', 'mean', 'min', 'max', 'all', 'any'].concat('list contains'),
 );
@@ -42,7 +41,7 @@ function builtinOf(callee: Expression, scope: Scope): FeelFunction | undefined {
   return scope.program.builtins.get(callee.name);
 }
 
-/** Nearly all built-in functions are called with one or two arguments as they are. */
+/** Compiles a call of a built-in function, with a fast path for the usual one or two positional arguments. */
 function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Code {
   const { callee } = node;
   const [asked] = argumentValues(node.arguments);
@@ -88,7 +87,7 @@ function invoke(
   return called.invoke(args, run, byNames);
 }
 
-/** The code gives undefined if nothing has the name. */
+/** Compiles the expression that gives a call's function. The code returns undefined for an unknown name. */
 function compileCallee(callee: Expression, scope: Scope): (frame: Frame) => FeelValue | undefined {
   if (callee.kind !== 'name') return scope.compile(callee);
   if (!scope.declares(callee.name)) scope.program.call(callee.name, callee);

@@ -1,8 +1,8 @@
 /**
- * `for`, `some` and `every`.
+ * Compiles `for`, `some` and `every`.
  *
  * I1 Later variables change faster, and see those before them.
- * I2 Where one of the lists to go through is null, the result is.
+ * I2 If any list to iterate over is null, the result is null.
  * I3 `some` is the `or` of its conditions, `every` the `and`: true, false or null as in logic.ts. They stop where the
  *    rest cannot change it.
  *
@@ -16,10 +16,10 @@ import type { Code, Frame } from './evaluation.ts';
 import { NameScope, type Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
-/** The list of the results so far. */
+/** The name by which the body of a `for` reads the list of its results so far. */
 export const PARTIAL = 'partial';
 
-/** One `variable in domain`. */
+/** One compiled `variable in domain` clause of an iteration. */
 export interface Level {
   readonly domain: Domain;
   /** The expressions that follow see this scope. */
@@ -29,7 +29,7 @@ export interface Level {
 /** Runs for each combination of items, and returns false to stop. */
 type Visit = (frame: Frame) => boolean;
 
-/** @param body what is evaluated for each combination of elements */
+/** Compiles the `variable in domain` clauses of an iteration. `body` is needed only to compute the cost for each element. */
 function compileLevels(iterations: readonly Iteration[], body: Expression, scope: Scope): readonly Level[] {
   const levels: Level[] = [];
   for (const [index, { variable, domain }] of iterations.entries()) {
@@ -67,7 +67,7 @@ export function compileFor(node: For, scope: Scope): Code {
   return forEach(levels, body, partial?.slot ?? null);
 }
 
-/** The values of the body, for each combination. @param slot of `partial`; null: nobody reads it */
+/** Returns code that collects the body's value for each combination of elements. `slot` holds `partial`, or is null if unused. */
 export function forEach(levels: readonly Level[], body: Code, slot: number | null): Code {
   return (frame) => {
     const results: FeelValue[] = [];

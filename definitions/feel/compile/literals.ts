@@ -1,4 +1,4 @@
-/** Literals, lists, contexts and ranges. */
+/** Compiles literals, lists, contexts and ranges. */
 import { setProperty } from '../../data/values/value.ts';
 import type { ContextLiteral, EqualityTest, Expression, ListLiteral, RangeLiteral } from '../ast.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../runtime.ts';
@@ -29,11 +29,11 @@ export function compileList(node: ListLiteral, scope: Scope): Code {
 export interface EntryCode {
   readonly key: string;
   readonly value: Code;
-  /** It is null if no later entry names this one. */
+  /** The slot in which later entries find this entry's value, or null if none refers to it. */
   readonly slot: number | null;
 }
 
-/** An entry sees those before it. */
+/** Compiles a context literal. Each entry sees the entries before it, and a duplicate key makes the context null. */
 export function compileContext(node: ContextLiteral, scope: Scope): Code {
   const keys = node.entries.map(({ key }) => key.name);
   const repeated = node.entries.find(({ key }, index) => keys.indexOf(key.name) < index);
@@ -56,7 +56,7 @@ export function compileContext(node: ContextLiteral, scope: Scope): Code {
   return (frame) => buildContext(entries, frame);
 }
 
-/** In a context's code: each entry sees those before it. */
+/** Evaluates a context's entries in order, so that each can read the entries before it. */
 export function buildContext(entries: readonly EntryCode[], frame: Frame): FeelContext {
   const context: Record<string, FeelValue> = {};
   for (const { key, value: code, slot } of entries) {
@@ -78,7 +78,7 @@ const orderedKinds: ReadonlySet<ValueKind> = new Set([
   'years-months-duration',
 ]);
 
-/** An end that is written and has no value leaves nothing that could be said of the range. */
+/** Compiles a range. It evaluates to null if a written end is null or has no order, or if the ends differ in type. */
 export function compileRange(node: RangeLiteral, scope: Scope): Code {
   const { isStartIncluded, isEndIncluded } = node;
   const start = node.start === null ? null : scope.compile(node.start);
@@ -94,7 +94,7 @@ export function compileRange(node: RangeLiteral, scope: Scope): Code {
   };
 }
 
-/** `(= 5)` or `(!= 5)` where nothing is being tested: a range, as `(< 5)` is. DMN 1.5, 10.3.2.7. */
+/** Compiles `(= 5)` or `(!= 5)` outside a unary test, where it is a range value, as `(< 5)` is. DMN 1.5, 10.3.2.7. */
 export function compileEqualityRange(node: EqualityTest, scope: Scope): Code {
   const operand = scope.compile(node.operand);
   const { operator } = node;

@@ -1,9 +1,9 @@
 /**
- * `and`, `or` and `if`.
+ * Compiles `and`, `or` and `if`.
  *
  * L1 Null is "unknown": `and` is false when one operand is, whatever the others are, and `or` is true when one is.
- * L2 What is neither true nor false counts as null.
- * L3 Operands are evaluated from the left, and no more of them than it takes.
+ * L2 A value that is neither true nor false counts as null.
+ * L3 Operands are evaluated from the left, until the result is decided.
  *
  * Source: DMN 1.5, 10.3.2.15, tables 49 and 50.
  */
@@ -43,7 +43,7 @@ export function compileDisjunction(node: Disjunction, scope: Scope): Code {
   };
 }
 
-/** @param decisive the truth value that one operand gives to all */
+/** Evaluates `and` or `or`. One operand with the value `decisive` decides the result: false for `and`, true for `or`. */
 function junction(node: Junction, operands: readonly Code[], decisive: boolean): Code {
   return (frame) => {
     let odd: FeelValue | undefined;

@@ -1,4 +1,4 @@
-/** Names that stand for a value, and paths. */
+/** Compiles references to variables, and property paths. */
 import { isCamundaObject } from '../../data/values/camunda-object.ts';
 import { Temporal } from '../../data/values/value.ts';
 import type { Expression, InputValue, NameReference, Path } from '../ast.ts';
@@ -11,14 +11,14 @@ import type { Code, Frame } from './evaluation.ts';
 import { borrowerOf, INPUT_NAME, mayBeAbsent, readerOf, type Read, type Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
-/** Units for the property of an element, which goes into a list. */
+/** The budget units for each element when a path reads a property from every element of a list. */
 const ELEMENT_UNITS = 3;
 /** Units for a property of a date, time or duration, whose text may have to be read. */
 const TEMPORAL_UNITS = 50;
-/** Lists inside each other that a path goes through. What is deeper has no property. */
+/** A path descends through at most this many nested lists. Deeper lists give null. */
 const MAX_LIST_DEPTH = 20;
 
-/** A built-in's name is the function where nothing else has that name. */
+/** Compiles a reference to a name. If no variable has that name, it falls back to the built-in function. */
 export function compileName(node: NameReference, scope: Scope): Code {
   const location = scope.find(node.name);
   const read = readerOf(location);
@@ -34,7 +34,7 @@ function orElse(read: Read, node: NameReference, otherwise: FeelValue | undefine
   };
 }
 
-/** For who looks at the value of a name at once, and keeps nothing of it but its elements. */
+/** Compiles a name without copying a loop's growing `partial` list. The caller must use the list at once and not keep it. */
 export function compileBorrowed(node: NameReference, scope: Scope): Code {
   const location = scope.find(node.name);
   if (location.kind !== 'slot' || !location.isGrowing) return compileName(node, scope);

@@ -1,8 +1,8 @@
 /**
- * Compiled expressions and unary tests, as a caller runs them.
+ * Compiles expressions and unary tests into programs that a caller can run.
  *
- * P1 A program is compiled once and serves any number of evaluations, also inside each other. It keeps nothing of them.
- * P2 An evaluation costs what its text and its data say (../budget.ts, K1).
+ * P1 A program keeps no state, so it serves any number of evaluations, even nested ones.
+ * P2 The cost of an evaluation depends only on its source and its data (../budget.ts, K1).
  */
 import type { Expression, Span, UnaryTests } from '../ast.ts';
 import type { FeelFunction, FeelValue } from '../runtime.ts';
@@ -20,8 +20,8 @@ export interface CompileOptions {
 
 interface Names {
   /**
-   * The variables that it may read, in order of appearance. In a filter also names that may turn out to be properties of
-   * the element. Called names of built-in functions are none.
+   * The variables that the program may read, in order of appearance. This includes names in filters that may turn out to be
+   * properties of the element, but not the built-in functions that it calls.
    */
   readonly names: readonly string[];
   /** Lists the names that are called as functions, each with its place. */
@@ -29,12 +29,12 @@ interface Names {
 }
 
 export interface Program extends Names {
-  /** @throws FeelEvaluationError, TurnBudgetError */
+  /** Runs the expression. @throws FeelEvaluationError, TurnBudgetError if it exceeds a limit or cannot continue */
   readonly evaluate: (run: Evaluation, lookup: ValueLookup) => FeelValue;
 }
 
 export interface TestProgram extends Names {
-  /** Whether the input passes; null: it cannot be told. @throws FeelEvaluationError, TurnBudgetError */
+  /** Returns whether the input passes the tests, or null if that cannot be decided. @throws FeelEvaluationError, TurnBudgetError */
   readonly evaluate: (input: FeelValue, run: Evaluation, lookup: ValueLookup) => boolean | null;
 }
 

@@ -1,4 +1,4 @@
-/** Types as they are written, and the types of what expressions give, as far as the text tells. */
+/** Resolves type expressions, and infers the types of function definitions from their syntax. */
 import { Temporal } from '../../data/values/value.ts';
 import type { Arithmetic, Expression, FunctionDefinition, TypeExpression } from '../ast.ts';
 import { anyType, namedTypes, type FeelType, type FunctionType } from './conformance.ts';
@@ -41,7 +41,7 @@ export function readType(node: TypeExpression, lookup: TypeLookup): FeelType | n
 /** Types of the names that are declared around an expression. */
 type Known = ReadonlyMap<string, FeelType>;
 
-/** The type of a function, from the types of its parameters and what its body is made of. */
+/** Infers a function's type from its declared parameter types and its body. */
 export function typeOfDefinition(
   node: FunctionDefinition,
   lookup: TypeLookup,
@@ -56,7 +56,7 @@ export function typeOfDefinition(
   return { kind: 'function', parameters, result: typeOf(node.body, lookup, known) };
 }
 
-/** `Any` where the text does not tell. */
+/** Infers an expression's type from its syntax, or returns `Any` if that is not possible. */
 function typeOf(node: Expression, lookup: TypeLookup, known: Known): FeelType {
   switch (node.kind) {
     case 'comparison':
@@ -123,7 +123,7 @@ function typeOfArithmetic(node: Arithmetic, lookup: TypeLookup, known: Known): F
   return isSame && left.kind === 'string' && node.operator === '+' ? left : anyType;
 }
 
-/** One that all of them are of. */
+/** Returns a type that covers all the given types: the one that they share, or else `Any`. */
 function common(types: readonly FeelType[]): FeelType {
   const [first = anyType, ...others] = types.filter(({ kind }) => kind !== 'null');
   const isSimple = ['boolean', 'number', 'string'].includes(first.kind);

@@ -1,12 +1,11 @@
 /**
- * Names, resolved while compiling.
+ * Resolves names at compile time.
  *
- * N1 The innermost declaration of a name holds: a variable of an iteration, an entry of a context, a parameter, `item`,
- *    `partial`, `?`. What is not declared is a variable of the program.
- * N2 In a filter the properties of the element come before all that is outside of it. Which those are is known only when
- *    it runs.
- * N3 A function has a frame of its own. Of what is declared around it, it gets the values that it uses when it is made;
- *    they cannot change afterwards.
+ * N1 The innermost declaration wins: an iteration variable, a context entry, a parameter, `item`, `partial` or `?`. An undeclared
+ *    name is a variable of the program.
+ * N2 In a filter, the element's properties hide all outer names. They are known only at run time.
+ * N3 A function has its own frame. When it is created, it captures the values of the outer names that it uses, and they cannot
+ *    change afterwards.
  */
 import type { Expression, Span } from '../ast.ts';
 import type { FeelFunction, FeelValue } from '../runtime.ts';
@@ -17,23 +16,23 @@ import type { Code, Frame } from './evaluation.ts';
 /** Finds a type by the parts of its dotted name, and returns null if there is none. */
 export type TypeLookup = (path: readonly string[]) => FeelType | null;
 
-/** The name that `?` is declared by. No other can be written so. */
+/** The name under which scopes declare the tested value, `?`. It cannot clash with an ordinary name. */
 export const INPUT_NAME = '?';
 
 /** Where the value of a name is found. */
 export type Location =
-  /** `isGrowing`: the list in it is still added to, and must be copied before anything keeps it. */
+  /** The value is in a slot of the frame. With `isGrowing`, it is a list that still grows and must be copied before it is kept. */
   | {
       readonly kind: 'slot';
       readonly slot: number;
       readonly isGrowing: boolean;
       readonly mayBeAbsent: boolean;
     }
-  /** A property of the element in the slot, when it has one (N2). */
+  /** The value is a property of the filtered element in `slot`, or is found at `otherwise` if the element lacks it (N2). */
   | { readonly kind: 'element'; readonly slot: number; readonly name: string; readonly otherwise: Location }
   | { readonly kind: 'variable'; readonly index: number };
 
-/** Returns undefined if nothing has that name. */
+/** Reads the value of a name from a frame, or returns undefined if no such variable exists. */
 export type Read = (frame: Frame) => FeelValue | undefined;
 
 /** Holds the state that all scopes of a program share. */
@@ -75,7 +74,7 @@ export class ProgramScope {
   }
 }
 
-/** The slots of one frame. */
+/** Allocates the slots in which a frame holds its local values. */
 export class Layout {
   size = 0;
 
@@ -97,7 +96,7 @@ export abstract class Scope {
 
   abstract find(name: string): Location;
 
-  /** Whether the expression itself declares the name around here. */
+  /** Whether the expression itself declares the name, in this scope or an enclosing one. */
   abstract declares(name: string): boolean;
 
   compile(node: Expression): Code {
@@ -105,7 +104,7 @@ export abstract class Scope {
   }
 }
 
-/** Outside of everything. */
+/** The outermost scope, in which every name is a variable of the program. */
 export class RootScope extends Scope {
   constructor(program: ProgramScope) {
     super(program, new Layout());
@@ -120,7 +119,7 @@ export class RootScope extends Scope {
   }
 }
 
-/** One name more. It has a slot from when it is first used. */
+/** A scope that adds one name. The name gets a slot in the frame when it is first used. */
 export class NameScope extends Scope {
   readonly #outer: Scope;
   readonly #name: string;
@@ -150,7 +149,7 @@ export class NameScope extends Scope {
   }
 }
 
-/** A filter's condition: `item`, and the properties of the element. */
+/** The scope of a filter's condition, which has `item` and the properties of the element. */
 export class ElementScope extends Scope {
   readonly #outer: Scope;
   readonly slot: number;
@@ -165,7 +164,7 @@ export class ElementScope extends Scope {
     const { slot } = this;
     const otherwise: Location =
       name === 'item' ? { kind: 'slot', slot, isGrowing: false, mayBeAbsent: false } : this.#outer.find(name);
-    // An input is no name.
+    // `?` always means the tested value, and never a property of the element.
     return name === INPUT_NAME ? otherwise : { kind: 'element', slot, name, otherwise };
   }
 
@@ -174,20 +173,20 @@ export class ElementScope extends Scope {
   }
 }
 
-/** A value of the frame around a function that goes into a slot of the function's own. */
+/** An outer value that a function captures: how to read it from the outer frame, and its slot in the function's frame. */
 export interface Capture {
   readonly read: Read;
   readonly slot: number;
 }
 
-/** The parameters of a function, and what it captures (N3). */
+/** The scope of a function's body, with its parameters and the outer values that it captures (N3). */
 export class FunctionScope extends Scope {
   readonly #outer: Scope;
   readonly #parameters: readonly string[];
   readonly #locations = new Map<string, Location>();
   readonly #captures: Capture[] = [];
 
-  /** The parameters have the slots from 0. Of two of the same name the last counts. */
+  /** The parameters get the first slots, in order. If two have the same name, the last one wins. */
   constructor(outer: Scope, parameters: readonly string[]) {
     super(outer.program, new Layout());
     this.#outer = outer;
@@ -223,7 +222,7 @@ export class FunctionScope extends Scope {
   }
 }
 
-/** Whether it may turn out that nothing has the name. */
+/** Whether the name may turn out to be undefined at run time. */
 export function mayBeAbsent(location: Location): boolean {
   switch (location.kind) {
     case 'slot':
@@ -255,7 +254,7 @@ export function readerOf(location: Location): Read {
   }
 }
 
-/** Works like `readerOf`, for a caller that reads the value at once and keeps only its elements. */
+/** Reads a name without copying a growing list. The caller must use the list at once, and may keep only its elements. */
 export function borrowerOf(location: Location): Read {
   if (location.kind !== 'slot') return readerOf(location);
   const { slot } = location;

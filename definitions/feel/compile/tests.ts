@@ -1,15 +1,15 @@
 /**
- * Tests of a value: what follows `in`, and unary tests.
+ * Compiles unary tests, and the tests after `in`.
  *
- * T1 A value passes a test that is a range when it is in it, one that is a list when it is equal to an element or in it
- *    when that is a range, and any other when it is equal.
- * T2 A test that names the value, by `?`, is a condition: it must be true. So is one that gives a boolean where the value
- *    is none: `other > 5`. A literal `true` is compared as any literal is.
+ * T1 A value passes a range if it is inside it, and a list if it equals an element or is inside an element that is a range. It
+ *    passes any other test if it equals it.
+ * T2 A test that mentions `?` is a condition, and must be true. So is a test such as `other > 5`, which gives a boolean when the
+ *    tested value is not one. A literal `true` is compared like any literal.
  * T3 A function is a condition with the value as its argument.
- * T4 Where a value and a range have no order the result is null, not false.
+ * T4 If a value cannot be compared with a range's ends, the result is null, not false.
  *
- * Source: DMN 1.5, 10.3.2.15, table 55; 10.3.2.10 for unary tests. Where that would compare values of different types, which
- * is null, the standard's conformance tests have false (0072).
+ * Source: DMN 1.5, 10.3.2.15, table 55; 10.3.2.10 for unary tests. By that text, values of different types would give null, but
+ * the standard's conformance tests expect false (0072).
  */
 import { childExpressions, type Expression, type In } from '../ast.ts';
 import { FeelFunction, FeelRange, type FeelValue } from '../runtime.ts';
@@ -23,14 +23,14 @@ import { warn } from './warnings.ts';
 /** A test returns null if it cannot be decided. */
 export type Test = (frame: Frame, value: FeelValue) => boolean | null;
 
-/** `value in (test, test)`. */
+/** Compiles `value in (test, test)`. */
 export function compileIn(node: In, scope: Scope): Code {
   const value = scope.compile(node.value);
   const test = compileTests(node.tests, scope);
   return (frame) => test(frame, value(frame));
 }
 
-/** Whether one of the tests is passed. For them `?` is the value. */
+/** Compiles a list of tests into one that passes if any of them does. Inside them, `?` is the tested value. */
 export function compileTests(nodes: readonly Expression[], scope: Scope): Test {
   const inner = new NameScope(scope, INPUT_NAME);
   const tests = nodes.map((node) => compileTest(node, inner));
@@ -61,7 +61,7 @@ function compileTest(node: Expression, scope: Scope): Test {
   };
 }
 
-/** A range whose ends are not what a range goes to cannot be told to hold anything. */
+/** Tests whether a value is in a range. The result is null if the range's ends are invalid. */
 function rangeTest(node: Expression, code: Code): Test {
   return (frame, value) => {
     const range = code(frame);
@@ -70,7 +70,7 @@ function rangeTest(node: Expression, code: Code): Test {
   };
 }
 
-/** Whether `?` in the test is the value that is tested: in what follows another `in` it is that one's. */
+/** Whether the test refers to the tested value, by `?` or as in `= 5`. A `?` after a nested `in` belongs to that `in`. */
 export function namesInput(node: Expression): boolean {
   if (node.kind === 'input' || node.kind === 'equality-test') return true;
   if (node.kind === 'in') return namesInput(node.value);
@@ -81,7 +81,7 @@ function conditionHolds(result: FeelValue, value: FeelValue, node: Expression, f
   return typeof result === 'boolean' || result === null ? result : passes(value, result, node, frame);
 }
 
-/** Whether the value is what the test stands for (T1, T3). */
+/** Whether the value matches the test's value: equals it, is in its range or list, or satisfies its function (T1, T3). */
 function passes(value: FeelValue, expected: FeelValue, node: Expression, frame: Frame): boolean | null {
   if (expected instanceof FeelFunction && !(value instanceof FeelFunction)) {
     return isAccepted(value, expected, node, frame);
@@ -113,7 +113,7 @@ function isEqual(value: FeelValue, expected: FeelValue, frame: Frame): boolean {
   return areEqual(value, expected, frame) === true;
 }
 
-/** Whether a value is in a range. Null: it has no order with an end. */
+/** Whether a value is in a range. Returns null if it cannot be compared with an end. */
 function isIn(value: FeelValue, range: FeelRange, node: Expression, frame: Frame): boolean | null {
   const { start, end, isStartIncluded, isEndIncluded, operator } = range;
   if (operator !== null) {

@@ -3,7 +3,7 @@ import type { UnaryTests } from '../ast.ts';
 import type { Scope } from './scope.ts';
 import { compileTests, type Test } from './tests.ts';
 
-/** Whether the input passes. Null: it cannot be told; then it does not pass `not(…)` either. */
+/** Compiles unary tests. A test that cannot be decided gives null, and so does its negation with `not(…)`. */
 export function compileUnaryTests(node: UnaryTests, scope: Scope): Test {
   if (node.kind === 'any') return () => true;
   const test = compileTests(node.tests, scope);

@@ -4,10 +4,10 @@ import type { FeelValue, WarningCode } from '../runtime.ts';
 import { kindOf, type ValueKind } from '../value-kind.ts';
 import type { Frame } from './evaluation.ts';
 
-/** Units for a warning: its sentence is put together, and somebody may keep it. */
+/** The budget units for building and storing the message of one warning. */
 const WARNING_UNITS = 10;
 
-/** Says why the value of a node is null. Gives that value. */
+/** Warns why a node's value is null, and returns null. */
 export function warn(frame: Frame, node: Span, code: WarningCode, message: string): null {
   const { run } = frame;
   run.meter.spend(WARNING_UNITS);

@@ -1,14 +1,14 @@
 /**
- * `+`, `-`, `*` and `/` of dates, times and durations.
+ * Implements `+`, `-`, `*` and `/` for dates, times and durations.
  *
- * A1 Null: the operation is not defined for the two, or the result is outside of what FEEL can hold.
- * A2 A date is midnight of UTC where it meets a duration with hours or a date and time; the result of adding is a date.
- * A3 Days and hours are counted on the line of instants, months on the calendar of the zone: a month later is the same
- *    day at the same local time, or the month's last day.
- * A4 What multiplying and dividing gives is rounded half to even to nanoseconds; of months, to whole ones towards zero.
+ * A1 The result is null if the operation is not defined for the operands, or if FEEL cannot hold it.
+ * A2 A date counts as midnight UTC when it is combined with hours or with a date and time. Adding to a date gives a date.
+ * A3 Days and hours are elapsed time. Months follow the zone's calendar: a month later is the same day at the same local time, or
+ *    the month's last day.
+ * A4 Products and quotients are rounded half to even to nanoseconds. Months are truncated to whole months.
  *
- * Source: DMN 1.5, tables 57, 59 and 62. By their formula 31 January and a month would be null, as there is no
- * 31 February; that it is the month's last day is XML Schema's rule, which other engines follow too.
+ * Source: DMN 1.5, tables 57, 59 and 62. By their formula, 31 January plus a month would be null. Taking the month's last day is
+ * XML Schema's rule, which other engines follow too.
  */
 import { fromText, toText } from '../../data/values/number-text.ts';
 import type { FeelNumber } from '../../data/values/number.ts';
@@ -35,7 +35,7 @@ type DurationFields = DaysTimeFields | YearsMonthsFields;
 const BILLION = 1_000_000_000n;
 const nanosPerDay = BigInt(NANOS_PER_DAY);
 
-/** `left + right`, in either order. */
+/** Adds a duration to a date, time or duration. The operands may come in either order. */
 export function addTemporals(left: Temporal, right: Temporal): Temporal | null {
   const a = fieldsOf(left);
   const b = fieldsOf(right);
@@ -43,10 +43,7 @@ export function addTemporals(left: Temporal, right: Temporal): Temporal | null {
   return isDuration(a) ? temporalOf(sum(b, a)) : null;
 }
 
-/**
- * `left - right`.
- * @param nowMs on its day a time of day with a zone's name is taken to be
- */
+/** Computes `left - right`. A time of day in a named zone has that zone's offset at `nowMs`. */
 export function subtractTemporals(left: Temporal, right: Temporal, nowMs: number): Temporal | null {
   const a = fieldsOf(left);
   const b = fieldsOf(right);
@@ -61,19 +58,19 @@ export function subtractTemporals(left: Temporal, right: Temporal, nowMs: number
   return temporalOf(daysTimeFields(nanosBetween(start.point, end.point)));
 }
 
-/** A duration as many times as `factor` says. Null for what is no duration. */
+/** Multiplies a duration by a number. Returns null if the value is not a duration. */
 export function multiplyDuration(duration: Temporal, factor: FeelNumber): Temporal | null {
   const { numerator, denominator } = fractionOf(factor);
   return scaled(duration, numerator, denominator);
 }
 
-/** Null for what is no duration, and for 0. */
+/** Divides a duration by a number. Returns null if the value is not a duration, or the divisor is 0. */
 export function divideDuration(duration: Temporal, divisor: FeelNumber): Temporal | null {
   const { numerator, denominator } = fractionOf(divisor);
   return numerator === 0n ? null : scaled(duration, denominator, numerator);
 }
 
-/** How many times `divisor` goes into `dividend`. Null: they are no durations of the same kind, or `divisor` is 0. */
+/** Divides one duration by another. Returns null unless both are durations of the same kind and the divisor is not 0. */
 export function durationRatio(dividend: Temporal, divisor: Temporal): FeelNumber | null {
   const a = fieldsOf(dividend);
   const b = fieldsOf(divisor);
@@ -83,13 +80,13 @@ export function durationRatio(dividend: Temporal, divisor: Temporal): FeelNumber
   return numerator === null || denominator === null ? null : divide(numerator, denominator);
 }
 
-/** `-duration`. Null for what is no duration. */
+/** Negates a duration. Returns null if the value is not a duration. */
 export function negateDuration(duration: Temporal): Temporal | null {
   const fields = fieldsOf(duration);
   return isDuration(fields) ? temporalOf(negated(fields)) : null;
 }
 
-/** `abs(duration)`. Null for what is no duration. */
+/** Returns the absolute value of a duration, or null if the value is not a duration. */
 export function absoluteDuration(duration: Temporal): Temporal | null {
   const fields = fieldsOf(duration);
   if (!isDuration(fields)) return null;
@@ -140,7 +137,7 @@ function plusNanos(value: Fields, nanos: bigint): Fields | null {
   }
 }
 
-/** Around midnight, in either direction. */
+/** Adds nanoseconds to a time of day, wrapping around midnight in either direction. */
 function plusTime(time: TimeFields, nanos: bigint): TimeFields {
   const total = BigInt(time.nanos) + nanos;
   return { ...time, nanos: Number(total - floorDivide(total, nanosPerDay) * nanosPerDay) };
@@ -169,11 +166,11 @@ function later({ day, nanos }: Point, distance: bigint): Point | null {
   const total = BigInt(nanos) + distance;
   const days = floorDivide(total, nanosPerDay);
   const result = { day: day + Number(days), nanos: Number(total - days * nanosPerDay) };
-  // A day of margin: an offset may bring it back.
+  // The check allows one day of margin, because a zone's offset may bring the date back into range.
   return isInRange(result.day - 1) || isInRange(result.day + 1) ? result : null;
 }
 
-/** A date, or a date and time, on its line (A2). */
+/** Converts a date, or a date and time, to a point in UTC or in zoneless local time. A date is midnight UTC (A2). */
 function onLine(value: DateFields | DateTimeFields): { readonly point: Point; readonly isLocal: boolean } {
   return value.kind === 'date'
     ? { point: { day: value.day, nanos: 0 }, isLocal: false }
@@ -190,7 +187,7 @@ function scaled(duration: Temporal, numerator: bigint, denominator: bigint): Tem
   if (fields.kind === 'days-time-duration') {
     return temporalOf(daysTimeFields(roundedQuotient(fields.nanos * numerator, denominator)));
   }
-  // Rounded first, so that twelve times a twelfth of a number is not a little less than one.
+  // The result is rounded before it is truncated, so that 12 months times 1/12 gives one month and not zero.
   const billionths = roundedQuotient(BigInt(fields.months) * numerator * BILLION, denominator);
   return temporalOf(yearsMonthsFields(Number(billionths / BILLION)));
 }
@@ -201,7 +198,7 @@ function fractionOf(number: FeelNumber): { readonly numerator: bigint; readonly 
   return { numerator: BigInt(whole + fraction), denominator: 10n ** BigInt(fraction.length) };
 }
 
-/** Half to even. */
+/** Divides two integers, and rounds half to even. */
 function roundedQuotient(dividend: bigint, divisor: bigint): bigint {
   const [numerator, denominator] = divisor < 0n ? [-dividend, -divisor] : [dividend, divisor];
   const floor = floorDivide(numerator, denominator);
@@ -210,7 +207,7 @@ function roundedQuotient(dividend: bigint, divisor: bigint): bigint {
   return isUp ? floor + 1n : floor;
 }
 
-/** The divisor is positive. */
+/** Divides and rounds towards negative infinity. The divisor must be positive. */
 function floorDivide(dividend: bigint, divisor: bigint): bigint {
   const quotient = dividend / divisor;
   return dividend % divisor < 0n ? quotient - 1n : quotient;

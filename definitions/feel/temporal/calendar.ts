@@ -9,20 +9,20 @@ export const MAX_YEAR = 999_999_999;
 /** Days of the calendar's cycle of 400 years, which is a whole number of weeks. */
 export const DAYS_PER_CYCLE = 146_097;
 
-/** Day 0 counted from 1 March of the year 0, the first day of a cycle that ends with its leap day. */
+/** The days from 1 March of the year 0 to 1970-01-01. A 400-year cycle that starts there ends with its leap day. */
 const EPOCH_IN_CYCLES = 719_468;
 const MONTHS_PER_YEAR = 12;
 const DAYS_PER_WEEK = 7;
 
 export interface CivilDate {
   readonly year: number;
-  /** From 1. */
+  /** The month, from 1 to 12. */
   readonly month: number;
-  /** From 1. */
+  /** The day of the month, from 1. */
   readonly day: number;
 }
 
-/** The day number of a date that exists. */
+/** Returns the days since 1970-01-01. The date must be valid. */
 export function dayNumber(year: number, month: number, day: number): number {
   // A year that begins in March has its leap day at the end.
   const marchYear = month > 2 ? year : year - 1;
@@ -49,7 +49,7 @@ export function civilDate(dayNumber: number): CivilDate {
   };
 }
 
-/** From March on, five months have 153 days: 31, 30, 31, 30, 31. */
+/** Counts the days from 1 March to a month's start. Every five months from March on have 153 days: 31, 30, 31, 30, 31. */
 function daysBeforeMonth(monthFromMarch: number): number {
   return Math.floor((153 * monthFromMarch + 2) / 5);
 }
@@ -63,7 +63,7 @@ function isLeapYear(year: number): boolean {
   return year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
 }
 
-/** Whether such a date exists and FEEL can hold it. Anything that is no integer is no part of a date. */
+/** Whether the three numbers are integers that form a valid date within FEEL's range of years. */
 export function isDate(year: number, month: number, day: number): boolean {
   return (
     Number.isInteger(year) &&
@@ -91,7 +91,7 @@ export function weekday(dayNumber: number): number {
   return floorModulo(dayNumber + 3, DAYS_PER_WEEK) + 1;
 }
 
-/** From 1. */
+/** Returns the day of the year, where 1 January is 1. */
 export function dayOfYear(day: number): number {
   return day - dayNumber(civilDate(day).year, 1, 1) + 1;
 }
@@ -102,7 +102,7 @@ export function weekOfYear(day: number): number {
   return Math.floor((dayOfYear(thursday) - 1) / DAYS_PER_WEEK) + 1;
 }
 
-/** The same day of a later or earlier month, or that month's last day; null outside of the years. */
+/** Adds months to a day, and uses the month's last day if it is shorter. Returns null outside FEEL's range of years. */
 export function addMonths(day: number, months: number): number | null {
   const date = civilDate(day);
   const total = date.year * MONTHS_PER_YEAR + date.month - 1 + months;

@@ -1,12 +1,12 @@
 /**
- * Equality, order and sameness of dates, times and durations.
+ * Compares dates, times and durations.
  *
- * C1 Only two of the same kind compare, and of times and of dates and times only two with a zone, or two without.
- * C2 Those with a zone compare as instants: an offset, `Z` and a zone's name are forms of the same.
- * C3 Among those that compare the order is total, and agrees with the sign of their difference.
+ * C1 Only values of the same kind can be compared. Two times, or dates and times, must both have a zone or both have none.
+ * C2 Values with a zone are compared as instants, whether the zone is an offset, `Z` or a name.
+ * C3 The order of comparable values is total, and agrees with the sign of their difference.
  *
- * Source: DMN 1.5, 10.3.2.2 and tables 53 and 54. There a local time is said to take the other one's offset for `<`; as
- * that puts times in a circle and does not go together with `=` and `-`, C1 holds for all of them.
+ * Source: DMN 1.5, 10.3.2.2 and tables 53 and 54. For `<`, the standard gives a local time the other operand's offset. That would
+ * make the order cyclic and contradict `=` and `-`, so C1 applies to all operators.
  */
 import type { Temporal } from '../../data/values/value.ts';
 import { pointOf, timeOffset } from './date-time.ts';
@@ -17,8 +17,8 @@ import { NANOS_PER_SECOND, type DateTimeFields, type TimeFields } from './shapes
 export type Order = -1 | 0 | 1;
 
 /**
- * What `left` is: before `right`, equal to it or after it. Null: the two do not compare (C1).
- * @param nowMs on its day a time of day with a zone's name is taken to be
+ * Returns -1, 0 or 1 if `left` is before, equal to or after `right`, and null if they cannot be compared (C1).
+ * @param nowMs the instant at which the offset of a time of day in a named zone is looked up
  */
 export function compareTemporals(left: Temporal, right: Temporal, nowMs: number): Order | null {
   const a = fieldsOf(left);
@@ -31,7 +31,7 @@ export function compareTemporals(left: Temporal, right: Temporal, nowMs: number)
   return null;
 }
 
-/** `=`: whether the two have the same value. Null: they do not compare (C1). */
+/** Implements `=` for dates, times and durations. Returns null if they cannot be compared (C1). */
 export function equalTemporals(left: Temporal, right: Temporal, nowMs: number): boolean | null {
   const order = compareTemporals(left, right, nowMs);
   return order === null ? null : order === 0;
@@ -48,7 +48,7 @@ function compareTimes(a: TimeFields, b: TimeFields, nowMs: number): Order | null
   return difference === null ? null : orderOf(difference, 0);
 }
 
-/** Nanoseconds from `b` to `a`. Two with zones are taken to be on the same local day. Null: they do not compare (C1). */
+/** Returns the nanoseconds from time `b` to time `a`, taken on the same local day, or null if only one of them has a zone. */
 export function nanosBetweenTimes(a: TimeFields, b: TimeFields, nowMs: number): number | null {
   const offset = timeOffset(a, nowMs);
   const otherOffset = timeOffset(b, nowMs);

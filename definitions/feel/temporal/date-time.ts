@@ -1,4 +1,4 @@
-/** Between local times and the instants that they are, by the rules of their zones. */
+/** Converts between local times and instants, by the rules of their time zones. */
 import { isInRange } from './calendar.ts';
 import {
   NANOS_PER_DAY,
@@ -11,23 +11,23 @@ import {
 } from './shapes.ts';
 import { offsetAtInstant, offsetAtLocal } from './zones.ts';
 
-/** A point on a line of days: of UTC, or of the local time of no known place. */
+/** A day and a time of day, either in UTC or in a local time without a zone. */
 export interface Point {
-  /** Day number. */
+  /** The days since 1970-01-01. */
   readonly day: number;
-  /** Since midnight. */
+  /** The nanoseconds since midnight. */
   readonly nanos: number;
 }
 
-/** The point `nanos` after midnight of a day; they may be negative, or more than a day has. */
+/** Returns the point `nanos` after a day's midnight. `nanos` may be negative, or longer than a day. */
 export function pointAt(day: number, nanos: number): Point {
   const days = Math.floor(nanos / NANOS_PER_DAY);
   return { day: day + days, nanos: nanos - days * NANOS_PER_DAY };
 }
 
 /**
- * The date and time that a calendar and a clock in the zone show. A time that the clock leaves out is taken to be later
- * by as much; of one that it shows twice, the first is meant. Null: outside of FEEL's years.
+ * Builds a date and time from a local time in the zone. A time in a daylight-saving gap moves later by the gap's length, and a
+ * repeated time means its first occurrence. Returns null outside FEEL's range of years.
  */
 export function dateTimeAtLocal({ day, nanos }: Point, zone: Zone | null): DateTimeFields | null {
   if (zone?.kind !== 'iana') return isInRange(day) ? fields({ day, nanos }, zone, zone?.seconds ?? 0) : null;
@@ -36,8 +36,8 @@ export function dateTimeAtLocal({ day, nanos }: Point, zone: Zone | null): DateT
 }
 
 /**
- * The date and time in the zone at an instant of UTC. Where the zone's clock shows a time for the second time, its
- * name would mean the first: then the result has the offset instead. Null: outside of FEEL's years.
+ * Converts a UTC instant to a date and time in the zone. The second occurrence of a repeated local time gets a fixed offset,
+ * because the zone's name would mean the first. Returns null outside FEEL's range of years.
  */
 export function dateTimeAtInstant(instant: Point, zone: Zone): DateTimeFields | null {
   const dateTime = atInstant(instant, zone);
@@ -59,12 +59,12 @@ function fields({ day, nanos }: Point, zone: Zone | null, offsetSeconds: number)
   return { kind: 'date-time', day, nanos, zone, offsetSeconds };
 }
 
-/** The instant of UTC; of a local date and time, the point on its own line. */
+/** Converts a date and time to UTC. One without a zone keeps its local day and time. */
 export function pointOf({ day, nanos, offsetSeconds }: DateTimeFields): Point {
   return offsetSeconds === 0 ? { day, nanos } : pointAt(day, nanos - offsetSeconds * NANOS_PER_SECOND);
 }
 
-/** The offset of a time: by its zone's rules it depends on the day, which is that of `nowMs`. Null: it is local. */
+/** Returns a time's UTC offset in seconds, or null for a local time. A named zone has its offset at `nowMs`. */
 export function timeOffset({ zone }: TimeFields, nowMs: number): number | null {
   if (zone === null) return null;
   if (zone.kind === 'offset') return zone.seconds;

@@ -7,7 +7,7 @@ import type { Fields } from './shapes.ts';
 
 const fieldsByTemporal = new WeakMap<Temporal, Fields>();
 
-/** @throws FeelEvaluationError when a variable holds one whose text is not of its kind: it was not made here. */
+/** Parses a date, time or duration, with caching. @throws FeelEvaluationError if its text is invalid for its kind */
 export function fieldsOf(temporal: Temporal): Fields {
   const known = fieldsByTemporal.get(temporal);
   if (known !== undefined) return known;
@@ -20,7 +20,7 @@ export function fieldsOf(temporal: Temporal): Fields {
 }
 
 export function temporalOf(fields: Fields): Temporal;
-/** Null for null. */
+/** Builds a date, time or duration from its fields, or returns null if they are null. */
 export function temporalOf(fields: Fields | null): Temporal | null;
 export function temporalOf(fields: Fields | null): Temporal | null {
   if (fields === null) return null;

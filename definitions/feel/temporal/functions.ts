@@ -1,11 +1,11 @@
 /**
- * FEEL's functions that make dates, times and durations, and those that say what day a date is.
+ * Implements FEEL's functions that create dates, times and durations, and its calendar functions.
  *
- * Null: an argument is outside of the function's domain. Which kinds of values a function takes at all is for its caller
- * to see; a `Temporal` of a wrong kind gives null.
+ * They return null for an argument outside their domain, including a `Temporal` of the wrong kind. The caller checks all other
+ * argument types.
  *
- * Source: DMN 1.5, 10.3.4.1 (conversion), 10.3.4.9 (temporal functions), 10.3.4.12 (`now`, `today`); and the
- * standard's conformance tests where it is silent: a date's time is midnight of UTC.
+ * Source: DMN 1.5, 10.3.4.1 (conversion), 10.3.4.9 (temporal functions), 10.3.4.12 (`now`, `today`). That a date's time is
+ * midnight UTC comes from the standard's conformance tests.
  */
 import { toText } from '../../data/values/number-text.ts';
 import type { FeelNumber } from '../../data/values/number.ts';
@@ -35,7 +35,7 @@ const MONTHS = [
   ...(['July', 'August', 'September', 'October', 'November', 'December'] as const),
 ] as const;
 
-/** `date(from)`: of a date text, a date and time, or a date. */
+/** Implements `date(from)` for a string, a date and time, or a date. */
 export function dateFrom(from: string | Temporal): Temporal | null {
   if (typeof from === 'string') return temporalOf(parseDate(from));
   const fields = fieldsOf(from);
@@ -43,15 +43,15 @@ export function dateFrom(from: string | Temporal): Temporal | null {
   return fields.kind === 'date-time' ? temporalOf({ kind: 'date', day: fields.day }) : null;
 }
 
-/** `date(year, month, day)` */
+/** Implements `date(year, month, day)`. */
 export function dateOf(year: FeelNumber, month: FeelNumber, day: FeelNumber): Temporal | null {
-  // A number that is no JS number has too many digits for any of the three.
+  // A number that needs a `Decimal` has too many digits to be a year, month or day.
   if (typeof year !== 'number' || typeof month !== 'number' || typeof day !== 'number') return null;
   if (!calendar.isDate(year, month, day)) return null;
   return temporalOf({ kind: 'date', day: calendar.dayNumber(year, month, day) });
 }
 
-/** `time(from)`: of a time text, a time, a date and time, or a date. */
+/** Implements `time(from)` for a string, a time, a date and time, or a date. */
 export function timeFrom(from: string | Temporal): Temporal | null {
   if (typeof from === 'string') return temporalOf(parseTime(from));
   const fields = fieldsOf(from);
@@ -61,7 +61,7 @@ export function timeFrom(from: string | Temporal): Temporal | null {
   return temporalOf({ kind: 'time', nanos: fields.nanos, zone: fields.zone });
 }
 
-/** `time(hour, minute, second, offset?)`: seconds down to nanoseconds; without an offset it is local. */
+/** Implements `time(hour, minute, second, offset?)`. The second may have nine decimal places. Without an offset the time is local. */
 export function timeOf(
   hour: FeelNumber,
   minute: FeelNumber,
@@ -75,13 +75,13 @@ export function timeOf(
   return temporalOf({ kind: 'time', nanos: (hour * 60 + minute) * 60 * NANOS_PER_SECOND + nanos, zone });
 }
 
-/** `date and time(from)`: of a date and time text, a date text (midnight), or a date and time. */
+/** Implements `date and time(from)` for a string or a date and time. A string with only a date means its midnight. */
 export function dateTimeFrom(from: string | Temporal): Temporal | null {
   if (typeof from === 'string') return temporalOf(parseDateTime(from));
   return from.kind === 'date-time' ? from : null;
 }
 
-/** `date and time(date, time)`: the date's own time is left out. */
+/** Implements `date and time(date, time)`. If the first argument has a time of its own, that time is ignored. */
 export function dateTimeOf(date: Temporal, time: Temporal): Temporal | null {
   const day = dayOf(date);
   const clock = fieldsOf(time);
@@ -89,7 +89,7 @@ export function dateTimeOf(date: Temporal, time: Temporal): Temporal | null {
   return temporalOf(dateTimeAtLocal({ day, nanos: clock.nanos }, clock.zone));
 }
 
-/** `duration(from)`: of days and hours, or of years and months. */
+/** Implements `duration(from)`, which parses either a days and time duration or a years and months duration. */
 export function durationFrom(text: string): Temporal | null {
   return temporalOf(parseYearsMonths(text) ?? parseDaysTime(text));
 }
@@ -111,7 +111,7 @@ export function yearsMonthsBetween(from: Temporal, to: Temporal): Temporal | nul
   return start === null || end === null ? null : temporalOf(yearsMonthsFields(completeMonths(start, end)));
 }
 
-/** `day of year(date)`. The argument of this and of the next three is a date or a date and time. */
+/** Implements `day of year(date)` for a date, or a date and time. */
 export function dayOfYear(date: Temporal): number | null {
   const day = dayOf(date);
   return day === null ? null : calendar.dayOfYear(day);
@@ -135,13 +135,13 @@ export function weekOfYear(date: Temporal): number | null {
   return day === null ? null : calendar.weekOfYear(day);
 }
 
-/** `now()`, of UTC. @param nowMs whole milliseconds since the epoch */
+/** Implements `now()`, in UTC. @param nowMs whole milliseconds since the epoch */
 export function now(nowMs: number): Temporal | null {
   const day = Math.floor(nowMs / MS_PER_DAY);
   return temporalOf(dateTimeAtInstant({ day, nanos: (nowMs - day * MS_PER_DAY) * NANOS_PER_MS }, UTC));
 }
 
-/** `today()`, of UTC. @param nowMs milliseconds since the epoch */
+/** Implements `today()`, in UTC. @param nowMs milliseconds since the epoch */
 export function today(nowMs: number): Temporal {
   return temporalOf({ kind: 'date', day: Math.floor(nowMs / MS_PER_DAY) });
 }
@@ -152,7 +152,7 @@ function isIntegerTo(n: FeelNumber, max: number): n is number {
 
 /** Returns null if the second is not within a minute, or is finer than a nanosecond. */
 function nanosOfSecond(second: FeelNumber): number | null {
-  // A number that is no JS number has too many digits.
+  // A number that needs a `Decimal` has too many digits to be a valid second.
   if (typeof second !== 'number' || second < 0 || second >= 60) return null;
   const [whole = '', fraction = ''] = toText(second).split('.');
   return fraction.length > 9 ? null : Number(whole + fraction.padEnd(9, '0'));

@@ -1,8 +1,8 @@
 /**
- * Texts of dates, times and durations as fields. Null: the text is not one.
+ * Parses dates, times and durations into numeric fields. Each parser returns null for an invalid string.
  *
  * P1 `fieldsFromText(kind, textOf(fields))` gives the same fields.
- * P2 Nothing is read leniently: what is no date, what FEEL cannot hold and what would have to be rounded is refused.
+ * P2 Parsing is strict. A value is refused if it does not exist, is outside FEEL's range, or would have to be rounded.
  *
  * The texts are those of XML Schema, with an IANA zone after `@` as the other form of an offset. Beyond them a `z` is
  * taken for a `Z`, seconds may be left out of a time (as ISO 8601 allows), and an offset may have seconds, since
@@ -30,7 +30,7 @@ import {
 } from './shapes.ts';
 import { isKnownZone } from './zones.ts';
 
-/** No text that is accepted needs more, but for zeros at the beginning of a duration's numbers. */
+/** No valid date, time or duration is longer, unless a duration's numbers have leading zeros. */
 const MAX_TEXT_LENGTH = 250;
 
 const YEAR = String.raw`-?(?:[1-9]\d{4,8}|\d{4})`;
@@ -53,7 +53,7 @@ export function fieldsFromText(kind: TemporalKind, text: string): Fields | null 
   return parsers[kind](text);
 }
 
-/** The groups of a match; those that took no part are undefined. Null: no match. */
+/** Returns the groups of a match, with undefined for unmatched groups. Returns null if the text does not match or is too long. */
 function groupsOf(pattern: RegExp, text: string): readonly (string | undefined)[] | null {
   return text.length > MAX_TEXT_LENGTH ? null : pattern.exec(text);
 }
@@ -63,18 +63,18 @@ export function parseDate(text: string): DateFields | null {
   if (groups === null) return null;
   const [, yearText, month, day] = groups;
   const year = Number(yearText);
-  // The year 0 has no sign.
+  // The year `-0000` is invalid.
   if (Object.is(year, -0) || !isDate(year, Number(month), Number(day))) return null;
   return { kind: 'date', day: dayNumber(year, Number(month), Number(day)) };
 }
 
 export function parseTime(text: string): TimeFields | null {
   const read = readTime(text);
-  // The day's end is the same time as its beginning.
+  // As a time of day, 24:00:00 is the same as 00:00:00.
   return read === null ? null : { kind: 'time', nanos: read.nanos % NANOS_PER_DAY, zone: read.zone };
 }
 
-/** A date alone is its midnight. It may have an offset, as XML Schema's dates may. */
+/** Parses a date and time. A date alone means its midnight, and may have an offset, as in XML Schema. */
 export function parseDateTime(text: string): DateTimeFields | null {
   if (text.length > MAX_TEXT_LENGTH) return null;
   if (text.endsWith(']')) return parseBracketed(text);
@@ -106,7 +106,7 @@ function endOfDay(day: number, nanos: number): Point {
   return nanos === NANOS_PER_DAY ? { day: day + 1, nanos: 0 } : { day, nanos };
 }
 
-/** Up to and with 24:00:00. */
+/** Parses a time of day with its optional zone. It accepts times up to and including 24:00:00. */
 function readTime(text: string): { readonly nanos: number; readonly zone: Zone | null } | null {
   const groups = groupsOf(TIME, text);
   if (groups === null) return null;

@@ -1,8 +1,8 @@
 /**
- * Fields as canonical text: what FEEL's `string()` gives.
+ * Formats dates, times and durations canonically, as FEEL's `string()` does.
  *
- * Durations are normalised (`P1Y2M`, `P1DT2H`; nothing is `P0M` or `PT0S`), fractions of seconds have no zeros at the end,
- * an offset of nothing is `Z`.
+ * Durations are normalised (`P1Y2M`, `P1DT2H`), and zero is `P0M` or `PT0S`. Fractions of seconds have no trailing zeros, and a
+ * zero offset is `Z`.
  */
 import { civilDate } from './calendar.ts';
 import { MONTHS_PER_YEAR, NANOS_PER_DAY, NANOS_PER_SECOND, type Fields, type Zone } from './shapes.ts';
@@ -34,13 +34,13 @@ function timeText(nanos: number): string {
   return clockText(second) + fraction;
 }
 
-/** hh:mm:ss */
+/** Formats seconds as `hh:mm:ss`. */
 function clockText(seconds: number): string {
   const minutes = Math.floor(seconds / 60);
   return `${minutesText(minutes)}:${twoDigits(seconds - minutes * 60)}`;
 }
 
-/** hh:mm */
+/** Formats minutes as `hh:mm`. */
 function minutesText(minutes: number): string {
   const hours = Math.floor(minutes / 60);
   return `${twoDigits(hours)}:${twoDigits(minutes - hours * 60)}`;
@@ -80,7 +80,7 @@ function yearsMonthsText(months: number): string {
   return `${months < 0 ? '-' : ''}P${years === 0 ? '' : `${years}Y`}${rest === 0 ? '' : `${rest}M`}`;
 }
 
-/** With its point: `.5`. */
+/** Formats a fraction of a second with its decimal point, as in `.5`. Zero gives an empty string. */
 function fractionText(nanos: number): string {
   return nanos === 0 ? '' : `.${String(nanos).padStart(9, '0').replace(/0+$/, '')}`;
 }

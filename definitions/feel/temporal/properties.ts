@@ -1,5 +1,5 @@
 /**
- * What `value.name` gives for dates, times and durations.
+ * Reads the properties of dates, times and durations, such as `value.year`.
  *
  * The parts of a negative duration are negative or 0: they add up to it.
  *
@@ -41,7 +41,7 @@ const ofDay: Properties<DateFields | DateTimeFields> = {
 const ofClock: Properties<TimeFields | DateTimeFields> = {
   hour: ({ nanos }) => Math.floor(nanos / NANOS_PER_HOUR),
   minute: ({ nanos }) => Math.floor((nanos % NANOS_PER_HOUR) / NANOS_PER_MINUTE),
-  // At most eleven digits, so that the quotient is the number that they spell.
+  // The seconds have at most eleven digits, so a double represents the quotient without loss.
   second: ({ nanos }) => (nanos % NANOS_PER_MINUTE) / NANOS_PER_SECOND,
   timezone: ({ zone }) => zoneId(zone),
 };
@@ -67,8 +67,8 @@ const properties: { readonly [K in TemporalKind]: Properties<Extract<Fields, { k
 };
 
 /**
- * The property, or undefined: values of that kind have none of that name.
- * @param nowMs a time of day with a zone's name has the offset of that zone at this instant
+ * Returns a property of a date, time or duration, or undefined if its kind has no such property.
+ * @param nowMs the instant at which the offset of a time of day in a named zone is looked up
  */
 export function temporalProperty(temporal: Temporal, name: string, nowMs: number): PropertyValue | undefined {
   const fields = fieldsOf(temporal);
@@ -95,7 +95,7 @@ function property<F extends Fields>(
   return Object.hasOwn(table, name) ? table[name]?.(fields, nowMs) : undefined;
 }
 
-/** Within the last day, with the duration's sign. */
+/** Returns the nanoseconds that remain after a duration's whole days, with the duration's sign. */
 function nanosOfDay({ nanos }: DaysTimeFields): number {
   return Number(nanos % BigInt(NANOS_PER_DAY));
 }

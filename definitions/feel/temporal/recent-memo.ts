@@ -1,6 +1,6 @@
-/** Values by their keys: those that were used last, and no more of them than its capacity. */
+/** A cache with a fixed capacity, which evicts the least recently used entry. */
 export class RecentMemo<V> {
-  /** The least recently used first. */
+  /** The cached values, with the least recently used first. */
   readonly #values = new Map<string, V>();
   readonly #capacity: number;
 

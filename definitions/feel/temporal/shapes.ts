@@ -1,5 +1,5 @@
 /**
- * What a date, time or duration is when it is computed with: numbers instead of text.
+ * Defines the numeric fields by which dates, times and durations are represented in calculations.
  *
  * S1 Fields say exactly what the text says: nothing is kept that cannot be printed and read again.
  * S2 They are within FEEL's limits; the functions that make them give null where they would not be.
@@ -29,27 +29,27 @@ export const UTC: Zone = { kind: 'offset', seconds: 0 };
 
 export interface DateFields {
   readonly kind: 'date';
-  /** Day number of the calendar. */
+  /** The days since 1970-01-01. */
   readonly day: number;
 }
 
 export interface TimeFields {
   readonly kind: 'time';
-  /** Since midnight. */
+  /** The nanoseconds since midnight. */
   readonly nanos: number;
-  /** It is null for a local time, whose place is not known. */
+  /** The time zone, or null for a local time. */
   readonly zone: Zone | null;
 }
 
 export interface DateTimeFields {
   readonly kind: 'date-time';
-  /** Day number of the local date. */
+  /** The local date, in days since 1970-01-01. */
   readonly day: number;
-  /** Since local midnight. */
+  /** The nanoseconds since local midnight. */
   readonly nanos: number;
-  /** It is null for a local date and time, whose place is not known. */
+  /** The time zone, or null for a local date and time. */
   readonly zone: Zone | null;
-  /** Local time less UTC, by the zone; 0 when there is none. */
+  /** The zone's offset from UTC at this time, or 0 if there is no zone. */
   readonly offsetSeconds: number;
 }
 

@@ -13,7 +13,7 @@ import { SECONDS_PER_DAY } from './shapes.ts';
 
 const MS_PER_SECOND = 1_000;
 const MAX_CLOCKS = 100;
-/** The longest IANA name has 32 characters. */
+/** Matches the name of an IANA time zone, of up to 64 characters. The longest real name has 32. */
 const ZONE_ID = /^(?=.{1,64}$)[A-Za-z][A-Za-z0-9_+-]*(?:\/[A-Za-z0-9_+-]+)*$/;
 
 const FIRST_KNOWN_DAY = dayNumber(1800, 1, 1);
@@ -44,7 +44,7 @@ function newClock(zoneId: string): Intl.DateTimeFormat | null {
       second: '2-digit',
     });
   } catch (error) {
-    // The only way to learn that a zone is not known.
+    // `Intl` reveals that it does not know a zone only by throwing a RangeError.
     if (error instanceof RangeError) return null;
     throw error;
   }
@@ -78,9 +78,9 @@ function dayWithSameOffset(day: number): number {
 }
 
 /**
- * What is subtracted from a local time of a known zone to get UTC. Of two (the clock was put back) it is the
- * earlier one's; where there is none (it was put forward), it is the one from before, so that the result is
- * later by what the clock has left out. `java.time` does the same.
+ * Returns the UTC offset of a local time in a known zone. For a repeated time (the clock went back) it is that of the first
+ * occurrence. For a skipped time (the clock went forward) it is the offset before the gap, which moves the time later by the
+ * gap's length. `java.time` does the same.
  */
 export function offsetAtLocal(zoneId: string, localDay: number, localSecond: number): number {
   const before = offsetAtInstant(zoneId, localDay - 1, localSecond);

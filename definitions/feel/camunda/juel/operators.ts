@@ -1,9 +1,9 @@
 /**
- * JUEL's operators in FEEL.
+ * Translates JUEL's operators into FEEL.
  *
  * O1 An operand whose type only the data tells is converted at run time, as JUEL does it
  *    (feel/camunda/juel-conversions.ts). An operand that JUEL could never convert is refused.
- * O2 A boolean that is used as a value is never null, as in JUEL. One that decides something may be: that is as false.
+ * O2 A boolean that is used as a value is never null, as in JUEL. A condition may be null, which acts as false.
  *
  * Source: JSR 245, Expression Language 2.2, 1.7 to 1.12 and 1.18.
  */
@@ -50,7 +50,7 @@ export const unaryOperators = {
   empty: emptiness,
 } satisfies Record<'!' | '-' | 'empty', (operand: FeelText, offset: number) => FeelText>;
 
-/** `condition ? consequent : alternative`. Null is not true, to both. */
+/** Translates `condition ? consequent : alternative`. In both languages a null condition chooses the alternative. */
 export function conditional(
   condition: FeelText,
   [consequent, alternative]: readonly [FeelText, FeelText],
@@ -66,7 +66,7 @@ export function conditional(
   });
 }
 
-/** Null, `""`, `[]` and `{}` are empty. `in` compares with each, and no kind of value makes it null. */
+/** Translates JUEL's `empty`, which is true for null, `""`, `[]` and `{}`. FEEL's `in` is used because it never gives null here. */
 export function emptiness(operand: FeelText, offset: number): FeelText {
   return written(offset, [atLeast(levels.sum, asValue(asCollection(operand))), ' in (null, "", [], {})'], {
     level: levels.comparison,
@@ -80,7 +80,7 @@ export function asCollection(operand: FeelText): FeelText {
   return operand.kind === 'unknown' ? converted('juelCollection', operand) : operand;
 }
 
-/** `not` of null is null, and JUEL's is true: what may be null is compared with true. */
+/** Translates `!`. FEEL's `not(null)` is null but JUEL's `!null` is true, so an operand that may be null becomes `x != true`. */
 function negated(given: FeelText, offset: number): FeelText {
   const operand = asBoolean(given);
   if (operand.isTotal) return called(offset, 'not', [operand], { kind: 'boolean', isTotal: true });
@@ -121,10 +121,10 @@ function arithmetic(
   return written(offset, parts, { level, kind: 'number' });
 }
 
-/** The result has the sign of the dividend; that of FEEL's `modulo` has the sign of the divisor. */
+/** Translates `%`, whose result has the sign of the dividend. FEEL's `modulo` has the sign of the divisor instead. */
 function remainder(left: FeelText, right: FeelText, offset: number): FeelText {
   return withOperands(offset, [asNumber(left), asNumber(right)], ([dividend = left, divisor = right]) => {
-    // A literal has no sign.
+    // A JUEL literal is never negative, so it needs no `abs`.
     const size = divisor.literal === null ? called(offset, 'abs', [divisor]) : divisor;
     const said = { kind: 'number' } as const;
     const positive = called(offset, 'modulo', [dividend, size], said);
@@ -173,10 +173,10 @@ function comparison(sign: string, left: FeelText, right: FeelText, offset: numbe
   return isMixed ? ofLiteral(text) : text;
 }
 
-/** Without JUEL's conversions. */
+/** Writes FEEL's plain `=` or `!=`, without JUEL's type conversions. */
 export function equal(sign: '=' | '!=', left: FeelText, right: FeelText, offset: number): FeelText {
   const [one, other] = [asValue(left), asValue(right)];
-  // Null is equal to null and to nothing else; two of different kinds give null.
+  // FEEL's `=` gives null for values of different types, but never if one side is null or both have the same type.
   const isTotal =
     one.kind === 'null' || other.kind === 'null' || (one.kind === other.kind && one.kind !== 'unknown');
   return written(offset, [atLeast(levels.sum, one), ` ${sign} `, atLeast(levels.sum, other)], {
@@ -201,7 +201,7 @@ function asBoolean(operand: FeelText): FeelText {
     const message = 'a number is neither true nor false; write true, false or a comparison';
     throw new JuelFault('coercion', message, offset);
   }
-  // Not total: without the conversion it may be null.
+  // The result is not marked as non-null, because a translation that leaves out the conversion may give null.
   const text = converted('juelBoolean', operand, { kind: 'boolean' });
   return kind === 'string' ? ofLiteral(text) : text;
 }

@@ -1,19 +1,20 @@
 /**
- * A JUEL text to its parts, and each expression to a tree.
+ * Parses a JUEL string into literal text and expression trees.
  *
- * From loose to tight, all to the left: `?:` (to the right); `||`; `&&`; `== !=`; `< <= > >=`; `+ -`; `* / %`; `- ! empty`;
- * `.` and `[]`. Source: JSR 245, Expression Language 2.2, 1.19; what backslashes do outside of braces, from JUEL 2.2.
+ * The operators, from lowest to highest precedence, are `?:`; `||`; `&&`; `== !=`; `< <= > >=`; `+ -`; `* / %`; `- ! empty`; `.`
+ * and `[]`. Binary operators are left-associative, and `?:` is right-associative.
+ * Source: JSR 245, Expression Language 2.2, 1.19; JUEL 2.2 for backslashes outside braces.
  */
 import { shown } from '../../../data/xml/shown.ts';
 import { JuelFault } from './fault.ts';
 import { type JuelSign, type JuelToken, tokensOf } from './tokens.ts';
 import type { JuelBinaryOperator, JuelNode, JuelPart } from './tree.ts';
 
-/** Brackets, conditions and unary operators inside each other: they are read by recursion. */
+/** The deepest nesting of brackets, conditionals and unary operators, which the parser reads recursively. */
 const MAX_NESTING = 100;
 
 /**
- * Reads the text up to `end`, from `start`.
+ * Parses the JUEL between `start` and `end` into literal text and expressions.
  * @throws JuelFault
  */
 export function parseJuel(text: string, start: number, end: number): readonly JuelPart[] {
@@ -38,7 +39,7 @@ export function parseJuel(text: string, start: number, end: number): readonly Ju
   return parts;
 }
 
-/** Text up to the next expression. A backslash directly before `${` makes it text, and any other is one itself. */
+/** Reads literal text up to the next expression. A backslash escapes a following `${` or `#{`, and is otherwise kept. */
 function textAt(read: string, start: number): { readonly text: string; readonly end: number } {
   let text = '';
   let isEscaped = false;
@@ -53,7 +54,7 @@ function textAt(read: string, start: number): { readonly text: string; readonly 
   return { text, end: read.length };
 }
 
-/** How tight the operators bind. */
+/** The precedence of each binary operator. A higher number binds tighter. */
 const strengths: ReadonlyMap<JuelSign, number> = new Map(
   (
     [
@@ -76,7 +77,7 @@ class Parser {
   #at = 0;
   #nesting = 0;
 
-  /** @param tokens with the end as the last */
+  /** @param tokens the tokens of one expression, ending with its closing brace */
   constructor(tokens: readonly JuelToken[]) {
     this.#tokens = tokens;
   }
@@ -172,8 +173,8 @@ class Parser {
   }
 
   /**
-   * `prefix:name` before a parenthesis. Else the colon is that of a condition. An operator between operands can be the name:
-   * no condition goes on with one, and Flowable has `vars:eq(…)`.
+   * Reads `prefix:name` if a parenthesis follows; otherwise the colon belongs to a conditional. The name may be an operator word,
+   * as in Flowable's `vars:eq(…)`, because no branch of a conditional starts with one.
    */
   #prefixed(prefix: string): string {
     const [colon, name, bracket] = this.#tokens.slice(this.#at, this.#at + 3);
@@ -183,7 +184,7 @@ class Parser {
     return `${prefix}:${name.written}`;
   }
 
-  /** Returns null if no parenthesis follows. */
+  /** Reads a call's arguments, or returns null if no parenthesis follows. */
   #args(): readonly JuelNode[] | null {
     if (!this.#takes('(')) return null;
     if (this.#takes(')')) return [];
@@ -204,7 +205,7 @@ class Parser {
     return node;
   }
 
-  /** The end stays the next one for ever. */
+  /** Returns the next token without consuming it. Past the end, it keeps returning the closing brace. */
   #token(): JuelToken {
     const token = this.#tokens[Math.min(this.#at, this.#tokens.length - 1)];
     if (token === undefined) throw new TypeError('an expression has at least its end');

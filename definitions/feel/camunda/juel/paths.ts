@@ -1,8 +1,8 @@
 /**
- * Variables, properties and elements.
+ * Translates JUEL's variables, property accesses and indexes into FEEL.
  *
  * P1 JUEL counts elements from 0, FEEL from 1.
- * P2 What stands in a filter's brackets sees the properties of the elements first. So only literals stand there.
+ * P2 Inside FEEL's brackets, the elements' properties hide variables. So only a literal index is written in brackets.
  * P3 Whether a computed index is a position or a name depends on the data, as in JUEL.
  */
 import { shown } from '../../../data/xml/shown.ts';
@@ -19,7 +19,7 @@ import {
   written,
 } from './feel-text.ts';
 
-/** The engines of this dialect keep these counters for a loop. */
+/** The numeric variables that JUEL engines provide inside a multi-instance loop. */
 const counters: ReadonlySet<string> = new Set([
   'loopCounter',
   'nrOfInstances',
@@ -27,10 +27,10 @@ const counters: ReadonlySet<string> = new Set([
   'nrOfCompletedInstances',
 ]);
 
-/** FEEL for variables and paths of the source, by their text there: `execution.processBusinessKey`. */
+/** Maps a JUEL variable or path, such as `execution.processBusinessKey`, to the FEEL that replaces it. */
 export type Replacements = ReadonlyMap<string, string>;
 
-/** A variable. @throws JuelFault for a name that FEEL reads otherwise */
+/** Translates a reference to a variable. @throws JuelFault if FEEL would not read it as one name */
 export function variable(name: string, offset: number, replacements: Replacements): FeelText {
   const kind: FeelKind = counters.has(name) ? 'number' : 'unknown';
   const replaced = replacement(name, offset, replacements);
@@ -42,7 +42,7 @@ export function variable(name: string, offset: number, replacements: Replacement
   return written(offset, [name], { kind, isPlain: true, path: name });
 }
 
-/** `base.name`, also for names that FEEL would read otherwise. */
+/** Translates `base.name`. A name that is not valid in FEEL is read with `get value`. */
 export function property(base: FeelText, name: string, offset: number, replacements: Replacements): FeelText {
   const path = base.path === null ? null : `${base.path}.${name}`;
   const replaced = path === null ? null : replacement(path, offset, replacements);
@@ -60,7 +60,7 @@ function replacement(path: string, offset: number, replacements: Replacements): 
   return { ...written(offset, [`(${feel})`]), path };
 }
 
-/** `base[index]`. @throws JuelFault for an index that no list and no context has */
+/** Translates `base[index]`. @throws JuelFault if the index can be neither a position nor a key */
 export function element(
   base: FeelText,
   index: FeelText,

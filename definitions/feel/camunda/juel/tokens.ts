@@ -1,5 +1,5 @@
 /**
- * Words and signs of JUEL.
+ * Splits a JUEL expression into tokens.
  *
  * Source: JSR 245, Expression Language 2.2, 1.19; what an identifier is and which escapes there are, from JUEL 2.2.
  */
@@ -19,11 +19,11 @@ export type JuelToken = {
   | { readonly kind: 'word' }
   | { readonly kind: 'string'; readonly value: string }
   | { readonly kind: 'number' }
-  /** The brace that closes. */
+  /** The closing brace of the expression. */
   | { readonly kind: 'end' }
 );
 
-/** Each token becomes a node at most, and the tree is gone through by recursion. */
+/** The most tokens in one expression. It also bounds the depth of the tree, which is walked recursively. */
 export const MAX_JUEL_TOKENS = 1_000;
 
 /** Operators that are written as words. */
@@ -55,7 +55,7 @@ const space = /\s*/y;
 const number = /(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?/y;
 /** The pattern matches an identifier of Java. */
 const word = /[\p{L}\p{Nl}\p{Sc}\p{Pc}][\p{L}\p{Nl}\p{Sc}\p{Pc}\p{Nd}\p{Mn}\p{Mc}]*/uy;
-/** Two signs that are one, here or in later versions of the language; else any. */
+/** Matches a two-character operator, including those of later versions of the language, or else any single character. */
 const anySign = /->|\+=|&&|\|\||==|!=|<=|>=|[^]/uy;
 
 function matchAt(pattern: RegExp, text: string, offset: number): string | null {
@@ -65,7 +65,7 @@ function matchAt(pattern: RegExp, text: string, offset: number): string | null {
 
 /**
  * The tokens of one expression, up to its closing brace.
- * @param open where `${` or `#{` stands
+ * @param open the offset of `${` or `#{`
  * @throws JuelFault
  */
 export function tokensOf(text: string, open: number): readonly JuelToken[] {
@@ -105,7 +105,7 @@ function tokenAt(text: string, offset: number): JuelToken {
   return sign === undefined ? { kind: 'word', offset, written } : { kind: 'sign', sign, offset, written };
 }
 
-/** Only the quote and the backslash may be escaped. */
+/** Reads a string literal, in which only the quote and the backslash may be escaped. */
 function stringAt(text: string, offset: number, quote: string): JuelToken {
   let value = '';
   for (let at = offset + 1; at < text.length; at += 1) {

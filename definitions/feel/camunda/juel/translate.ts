@@ -1,10 +1,10 @@
 /**
- * JUEL, the expressions of Camunda 7, Activiti, Flowable and Operaton, to FEEL.
+ * Translates JUEL, the expression language of Camunda 7, Activiti, Flowable and Operaton, to FEEL.
  *
- * J1 What is translated compiles, and nothing is thrown for a text, whatever it is.
+ * J1 Every translation compiles, and no input makes the translator throw.
  * J2 Where FEEL would silently give another result for values of the types that the text shows, it is written so that it
  *    gives the same, or the text is refused. Camunda 7 files also get exact.ts.
- * J3 Each place in the FEEL text is that of something in the JUEL text.
+ * J3 Each offset in the FEEL text maps to an offset in the JUEL text.
  *
  * Source: JSR 245, Expression Language 2.2, and JUEL 2.2 where that says nothing: methods, escapes, null properties.
  */
@@ -26,29 +26,29 @@ export type JuelTranslation =
   | {
       readonly kind: 'feel';
       readonly text: string;
-      /** For each offset in `text`, and for its end, that of what it says in the JUEL text. */
+      /** Maps each offset in the FEEL text, and its end, to the corresponding offset in the JUEL source. */
       readonly offsets: readonly number[];
     }
   | {
       readonly kind: 'refused';
       /** The message names the mistake and the remedy. */
       readonly message: string;
-      /** In the JUEL text. */
+      /** The position of the error in the JUEL source. */
       readonly offset: number;
       readonly reason: JuelRefusalReason;
     };
 
 export interface JuelOptions {
   /**
-   * FEEL for what the source calls otherwise, by the name or the path there, as `['nrOfInstances', 'numberOfInstances']` and
+   * Maps JUEL names and paths to the FEEL that replaces them, as in `['nrOfInstances', 'numberOfInstances']` and
    * `['execution.processBusinessKey', 'businessKey']`. Default: none; names stay as they are.
    */
   readonly replacements?: Replacements;
-  /** Default: the current one. */
+  /** The package edition whose translation rules apply. Default: the current edition. */
   readonly edition?: Edition;
-  /** The text is of a Camunda 7 file, and is evaluated as Camunda's FEEL. Default: false. */
+  /** Whether the JUEL is from a Camunda 7 file, so that its translation is evaluated as Camunda's FEEL. Default: false. */
   readonly isExact?: boolean;
-  /** Methods and indexes of such a text fail where Java throws (java-calls.ts). Default: false. */
+  /** Whether methods and indexes fail where Java throws, instead of giving null (java-calls.ts). Default: false. */
   readonly hasJavaCalls?: boolean;
 }
 
@@ -56,9 +56,8 @@ export interface JuelOptions {
 const MAX_LENGTH = 10_000;
 
 /**
- * Translates the text of an attribute or an element: `${…}` and `#{…}` to an expression, several and those with text around
- * them to one that joins texts, and what has none of them to a literal text. White space around it all is left out, as those
- * engines do.
+ * Translates JUEL into FEEL. A single `${…}` or `#{…}` becomes an expression, a mix of expressions and text becomes a
+ * concatenation, and plain text becomes a string literal. Surrounding white space is dropped, as JUEL engines do.
  */
 export function translateJuel(
   text: string,
@@ -137,7 +136,7 @@ function compiledAsStored(pieces: readonly FeelPiece[]): JuelTranslation {
   }
 }
 
-/** @throws JuelFault when it does not compile: it is too long then, or too deep. */
+/** Joins the translated pieces and checks that they compile. @throws JuelFault if the FEEL is too long or too deeply nested */
 export function compiled(
   pieces: readonly FeelPiece[],
   dialect: FeelDialect = 'standard',
@@ -149,14 +148,14 @@ export function compiled(
     compileExpression(text, dialect);
   } catch (error) {
     if (!(error instanceof FeelSyntaxError)) throw error;
-    // It has one line.
+    // The translation is a single line, so the error's column gives its offset.
     const offset = offsets[error.column - 1] ?? 0;
     throw new JuelFault('size', `in FEEL ${error.message}; make several expressions of it`, offset);
   }
   return { kind: 'feel', text, offsets };
 }
 
-/** One text of several parts; null is no text, as in JUEL. */
+/** Concatenates literal text and expressions into one FEEL string. Null adds nothing, as in JUEL. */
 function joined(
   parts: readonly JuelPart[],
   start: number,
@@ -176,7 +175,7 @@ function joined(
   return written(start, ['string join([', ...listed, '])'], { kind: 'string' });
 }
 
-/** A literal, where the text is the same at all times. */
+/** Converts a translated expression to a string, and to a string literal if its value is a simple constant. */
 function textOf(node: JuelNode, value: FeelText, isExact: boolean): FeelText {
   const { offset } = node;
   if (value.kind === 'string') return value;
@@ -233,7 +232,7 @@ function translated(node: JuelNode, of: (inner: JuelNode) => FeelText, replaceme
   }
 }
 
-/** Whole numbers are those of 64 bits, others those of IEEE 754; FEEL has no zeros before them. */
+/** Translates a number, without leading zeros. JUEL limits integers to 64 bits, and other numbers to IEEE 754 doubles. */
 function numberLiteral(text: string, offset: number): FeelText {
   const [, whole = '', fraction = '', exponent = ''] = /^(\d*)\.?(\d*)(?:[eE]\+?(-?\d+))?$/.exec(text) ?? [];
   const isWhole = /^\d+$/.test(text);

@@ -39,7 +39,7 @@ export type JuelNode = Placed &
         readonly method: string;
         readonly args: readonly JuelNode[];
       }
-    /** `name(…)` or `prefix:name(…)`. */
+    /** A function call: `name(…)` or `prefix:name(…)`. */
     | { readonly kind: 'function'; readonly name: string; readonly args: readonly JuelNode[] }
     | { readonly kind: 'unary'; readonly operator: '!' | '-' | 'empty'; readonly operand: JuelNode }
     | {
