@@ -4,11 +4,11 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { cpuSecondsOf } from './peers/cpu.ts';
-import { withCleanup } from './support/cleanup.ts';
-import { startLoggedEngine } from './support/counted-engine.ts';
-import { median, Report, requireServer, wholeNumber } from './support/report.ts';
+import { readArguments } from './harness/arguments.ts';
+import { cpuMs } from './harness/cpu.ts';
+import { Database, findServer } from './harness/database.ts';
+import { startEngine } from './harness/engine-process.ts';
+import { runBenchmark } from './harness/report.ts';
 
 const NAME = 'Employee of the accounts department at the northern branch';
 const XSD = `<schema xmlns="http://www.w3.org/2001/XMLSchema"><element name="Payroll"><complexType><sequence>
@@ -88,8 +88,7 @@ interface Cost {
 async function costOf(url: string, pid: number, send: () => Promise<void>): Promise<Cost> {
   const mainThreadMs = (): number =>
     Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8'), 10) / 1e6;
-  const processMs = async (): Promise<number> => ((await cpuSecondsOf([pid])) ?? Number.NaN) * 1000;
-  const before = await processMs();
+  const before = cpuMs([pid]);
   const sent = send().then(() => true);
   let [pauseMs, pauseCpuMs] = [0, 0];
   for (let isDone = false; !isDone;) {
@@ -99,52 +98,34 @@ async function costOf(url: string, pid: number, send: () => Promise<void>): Prom
     pauseMs = Math.max(pauseMs, performance.now() - clock);
     pauseCpuMs = Math.max(pauseCpuMs, mainThreadMs() - processor);
   }
-  return { cpuMs: (await processMs()) - before, pauseMs, pauseCpuMs };
+  return { cpuMs: cpuMs([pid]) - before, pauseMs, pauseCpuMs };
 }
 
-const rounds = wholeNumber(
-  'rounds',
-  parseArgs({ options: { rounds: { type: 'string', default: '3' } } }).values.rounds,
-);
-const report = new Report('documents', { rounds });
-await withCleanup(async (cleanup) => {
-  const engine = await startLoggedEngine(
-    { SUTRA_DATASOURCE_URL: await cleanup.database(requireServer()) },
-    cleanup,
-  );
-  await deploy(engine.url);
+const OUTCOMES = [
+  { outcome: 'accepted', currency: 'EUR', status: 202 },
+  { outcome: 'refused', currency: 'eur', status: 422 },
+];
+
+const options = readArguments('npm run bench:documents -- [options]', {});
+await runBenchmark('documents', options, async (report) => {
+  const database = await Database.create(await findServer(report));
+  const { url, pid } = await startEngine({ SUTRA_DATASOURCE_URL: database.url });
+  await deploy(url);
   for (const { name, type, rowCount, write } of FORMATS) {
-    const measure = async (count: number, currency: string, status: number): Promise<Cost> => {
-      const body = Buffer.from(write(rowsOf(count, currency)));
-      const costs: Cost[] = [];
-      for (let round = 0; round < rounds; round += 1)
-        costs.push(
-          await costOf(engine.url, engine.pid, () => post(`${engine.url}/${name}`, type, body, status)),
-        );
-      const of = (key: keyof Cost): number => median(costs.map((each) => each[key]));
-      return { cpuMs: of('cpuMs'), pauseMs: of('pauseMs'), pauseCpuMs: of('pauseCpuMs') };
-    };
-    for (const [outcome, currency, status] of [
-      ['accepted', 'EUR', 202],
-      ['refused', 'eur', 422],
-    ] as const) {
-      const whole = await measure(rowCount, currency, status);
-      const tenth = await measure(rowCount / 10, currency, status);
+    for (const { outcome, currency, status } of OUTCOMES) {
+      const measure = (count: number): Promise<Cost> => {
+        const body = Buffer.from(write(rowsOf(count, currency)));
+        return costOf(url, pid, () => post(`${url}/${name}`, type, body, status));
+      };
       const title = `${name}, ${rowCount} rows, ${outcome}`;
-      report.figure(`${title}: processor time`, whole.cpuMs, { unit: 'ms', digits: 0 });
-      report.figure(`${title}: times that of a tenth`, whole.cpuMs / tenth.cpuMs, {
-        digits: 1,
-        target: { below: 12 },
-      });
-      const note = `${whole.pauseMs.toFixed(0)} ms by the clock`;
-      report.figure(`${title}: longest pause`, whole.pauseCpuMs, {
-        unit: 'ms',
-        digits: 0,
-        target: { below: 250 },
-        note,
-      });
+      for (let round = 0; round < options.rounds; round += 1) {
+        const whole = await measure(rowCount);
+        const tenth = await measure(rowCount / 10);
+        report.record(`${title}: CPU, ms`, whole.cpuMs);
+        report.record(`${title}: CPU / that of a tenth`, whole.cpuMs / tenth.cpuMs, { atMost: 12 });
+        report.record(`${title}: longest pause, ms of CPU`, whole.pauseCpuMs, { atMost: 250 });
+        report.record(`${title}: longest pause, ms by the clock`, whole.pauseMs);
+      }
     }
   }
-  await engine.stop();
 });
-await report.write();

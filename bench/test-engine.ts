@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { resolve } from 'node:path';
-import { median, spreadOf } from './support/report.ts';
+import { readArguments } from './harness/arguments.ts';
+import { runBenchmark } from './harness/report.ts';
+import { median } from './harness/statistics.ts';
 
-const ROUNDS = 3;
 const ENGINES = 8;
 
 /** Each round is a new process without a TypeScript loader. The job proves that the engine works, and is not counted. */
@@ -24,17 +24,14 @@ async function measure() {
 }
 measure();`;
 
-const cwd = resolve(process.argv[2] ?? '.');
-const rounds = Array.from({ length: ROUNDS }, () => {
-  const lines = execFileSync(process.execPath, ['--eval', PROGRAM], { cwd, encoding: 'utf8' })
-    .trim()
-    .split('\n');
-  assert.equal(lines.length, ENGINES);
-  return lines.map(Number);
+const options = readArguments('npm run bench:test-engine -- [options] [checkout]', {}, 1);
+await runBenchmark('test-engine', options, async (report) => {
+  const [cwd = '.'] = options.operands;
+  for (let round = 0; round < options.rounds; round += 1) {
+    const output = execFileSync(process.execPath, ['--eval', PROGRAM], { cwd, encoding: 'utf8' });
+    const [firstMs = NaN, ...furtherMs] = output.trim().split('\n').map(Number);
+    assert.equal(furtherMs.length, ENGINES - 1);
+    report.record('the first engine of a process, with the import: CPU, ms', firstMs);
+    report.record('each further engine: CPU, ms', median(furtherMs));
+  }
 });
-const figures = {
-  'the first of a process, with the import': rounds.flatMap((times) => times.slice(0, 1)),
-  'each further one': rounds.flatMap((times) => times.slice(1)),
-};
-for (const [name, times] of Object.entries(figures))
-  console.log(`${name}: ${median(times).toFixed(0)} ms of CPU time (${spreadOf(times, 0)})`);

@@ -1,107 +1,82 @@
 /** What is watched from outside while the engine is overloaded, and the probes that say when it has recovered. */
 import { readFile } from 'node:fs/promises';
-import { performance } from 'node:perf_hooks';
-import { HttpClient } from '../http-client.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { readMetrics, type EngineProcess } from '../harness/engine-process.ts';
+import { HttpClient } from '../harness/http-client.ts';
+import type { Report } from '../harness/report.ts';
+import { mean, quantile } from '../harness/statistics.ts';
 
 /** Megabytes that the process has in memory. Linux only. */
-export async function residentMb(pid: number): Promise<number> {
+async function residentMb(pid: number): Promise<number> {
   const status = await readFile(`/proc/${String(pid)}/status`, 'utf8');
   return Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1]) / 1024;
 }
 
-export interface Sample {
-  readonly second: number;
-  readonly residentMb: number;
-  /** Of the engine's own gauge; null: its metrics were not answered in time. */
-  readonly turnsInFlight: number | null;
-  readonly metricsMs: number;
+/** Samples the engine's memory and metrics once a second, until `load` settles. */
+export async function watchEngine(
+  report: Report,
+  engine: EngineProcess,
+  load: Promise<unknown>,
+): Promise<void> {
+  const memoryMb: number[] = [];
+  const turnsInFlight: number[] = [];
+  const metricsMs: number[] = [];
+  const sample = async (): Promise<void> => {
+    memoryMb.push(await residentMb(engine.pid));
+    const startedAt = performance.now();
+    const total = await readMetrics(engine.url);
+    metricsMs.push(performance.now() - startedAt);
+    turnsInFlight.push(total('sutra_turns_in_flight'));
+  };
+  const timer = setInterval(() => {
+    sample().catch((error: unknown) => report.note(`a sample is missing: ${String(error)}`));
+  }, 1000);
+  await load.finally(() => clearInterval(timer));
+  report.record('most turns in flight', quantile(turnsInFlight, 1));
+  report.recordLatencies('/metrics', metricsMs);
+  report.record('peak memory, MB', quantile(memoryMb, 1));
+  const quarter = Math.floor(memoryMb.length / 4);
+  if (quarter < 2) return;
+  const growth = mean(memoryMb.slice(-quarter)) / mean(memoryMb.slice(-2 * quarter, -quarter));
+  report.record('memory, last quarter / third quarter', growth, { atMost: 1.1 });
 }
 
-/** A sample a second until `stop`. */
-export class Watch {
-  readonly samples: Sample[] = [];
-  readonly #pid: number;
-  readonly #client: HttpClient;
-  readonly #timer: NodeJS.Timeout;
-  readonly #startedAt = performance.now();
-
-  constructor(url: string, pid: number) {
-    this.#pid = pid;
-    this.#client = new HttpClient(url, 4);
-    this.#timer = setInterval(() => {
-      // An engine that is gone has no sample.
-      this.#sample().catch(() => {});
-    }, 1000);
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
-    this.#client.close();
-  }
-
-  async #sample(): Promise<void> {
-    const askedAt = performance.now();
-    const second = (askedAt - this.#startedAt) / 1000;
-    const resident = await residentMb(this.#pid);
-    const text = await this.#client.get('/metrics').then(
-      (answer) => answer.text,
-      () => '',
-    );
-    const inFlight = /^sutra_turns_in_flight (\d+)/m.exec(text)?.[1];
-    this.samples.push({
-      second,
-      residentMb: resident,
-      turnsInFlight: inFlight === undefined ? null : Number(inFlight),
-      metricsMs: performance.now() - askedAt,
-    });
-  }
-}
-
-export interface Probes {
-  /** Ids of the instances that the accepted ones have started. */
-  readonly instanceIds: string[];
-  readonly refusedCount: number;
-  readonly worstMs: number;
-  /** From the call until the first of the good probes in a row; null: there were none in time. */
-  readonly recoveredMs: number | null;
-}
-
+const GOOD_PROBE_MS = 50;
+const RECOVERY_TIMEOUT_MS = 30_000;
 const PROBE_EVERY_MS = 50;
 /** So many in a row, a second of them, are a recovery. */
 const GOOD_IN_A_ROW = 20;
 
-/** An order each 50 ms, whether the last is answered or not, until a second of them was accepted within `boundMs`. */
-export async function probeUntilRecovered(url: string, boundMs: number, patienceMs: number): Promise<Probes> {
+/** Sends an order every 50 ms until a second's worth is accepted quickly. Returns the ids of the instances that they started. */
+export async function probeUntilRecovered(report: Report, url: string): Promise<string[]> {
   const client = new HttpClient(url, 200);
   const startedAt = performance.now();
   const sent: { readonly at: number; isGood: boolean | null }[] = [];
   const instanceIds: string[] = [];
   const open = new Set<Promise<void>>();
-  let refusedCount = 0;
-  let worstMs = 0;
   const probe = async (entry: (typeof sent)[number], number: number): Promise<void> => {
     const answer = await client
       .post('/channels/bench-orders', `{"orderId":"probe-${String(number)}","amount":129.5,"country":"DE"}`)
       .catch(() => null);
     const ms = performance.now() - entry.at;
-    worstMs = Math.max(worstMs, ms);
     if (answer?.status === 202)
       instanceIds.push((JSON.parse(answer.text) as { instanceId: string }).instanceId);
-    else refusedCount += 1;
-    entry.isGood = answer?.status === 202 && ms <= boundMs;
+    entry.isGood = answer?.status === 202 && ms <= GOOD_PROBE_MS;
   };
   let recoveredMs: number | null = null;
-  while (recoveredMs === null && performance.now() - startedAt < patienceMs) {
+  while (recoveredMs === null && performance.now() - startedAt < RECOVERY_TIMEOUT_MS) {
     const entry = { at: performance.now(), isGood: null };
     sent.push(entry);
     const answered = probe(entry, sent.length).finally(() => open.delete(answered));
     open.add(answered);
-    await new Promise((resolve) => setTimeout(resolve, PROBE_EVERY_MS));
+    await sleep(PROBE_EVERY_MS);
     recoveredMs = goodSince(sent, startedAt);
   }
   await Promise.all(open);
   client.close();
-  return { instanceIds, refusedCount, worstMs, recoveredMs };
+  if (recoveredMs === null) report.fail(`the engine did not recover within ${RECOVERY_TIMEOUT_MS} ms`);
+  else report.record('recovered after, ms', recoveredMs, { atMost: 5000 });
+  return instanceIds;
 }
 
 function goodSince(

@@ -2,7 +2,7 @@
  * How one peer is spoken to, inside a driver process: units go in by `send`, workers of the peer take them, and the
  * adapter says when a worker has one in its hands and when its outcome is recorded.
  */
-import type { SettingsOf } from './settings.ts';
+import type { Settings } from './settings.ts';
 
 export interface AdapterEvents {
   /** A worker has a unit in its hands. */
@@ -20,20 +20,15 @@ export interface AdapterEvents {
 export type Role = 'all' | 'work' | 'send';
 
 export interface AdapterOptions {
-  /** Of the peer's own server, or of its database. */
+  /** The address of the peer's server, or of its database. */
   readonly url: string;
-  /** Of the peer's own server, where it has a second one. Empty: it has none. */
-  readonly adminUrl: string;
+  readonly adminUrl?: string;
   readonly role: Role;
-  /** Of this process. */
+  /** The workers of all the peer's drivers together. */
   readonly workers: number;
-  /** Of this process: sends that are under way at once. */
-  readonly senders: number;
-  /** Nobody shares the machine's attention: one unit at a time is sent. */
+  /** True if units are sent one at a time. */
   readonly isLatency: boolean;
-  /** Distinguishes the processes of one peer. */
-  readonly index: number;
-  readonly settings: SettingsOf;
+  readonly settings: Settings;
 }
 
 export interface Adapter {
@@ -57,15 +52,16 @@ const modules: Readonly<Record<string, string>> = {
   'sutra-sdk': './adapters/sutra-sdk.ts',
   'sutra-batch': './adapters/sutra.ts',
   'sutra-runs': './adapters/sutra.ts',
-  'http-batched': './adapters/sutra.ts',
-  'rows-only': './adapters/sutra.ts',
   'raw-batched': './adapters/raw.ts',
   'pg-boss': './vendors/pg-boss.ts',
   'graphile-worker': './vendors/graphile-worker.ts',
-  'graphile-defaults': './vendors/graphile-worker.ts',
   dbos: './vendors/dbos.ts',
   restate: './vendors/restate.ts',
 };
+
+export function isVendor(name: string): boolean {
+  return modules[name]?.startsWith('./vendors/') === true;
+}
 
 export async function loadAdapter(name: string): Promise<MakeAdapter> {
   const path = modules[name];

@@ -1,17 +1,22 @@
 /** A driver, seen from the bench. */
 import { fork, type ChildProcess } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { root } from '../engine-process.ts';
+import { onCleanup, stopProcess } from '../harness/cleanup.ts';
+import { root } from '../harness/engine-process.ts';
+import { sum } from '../harness/statistics.ts';
+import type { AdapterOptions } from './adapter.ts';
 import type { DriverAnswer, DriverAnswers, DriverRequest } from './driver-protocol.ts';
 
 /** Beyond what it is asked to take, so that a peer that hangs ends the run with a word. */
 const TIMEOUT_MS = 60_000;
+const DRAIN_TIMEOUT_MS = 30_000;
 
 export class DriverProcess {
   readonly #name: string;
   readonly #child: ChildProcess;
 
-  constructor(name: string) {
+  private constructor(name: string) {
     this.#name = name;
     this.#child = fork(fileURLToPath(new URL('driver.ts', import.meta.url)), [], {
       cwd: root,
@@ -20,10 +25,17 @@ export class DriverProcess {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       env: { ...process.env, NO_LOG_SUCCESS: '1', NODE_ENV: 'production' },
     });
+    onCleanup(() => stopProcess(this.#child, 'SIGKILL'));
+  }
+
+  static async start(peer: string, options: AdapterOptions): Promise<DriverProcess> {
+    const driver = new DriverProcess(peer);
+    await driver.ask({ kind: 'start', peer, options });
+    return driver;
   }
 
   get pid(): number {
-    return this.#child.pid ?? 0;
+    return this.#child.pid ?? NaN;
   }
 
   /** @throws Error when the driver fails, ends or does not answer */
@@ -51,15 +63,31 @@ export class DriverProcess {
       }, TIMEOUT_MS + wantedMs);
       this.#child.on('message', onMessage);
       this.#child.on('exit', onExit);
-      this.#child.send(request);
+      this.#child.send(request, (error) => {
+        if (error !== null) onExit(this.#child.exitCode);
+      });
     });
   }
 
-  /** Idempotent. */
-  async end(): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    const ended = new Promise((resolve) => this.#child.once('exit', resolve));
-    this.#child.kill('SIGKILL');
-    await ended;
+  async stop(): Promise<void> {
+    await this.ask({ kind: 'stop' });
+    await stopProcess(this.#child, 'SIGKILL');
+  }
+}
+
+/** Ends the load, and waits until neither the drivers nor `countStored` know of an unfinished unit. */
+export async function drain(
+  drivers: readonly DriverProcess[],
+  countStored?: () => Promise<number>,
+): Promise<void> {
+  await Promise.all(drivers.map((driver) => driver.ask({ kind: 'unload' })));
+  const giveUpAt = performance.now() + DRAIN_TIMEOUT_MS;
+  for (;;) {
+    const counts = await Promise.all(drivers.map((driver) => driver.ask({ kind: 'count' })));
+    const open = sum(counts.map((count) => count.sent - count.recorded));
+    const unfinished = open === 0 && countStored !== undefined ? await countStored() : open;
+    if (unfinished === 0) return;
+    if (performance.now() > giveUpAt) throw new Error(`${unfinished} units are unfinished after the load`);
+    await sleep(20);
   }
 }

@@ -3,8 +3,8 @@ import type { AdapterOptions } from './adapter.ts';
 
 export type DriverRequest =
   | { readonly kind: 'start'; readonly peer: string; readonly options: AdapterOptions }
-  /** Sends in a closed loop, from now on. `maxOpen`: sent by this process and not yet recorded. */
-  | { readonly kind: 'load'; readonly senders: number; readonly maxOpen: number }
+  /** Starts to send in a closed loop. */
+  | { readonly kind: 'load' }
   | { readonly kind: 'count' }
   /** Ends the closed loop; answers when nothing of it is being sent any more. */
   | { readonly kind: 'unload' }
@@ -14,11 +14,9 @@ export type DriverRequest =
 
 export interface Count {
   readonly sent: number;
-  /** Tasks that workers have had in their hands. */
-  readonly begun: number;
   readonly recorded: number;
-  /** By this process's own monotonic clock: to be compared with no other's. */
-  readonly atMs: number;
+  /** The units done. Five-call orders end in waves, which a measurement could hit or miss, so each call counts as a fifth. */
+  readonly progress: number;
 }
 
 export interface OneAtATime {

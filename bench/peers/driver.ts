@@ -3,7 +3,6 @@
  * these loops, so that what is measured differs only in the adapter. The bench speaks to it over the channel of its
  * parent; when that closes, it ends, so that it never outlives the bench.
  */
-import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loadAdapter, type Adapter } from './adapter.ts';
 import type {
@@ -14,11 +13,14 @@ import type {
   OneAtATime,
   PickUpTimes,
 } from './driver-protocol.ts';
+import { shareOf, type Settings } from './settings.ts';
+import { CALL_COUNT } from './unit.ts';
 
 /** So that a worker is idle for certain before the next unit is sent. Longer than any peer's settling. */
 const IDLE_MS = 25;
 
 let adapter: Adapter | null = null;
+let settings: Settings = {};
 let sent = 0;
 let begunCount = 0;
 let recorded = 0;
@@ -49,18 +51,19 @@ const handlers: {
 } = {
   async start({ peer, options }) {
     const make = await loadAdapter(peer);
+    settings = options.settings;
     adapter = make(options, events);
     await adapter.start();
     return null;
   },
-  async load(request) {
+  async load() {
     isLoaded = true;
-    maxOpen = request.maxOpen;
-    senders = Array.from({ length: request.senders }, sendInALoop);
+    maxOpen = shareOf(settings, 'maxOpen');
+    senders = Array.from({ length: shareOf(settings, 'senders') }, sendInALoop);
     return null;
   },
   async count(): Promise<Count> {
-    return { sent, begun: begunCount, recorded, atMs: performance.now() };
+    return { sent, recorded, progress: settings['fiveCallBytes'] ? begunCount / CALL_COUNT : recorded };
   },
   async unload() {
     isLoaded = false;

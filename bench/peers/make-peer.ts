@@ -1,58 +1,47 @@
-/** The peers by name, each with the place where it keeps its units. */
-import {
-  DatabaseBackend,
-  httpQueueBackend,
-  RestateBackend,
-  rowsOnlyBackend,
-  sutraBackend,
-} from './backends.ts';
-import { PeerDatabase } from './database.ts';
-import { DrivenPeer, type Backend } from './driven-peer.ts';
-import type { BenchOptions } from './options.ts';
+/** Creates a peer by its name, with a database or a folder of its own. */
+import { existsSync } from 'node:fs';
+import { Database, type Server } from '../harness/database.ts';
+import { deploy, NO_REFUSALS, startEngine, type Environment } from '../harness/engine-process.ts';
+import { isVendor } from './adapter.ts';
+import { DrivenPeer, type Endpoint } from './driven-peer.ts';
+import { overridesFor, type Options } from './options.ts';
 import type { Peer } from './peer.ts';
-import { PgbenchPeer } from './pgbench-peer.ts';
+import { createPgbenchPeer } from './pgbench-peer.ts';
 import { RestateServer } from './restate-server.ts';
 import { numberOf, settingsOf } from './settings.ts';
 
-export interface Surroundings {
-  readonly server: string;
-  readonly postmaster: number | null;
-  readonly options: BenchOptions;
-}
+const OPEN_INSTANCES = 'SELECT count(*) FROM instance WHERE ended_at IS NULL';
 
-/** What is left undone in the database of each peer that has nothing but one. */
+/** Counts the unfinished units of each peer whose unit is not a process instance. */
 const UNFINISHED: Readonly<Record<string, string>> = {
+  'sutra-runs': 'SELECT count(*) FROM run_step WHERE ended_at IS NULL',
   'pg-boss': "SELECT count(*) FROM pgboss.job WHERE name = 'units' AND state <> 'completed'",
   'graphile-worker': 'SELECT count(*) FROM graphile_worker._private_jobs',
-  'graphile-defaults': 'SELECT count(*) FROM graphile_worker._private_jobs',
   dbos: "SELECT count(*) FROM dbos.workflow_status WHERE status <> 'SUCCESS'",
   'raw-batched': 'SELECT count(*) FROM unit',
 };
 
-export function makePeer(name: string, { server, postmaster, options }: Surroundings): Peer {
-  const overrides = options.settings[name] ?? {};
-  if (name.startsWith('pgbench-')) {
-    return new PgbenchPeer(
-      name,
-      new PeerDatabase(server, name, options.commitDelayUs),
-      overrides,
-      postmaster,
-    );
+export async function makePeer(name: string, server: Server, options: Options): Promise<Peer> {
+  if (isVendor(name) && !existsSync(new URL('node_modules', import.meta.url))) {
+    throw new Error(`${name} is not installed: run \`npm ci --prefix bench/peers\` first`);
   }
-  const backend = makeBackend(name, server, options);
-  return new DrivenPeer(name, backend, overrides, name === 'restate' ? null : postmaster);
+  const overrides = overridesFor(name, options);
+  if (name === 'restate') {
+    const partitions = numberOf(settingsOf(name, 1, overrides), 'partitions');
+    return new DrivenPeer(name, new RestateServer(options['data-dir'], partitions), overrides);
+  }
+  const database = await Database.create(server, options['commit-delay']);
+  if (name.startsWith('pgbench-')) return createPgbenchPeer(name, database, overrides);
+  const start = async (): Promise<Endpoint> =>
+    name.startsWith('sutra')
+      ? startSutra(database, Object.fromEntries(options['engine-env']))
+      : { url: database.url };
+  const unfinished = (): Promise<number> => database.count(UNFINISHED[name] ?? OPEN_INSTANCES);
+  return new DrivenPeer(name, { database, start, unfinished }, overrides);
 }
 
-function makeBackend(name: string, server: string, options: BenchOptions): Backend {
-  if (name === 'restate') {
-    const partitions = numberOf(settingsOf(name, 1, options.settings[name]), 'partitions');
-    return new RestateBackend(new RestateServer(options.dataDir, partitions));
-  }
-  const database = new PeerDatabase(server, name, options.commitDelayUs);
-  if (name.startsWith('sutra')) return sutraBackend(database, options.engineEnv, name === 'sutra-runs');
-  if (name === 'http-batched') return httpQueueBackend(database);
-  if (name === 'rows-only') return rowsOnlyBackend(database);
-  const unfinished = UNFINISHED[name];
-  if (unfinished === undefined) throw new Error(`there is no peer ${name}`);
-  return new DatabaseBackend(database, unfinished);
+async function startSutra(database: Database, env: Environment): Promise<Endpoint> {
+  const engine = await startEngine({ SUTRA_DATASOURCE_URL: database.url, ...NO_REFUSALS, ...env });
+  await deploy(engine);
+  return engine;
 }

@@ -1,21 +1,22 @@
 /** Restate's server as a process, from the binary in its npm package, with a folder of its own. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdtemp, rm, statfs } from 'node:fs/promises';
+import { statfs } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Endpoint } from './driven-peer.ts';
+import { onCleanup, stopProcess, temporaryFolder } from '../harness/cleanup.ts';
+import type { Backend, Endpoint } from './driven-peer.ts';
 
 /** Of statfs: files that live in memory, for which a sync to disk costs nothing. */
 const TMPFS = 0x01021994;
 const START_MS = 60_000;
 
-export class RestateServer {
+export class RestateServer implements Backend {
+  readonly database = null;
+  readonly hasOwnWorkers = true;
   readonly #parent: string;
   readonly #partitions: number;
-  #folder: string | null = null;
-  #child: ChildProcess | null = null;
   #adminUrl = '';
 
   /** @param parent the folder in which its own is made */
@@ -25,22 +26,19 @@ export class RestateServer {
   }
 
   /** @throws Error when the folder is in memory, where nothing is durable and everything is fast */
-  async prepare(): Promise<void> {
+  async start(): Promise<Endpoint> {
     const { type } = await statfs(this.#parent);
     if (type === TMPFS)
       throw new Error(`${this.#parent} is in memory; name a folder on a disk with --data-dir`);
-    this.#folder = await mkdtemp(join(this.#parent, 'sutra-peers-restate-'));
-  }
-
-  async start(): Promise<Endpoint> {
-    if (this.#folder === null) throw new Error('the folder of the server is not there yet');
+    // Each start gets a new folder, so that no round pays for compacting the data of the one before.
+    const folder = await temporaryFolder(this.#parent);
     const [ingress, admin, fabric] = await freePorts(3);
     const child = spawn(binary(), ['--no-logo'], {
-      cwd: this.#folder,
+      cwd: folder,
       stdio: ['ignore', 'ignore', 'inherit'],
       env: {
         PATH: process.env['PATH'],
-        RESTATE_BASE_DIR: join(this.#folder, 'data'),
+        RESTATE_BASE_DIR: join(folder, 'data'),
         // One name, whatever the machine's: the folder belongs to it.
         RESTATE_NODE_NAME: 'bench',
         RESTATE_LISTEN_MODE: 'tcp',
@@ -54,11 +52,11 @@ export class RestateServer {
         RESTATE_LOG_FILTER: 'error,octocrab=off',
       },
     });
-    this.#child = child;
+    onCleanup(() => stopProcess(child, 'SIGKILL'));
     this.#adminUrl = `http://127.0.0.1:${String(admin)}`;
     const url = `http://127.0.0.1:${String(ingress)}`;
     await this.#waitUntilHealthy(child, [`${this.#adminUrl}/health`, `${url}/restate/health`]);
-    return { url, adminUrl: this.#adminUrl };
+    return { url, adminUrl: this.#adminUrl, pid: child.pid ?? NaN };
   }
 
   /** Invocations that have no result yet. https://docs.restate.dev/references/sql-introspection */
@@ -74,29 +72,6 @@ export class RestateServer {
       throw new Error(`Restate's query answered ${String(answer.status)}: ${await answer.text()}`);
     const { rows } = (await answer.json()) as { rows: { open: number }[] };
     return rows[0]?.open ?? Number.NaN;
-  }
-
-  /** Idempotent. */
-  async stop(): Promise<void> {
-    const child = this.#child;
-    this.#child = null;
-    if (child === null || child.exitCode !== null || child.signalCode !== null) return;
-    const ended = new Promise((resolve) => child.once('exit', resolve));
-    child.kill('SIGTERM');
-    const timeout = setTimeout(() => child.kill('SIGKILL'), 10_000);
-    await ended;
-    clearTimeout(timeout);
-  }
-
-  async remove(): Promise<void> {
-    await this.stop();
-    if (this.#folder !== null) await rm(this.#folder, { recursive: true, force: true });
-    this.#folder = null;
-  }
-
-  pids(): readonly number[] {
-    const pid = this.#child?.pid;
-    return pid === undefined ? [] : [pid];
   }
 
   async #waitUntilHealthy(child: ChildProcess, urls: readonly string[]): Promise<void> {

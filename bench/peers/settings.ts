@@ -8,32 +8,39 @@
  */
 
 export type Setting = number | boolean | string;
-export type SettingsOf = Readonly<Record<string, Setting>>;
+export type Settings = Readonly<Record<string, Setting>>;
 
 /** Open units of everything that keeps a backlog: as `npm run bench` has it. */
 const BACKLOG = 400;
 /** Sends that are under way at once, where they do not wait for the result. */
 const SENDERS = 64;
 
-export function settingsOf(peer: string, workers: number, overrides: SettingsOf = {}): SettingsOf {
+export function settingsOf(peer: string, workers: number, overrides: Settings = {}): Settings {
   const make = table[peer];
   if (make === undefined) throw new Error(`there are no settings for ${peer}`);
   const settings = make(workers);
   const unknown = Object.keys(overrides).find((key) => !(key in settings));
   if (unknown !== undefined) throw new Error(`${peer} has no setting ${unknown}`);
+  if (overrides['readBody'] && !overrides['fiveCallBytes'])
+    throw new Error('only the five-call order has a body to read');
   return { ...settings, ...overrides };
 }
 
-export function numberOf(settings: SettingsOf, key: string): number {
+export function numberOf(settings: Settings, key: string): number {
   const value = settings[key];
   if (typeof value !== 'number') throw new Error(`the setting ${key} is no number`);
   return value;
 }
 
+/** Returns one driver's share of a setting that counts for all of the peer's processes. */
+export function shareOf(settings: Settings, key: string): number {
+  return Math.ceil(numberOf(settings, key) / numberOf(settings, 'processes'));
+}
+
 /** One worker holds one unit where units are measured one at a time: what gathers units only delays the one there is. */
 const isSingle = (workers: number): boolean => workers === 1;
 
-const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
+const table: Readonly<Record<string, (workers: number) => Settings>> = {
   /** Single-call completes; `maxTasks` is what a fetch may take. docs/reference/config.md has the engine's own, left at their defaults. */
   sutra: (workers) => ({
     processes: 1,
@@ -42,6 +49,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     maxTasks: isSingle(workers) ? 1 : 5,
     batchComplete: false,
     fiveCallBytes: 0,
+    readBody: false,
   }),
 
   /** One `Client`, and one `Worker` with as many slots as Restate has calls under way. */
@@ -51,6 +59,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     maxOpen: isSingle(workers) ? 1 : workers * 4,
     concurrency: isSingle(workers) ? 1 : workers * 4,
     fiveCallBytes: 0,
+    readBody: false,
   }),
 
   /** Ours without a process: a unit is a step of a run, and a run has `stepsPerRun` of them. */
@@ -71,6 +80,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     maxTasks: isSingle(workers) ? 1 : 20,
     batchComplete: true,
     fiveCallBytes: 0,
+    readBody: false,
   }),
 
   /**
@@ -102,22 +112,11 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     senders: SENDERS,
     maxOpen: BACKLOG,
     poolSize: 20,
+    concurrentJobs: workers,
     localQueueSize: isSingle(workers) ? -1 : workers * 5,
     refetchDelayMs: isSingle(workers) ? -1 : 50,
     pollIntervalMs: 100,
     completeJobBatchDelay: isSingle(workers) ? -1 : 0,
-  }),
-
-  /** graphile-worker as it comes, with the same pool: each job is fetched and deleted by itself. */
-  'graphile-defaults': () => ({
-    processes: 1,
-    senders: SENDERS,
-    maxOpen: BACKLOG,
-    poolSize: 20,
-    localQueueSize: -1,
-    refetchDelayMs: -1,
-    pollIntervalMs: 2_000,
-    completeJobBatchDelay: -1,
   }),
 
   /**
@@ -131,6 +130,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     poolSize: 20,
     useListenNotify: false,
     fiveCallBytes: 0,
+    readBody: false,
   }),
 
   /**
@@ -146,24 +146,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     kind: 'service',
     client: 'http',
     fiveCallBytes: 0,
-  }),
-
-  /** The raw batched cycle behind HTTP: called as ours is, by the same client. */
-  'http-batched': (workers) => ({
-    processes: 1,
-    senders: SENDERS,
-    maxOpen: BACKLOG,
-    maxTasks: isSingle(workers) ? 1 : 5,
-    batchComplete: false,
-  }),
-
-  /** Our rows without an engine, by the same client: the floor of units that come one at a time. */
-  'rows-only': () => ({
-    processes: 1,
-    senders: SENDERS,
-    maxOpen: BACKLOG,
-    maxTasks: 1,
-    batchComplete: false,
+    readBody: false,
   }),
 
   /** `claimers` connections claim up to `batchSize` rows in one statement, and delete them in another. */
@@ -178,7 +161,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
 
   /** pgbench's clients, each with a connection. */
   'pgbench-1': (workers) => ({ clients: workers, rows: 1 }),
-  'pgbench-100': (workers) => ({ clients: isSingle(workers) ? 1 : workers / 4, rows: 100 }),
+  'pgbench-100': (workers) => ({ clients: isSingle(workers) ? 1 : Math.ceil(workers / 4), rows: 100 }),
 };
 
 export const peerNames = Object.keys(table);

@@ -1,6 +1,6 @@
 /** The unit of work, the same for everybody: an order of 300 bytes of JSON, and the outcome that a worker gives it. */
 import { createHash, randomUUID } from 'node:crypto';
-import type { SettingsOf } from './settings.ts';
+import type { Settings } from './settings.ts';
 
 /** What is handed to a worker. */
 export const order = {
@@ -15,21 +15,45 @@ export type Order = typeof order;
 export const orderText = JSON.stringify(order);
 
 /** What a worker answers. */
-export const outcome = { score: 72 } as const;
+export const outcome = { score: 72 };
 
 export const outcomeText = JSON.stringify(outcome);
 
 /** The other unit: an order that is given to five calls in a row. The setting `fiveCallBytes` asks for it, and sets its size. */
 export const CALL_COUNT = 5;
 
+export const LAST_CALL = `step-${CALL_COUNT}`;
+
+/** The route that takes an order, and the channel from which workers pull its tasks. */
+export interface OrderChannels {
+  readonly path: string;
+  readonly pull: string;
+}
+
+export const SMALL_ORDER: OrderChannels = { path: '/channels/bench-orders', pull: 'bench-score' };
+export const FIVE_CALLS: OrderChannels = { path: '/channels/bench-five', pull: 'bench-step' };
+
+/** The channels of one copy of the small order's process. */
+export function numberedChannels(index: number): OrderChannels {
+  return { path: `${SMALL_ORDER.path}-${index}`, pull: `${SMALL_ORDER.pull}-${index}` };
+}
+
+interface OrderLine {
+  readonly sku: string;
+  readonly name: string;
+  readonly quantity: number;
+  readonly price: number;
+  readonly tax: { readonly code: string; readonly rate: number };
+}
+
 export interface LargeOrder {
   readonly orderId: string;
-  readonly lines: readonly object[];
+  readonly lines: readonly OrderLine[];
 }
 
 /** Orders of about `bytes`, made of order lines. No two are equal, so a cache of values has to hold each. */
 export class LargeOrders {
-  readonly #lines: object[] = [];
+  readonly #lines: OrderLine[] = [];
   readonly #linesText: string;
 
   constructor(bytes: number) {
@@ -42,7 +66,7 @@ export class LargeOrders {
   }
 
   /** Null: the settings ask for the small order with one call. */
-  static of({ fiveCallBytes: bytes }: SettingsOf): LargeOrders | null {
+  static of({ fiveCallBytes: bytes }: Settings): LargeOrders | null {
     return typeof bytes === 'number' && bytes > 0 ? new LargeOrders(bytes) : null;
   }
 
@@ -56,7 +80,7 @@ export class LargeOrders {
 }
 
 /** Its texts differ from line to line, so that an order compresses no better than a real one. */
-function orderLine(index: number): object {
+function orderLine(index: number): OrderLine {
   const hash = createHash('sha256').update(String(index)).digest();
   return {
     sku: hash.toString('hex', 0, 6),
@@ -65,4 +89,13 @@ function orderLine(index: number): object {
     price: hash.readUInt16BE(19) / 100,
     tax: { code: 'DE-19', rate: 0.19 },
   };
+}
+
+/** The work of each call under `readBody`, in every system. The result depends on every field of the order. */
+export function scoreOrder({ orderId, lines }: LargeOrder): typeof outcome {
+  let score = orderId.length;
+  for (const { sku, name, quantity, price, tax } of lines) {
+    score += sku.length + name.length + tax.code.length + quantity * price * (1 + tax.rate);
+  }
+  return { score: Math.round(score) };
 }

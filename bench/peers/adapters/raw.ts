@@ -4,10 +4,10 @@
  */
 import pg from 'pg';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
-import { numberOf } from '../settings.ts';
+import { numberOf, shareOf } from '../settings.ts';
 import { orderText } from '../unit.ts';
 
-const CREATE = `
+export const CREATE_TABLE = `
   CREATE TABLE IF NOT EXISTS unit (
     id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     claimed_at timestamptz,
@@ -56,13 +56,13 @@ class RawAdapter implements Adapter {
     const { url, settings } = options;
     this.#senders = new pg.Pool({ connectionString: url, max: numberOf(settings, 'poolSize') });
     this.#claimers = Array.from(
-      { length: Math.ceil(numberOf(settings, 'claimers') / numberOf(settings, 'processes')) },
+      { length: shareOf(settings, 'claimers') },
       () => new pg.Client({ connectionString: url }),
     );
   }
 
   async start(): Promise<void> {
-    await this.#senders.query(CREATE);
+    await this.#senders.query(CREATE_TABLE);
     await Promise.all(this.#claimers.map((client) => client.connect()));
     this.#running = this.#claimers.map((client) => this.#work(client));
   }

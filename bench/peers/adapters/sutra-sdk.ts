@@ -3,21 +3,28 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Sdk from '../../../worker/index.ts';
-import { root } from '../../engine-process.ts';
-import { MEASURED } from '../../growth/packages.ts';
+import { root } from '../../harness/engine-process.ts';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
 import { numberOf } from '../settings.ts';
-import { LargeOrders, order, outcome } from '../unit.ts';
-import { FIVE_CALLS, LAST_CALL } from './sutra.ts';
+import {
+  FIVE_CALLS,
+  LargeOrders,
+  LAST_CALL,
+  order,
+  outcome,
+  scoreOrder,
+  SMALL_ORDER,
+  type LargeOrder,
+} from '../unit.ts';
 
 export function makeAdapter({ url: baseUrl, settings }: AdapterOptions, events: AdapterEvents): Adapter {
   const largeOrders = LargeOrders.of(settings);
-  const { path, pull } = largeOrders === null ? MEASURED : FIVE_CALLS;
+  const { path, pull } = largeOrders === null ? SMALL_ORDER : FIVE_CALLS;
   let client: Sdk.Client | undefined;
   let worker: Sdk.Worker | undefined;
-  const handler = (): typeof outcome => {
+  const handler = (task: { readonly body: unknown }): typeof outcome => {
     events.begun();
-    return outcome;
+    return settings['readBody'] ? scoreOrder((task.body as { order: LargeOrder }).order) : outcome;
   };
   return {
     async start() {

@@ -3,20 +3,27 @@
  * completed by a call of its own (or, with `batchComplete`, with all that were fetched with it), gateway, instance ended
  * with history. With `stepsPerRun` a unit is a step instead: enqueued over HTTP, fetched, completed, its result stored.
  */
-import { channelsOf, MEASURED, orderChannels, type OrderChannels } from '../../growth/packages.ts';
-import { HttpClient } from '../../http-client.ts';
+import { HttpClient } from '../../harness/http-client.ts';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
 import { numberOf } from '../settings.ts';
-import { CALL_COUNT, LargeOrders, orderText, outcomeText } from '../unit.ts';
-
-/** Of bench/package/flows/bench-five.yaml. */
-export const FIVE_CALLS: OrderChannels = { path: '/channels/bench-five', pull: 'bench-step' };
-export const LAST_CALL = `step-${String(CALL_COUNT)}`;
+import {
+  FIVE_CALLS,
+  LargeOrders,
+  LAST_CALL,
+  numberedChannels,
+  orderText,
+  outcomeText,
+  scoreOrder,
+  SMALL_ORDER,
+  type LargeOrder,
+  type OrderChannels,
+} from '../unit.ts';
 
 interface Task {
   readonly id: string;
   readonly lockToken: string;
   readonly elementId: string;
+  readonly body: { readonly order: LargeOrder };
 }
 
 export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Adapter {
@@ -28,6 +35,7 @@ class SutraAdapter implements Adapter {
   readonly #events: AdapterEvents;
   readonly #workers: number;
   readonly #maxTasks: number;
+  readonly #readsBody: boolean;
   readonly #isBatch: boolean;
   readonly #channels: readonly OrderChannels[];
   readonly #stepsPerRun: number | null;
@@ -37,11 +45,12 @@ class SutraAdapter implements Adapter {
   #running: Promise<void>[] = [];
   #isOver = false;
 
-  constructor({ url, workers, senders, settings }: AdapterOptions, events: AdapterEvents) {
+  constructor({ url, workers, settings }: AdapterOptions, events: AdapterEvents) {
     // A worker that waits holds its connection.
-    this.#client = new HttpClient(url, workers + senders);
+    this.#client = new HttpClient(url, workers + numberOf(settings, 'senders'));
     this.#events = events;
-    this.#workers = workers;
+    this.#workers = Math.ceil(workers / numberOf(settings, 'processes'));
+    this.#readsBody = Boolean(settings['readBody']);
     this.#maxTasks = numberOf(settings, 'maxTasks');
     this.#isBatch = settings['batchComplete'] === true;
     this.#stepsPerRun = 'stepsPerRun' in settings ? numberOf(settings, 'stepsPerRun') : null;
@@ -50,8 +59,8 @@ class SutraAdapter implements Adapter {
     const count = settings['channels'];
     this.#channels =
       typeof count === 'number'
-        ? Array.from({ length: count }, (_, index) => orderChannels(index))
-        : [this.#largeOrders === null ? MEASURED : FIVE_CALLS];
+        ? Array.from({ length: count }, (_, index) => numberedChannels(index))
+        : [this.#largeOrders === null ? SMALL_ORDER : FIVE_CALLS];
   }
 
   async start(): Promise<void> {
@@ -60,10 +69,12 @@ class SutraAdapter implements Adapter {
 
   async send(): Promise<void> {
     if (this.#stepsPerRun !== null) return this.#enqueue(this.#stepsPerRun);
-    const { path } = this.#channels[this.#sentCount++ % this.#channels.length] ?? MEASURED;
-    const answer = await this.#client.post(path, this.#largeOrders?.nextText() ?? orderText);
-    if (answer.status !== 202)
-      throw new Error(`the order was answered ${String(answer.status)}: ${answer.text}`);
+    const { path } = this.#channels[this.#sentCount++ % this.#channels.length] ?? SMALL_ORDER;
+    const body = this.#largeOrders?.nextText() ?? orderText;
+    let answer = await this.#client.post(path, body);
+    // The engine of `bench:overload` keeps its limits, and can refuse an order while it is cold.
+    while (answer.status === 429) answer = await this.#client.post(path, body);
+    if (answer.status !== 202) throw new Error(`the order was answered ${answer.status}: ${answer.text}`);
   }
 
   /** The runs are left open: the last steps of one are still on their way when the next begins. */
@@ -106,7 +117,7 @@ class SutraAdapter implements Adapter {
 
   async #completeEach(workerId: string, tasks: readonly Task[]): Promise<void> {
     for (const task of tasks) {
-      const body = `{"workerId":"${workerId}","lockToken":"${task.lockToken}","result":${outcomeText}}`;
+      const body = `{"workerId":"${workerId}","lockToken":"${task.lockToken}","result":${this.#result(task)}}`;
       await this.#post(`${task.id}/complete`, body);
       if (this.#endsUnit(task)) this.#events.recorded(1);
     }
@@ -114,7 +125,7 @@ class SutraAdapter implements Adapter {
 
   async #completeAll(workerId: string, tasks: readonly Task[]): Promise<void> {
     const items = tasks.map(
-      ({ id, lockToken }) => `{"id":"${id}","lockToken":"${lockToken}","result":${outcomeText}}`,
+      (task) => `{"id":"${task.id}","lockToken":"${task.lockToken}","result":${this.#result(task)}}`,
     );
     const answer = await this.#post('complete', `{"workerId":"${workerId}","tasks":[${items.join(',')}]}`);
     const refused = (answer as { tasks: readonly { error?: unknown }[] }).tasks.filter(
@@ -122,6 +133,10 @@ class SutraAdapter implements Adapter {
     );
     if (refused.length > 0) throw new Error(`completions were refused: ${JSON.stringify(refused[0])}`);
     this.#events.recorded(tasks.filter((task) => this.#endsUnit(task)).length);
+  }
+
+  #result({ body }: Task): string {
+    return this.#readsBody ? JSON.stringify(scoreOrder(body.order)) : outcomeText;
   }
 
   #endsUnit({ elementId }: Task): boolean {
@@ -134,4 +149,14 @@ class SutraAdapter implements Adapter {
       throw new Error(`${path} was answered ${String(answer.status)}: ${answer.text}`);
     return JSON.parse(answer.text) as unknown;
   }
+}
+
+/** Returns the pull channels of one worker. Every channel has a worker, and every worker has a channel. */
+function channelsOf(
+  worker: number,
+  workerCount: number,
+  channels: readonly OrderChannels[],
+): readonly string[] {
+  if (channels.length <= workerCount) return [channels[worker % channels.length]?.pull ?? ''];
+  return channels.filter((_, index) => index % workerCount === worker).map(({ pull }) => pull);
 }

@@ -6,7 +6,7 @@
 import { DBOS } from '@dbos-inc/dbos-sdk';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
 import { numberOf } from '../settings.ts';
-import { CALL_COUNT, LargeOrders, order, outcome, type LargeOrder, type Order } from '../unit.ts';
+import { CALL_COUNT, LargeOrders, order, outcome, scoreOrder, type LargeOrder, type Order } from '../unit.ts';
 
 export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Adapter {
   return new DbosAdapter(options, events);
@@ -23,25 +23,26 @@ class DbosAdapter implements Adapter {
     this.#events = events;
     this.#largeOrders = LargeOrders.of(options.settings);
     const stepCount = this.#largeOrders === null ? 1 : CALL_COUNT;
-    const step = (): Promise<typeof outcome> => DBOS.runStep(async () => this.#score(), { name: 'score' });
+    const step = (input: Order | LargeOrder): Promise<typeof outcome> =>
+      DBOS.runStep(async () => this.#score(input), { name: 'score' });
     this.#workflow = DBOS.registerWorkflow(
-      async () => {
-        for (let index = 1; index < stepCount; index += 1) await step();
-        return step();
+      async (input: Order | LargeOrder) => {
+        for (let index = 1; index < stepCount; index += 1) await step(input);
+        return step(input);
       },
       { name: 'unit' },
     );
   }
 
   async start(): Promise<void> {
-    const { url, settings, index } = this.#options;
+    const { url, settings } = this.#options;
     DBOS.setConfig({
       name: 'bench',
       systemDatabaseUrl: url,
       systemDatabasePoolSize: numberOf(settings, 'poolSize'),
       useListenNotify: settings['useListenNotify'] === true,
       // Two processes with one id would each recover what the other has under way.
-      executorID: `bench-${String(index)}`,
+      executorID: `bench-${process.pid}`,
       applicationVersion: 'bench',
       logLevel: 'error',
     });
@@ -58,8 +59,8 @@ class DbosAdapter implements Adapter {
     await DBOS.shutdown();
   }
 
-  #score(): typeof outcome {
+  #score(input: Order | LargeOrder): typeof outcome {
     this.#events.begun();
-    return outcome;
+    return this.#options.settings['readBody'] ? scoreOrder(input as LargeOrder) : outcome;
   }
 }

@@ -8,7 +8,7 @@
 import { makeWorkerUtils, run, Logger, type Runner, type WorkerUtils } from 'graphile-worker';
 import pg from 'pg';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
-import { numberOf } from '../settings.ts';
+import { numberOf, shareOf } from '../settings.ts';
 import { order } from '../unit.ts';
 
 const TASK = 'unit';
@@ -48,7 +48,7 @@ class GraphileAdapter implements Adapter {
     });
     const preset = {
       worker: {
-        concurrentJobs: this.#options.workers,
+        concurrentJobs: shareOf(settings, 'concurrentJobs'),
         pollInterval: numberOf(settings, 'pollIntervalMs'),
         logger,
         ...(size > 0 ? { localQueue: { size, ...refetchDelay } } : {}),

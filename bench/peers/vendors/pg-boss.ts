@@ -5,7 +5,7 @@
  */
 import { PgBoss } from 'pg-boss';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
-import { numberOf } from '../settings.ts';
+import { numberOf, shareOf } from '../settings.ts';
 import { order, outcome, type Order } from '../unit.ts';
 
 const QUEUE = 'units';
@@ -45,7 +45,7 @@ class PgBossAdapter implements Adapter {
     }
     const options = {
       batchSize: numberOf(settings, 'batchSize'),
-      localConcurrency: Math.ceil(numberOf(settings, 'loops') / numberOf(settings, 'processes')),
+      localConcurrency: shareOf(settings, 'loops'),
       burstWhenBatchFull: true,
       pollingIntervalSeconds: 0.5,
     };

@@ -11,9 +11,19 @@ import { createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import * as restate from '@restatedev/restate-sdk';
 import * as clients from '@restatedev/restate-sdk-clients';
-import { HttpClient } from '../../http-client.ts';
+import { HttpClient } from '../../harness/http-client.ts';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
-import { CALL_COUNT, LargeOrders, order, orderText, outcome, type LargeOrder, type Order } from '../unit.ts';
+import { shareOf } from '../settings.ts';
+import {
+  CALL_COUNT,
+  LargeOrders,
+  order,
+  orderText,
+  outcome,
+  scoreOrder,
+  type LargeOrder,
+  type Order,
+} from '../unit.ts';
 
 const NAME = 'unit';
 
@@ -48,29 +58,32 @@ class RestateAdapter implements Adapter {
     this.#events = events;
     this.#isWorkflow = options.settings['kind'] === 'workflow';
     this.#ingress = options.settings['client'] === 'sdk' ? clients.connect({ url: options.url }) : null;
-    this.#http = new HttpClient(options.url, Math.max(1, options.senders));
+    this.#http = new HttpClient(options.url, shareOf(options.settings, 'senders'));
     this.#largeOrders = LargeOrders.of(options.settings);
   }
 
   async start(): Promise<void> {
     if (this.#options.role === 'send') return;
     const stepCount = this.#largeOrders === null ? 1 : CALL_COUNT;
-    const handle = async (ctx: restate.Context): Promise<typeof outcome> => {
-      for (let index = 1; index < stepCount; index += 1) await ctx.run('step', () => outcome);
-      const result = await ctx.run('score', () => {
+    const { readBody } = this.#options.settings;
+    const run = async (ctx: restate.Context, input: unknown): Promise<typeof outcome> => {
+      const step = (): typeof outcome => {
         this.#events.begun();
-        return outcome;
-      });
+        return readBody ? scoreOrder(input as LargeOrder) : outcome;
+      };
+      for (let index = 1; index < stepCount; index += 1) await ctx.run('step', step);
+      const result = await ctx.run('score', step);
       if (this.#oneWay > 0) {
         this.#oneWay -= 1;
         this.#events.recorded(1);
       }
       return result;
     };
-    const run = async (ctx: restate.Context, _order: Order): Promise<typeof outcome> => handle(ctx);
+    // A handler that does not read its order need not parse it.
+    const input = readBody ? {} : { input: restate.serde.binary as restate.Serde<unknown>, accept: '*/*' };
     const definition = this.#isWorkflow
-      ? restate.workflow({ name: NAME, handlers: { run } })
-      : restate.service({ name: NAME, handlers: { run } });
+      ? restate.workflow({ name: NAME, handlers: { run: restate.handlers.workflow.workflow(input, run) } })
+      : restate.service({ name: NAME, handlers: { run: restate.handlers.handler(input, run) } });
     const server = createServer(
       restate.createEndpointHandler({ services: [definition], logger: onlyErrors }),
     );
@@ -121,7 +134,7 @@ class RestateAdapter implements Adapter {
   }
 
   async #register(port: number): Promise<void> {
-    const answer = await fetch(`${this.#options.adminUrl}/deployments`, {
+    const answer = await fetch(new URL('/deployments', this.#options.adminUrl), {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ uri: `http://127.0.0.1:${String(port)}`, force: true }),

@@ -1,6 +1,6 @@
 /** An engine that requires authentication, for measuring what that costs. */
 import { randomBytes } from 'node:crypto';
-import { HttpClient } from '../http-client.ts';
+import { HttpClient } from '../harness/http-client.ts';
 
 const adminKey = randomBytes(24).toString('hex');
 // For the `sutra deploy` commands that this process starts.

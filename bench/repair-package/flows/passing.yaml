@@ -1,3 +1,0 @@
-steps:
-  - start: passing
-  - set: { counted: 1 }

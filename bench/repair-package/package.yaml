@@ -1,1 +1,0 @@
-labels: { tenant: bench, module: repair, version: '1.0.0' }
