@@ -1,8 +1,8 @@
 /**
  * Runs the static checks on the FEEL expressions of decision models (feel/check/check-expression.ts).
  *
- * C1 Every finding is a warning, because by the standard an expression without a value is null and its model is still valid.
- * C2 Unknown names are reported when the expressions are parsed (compile/text.ts), and not here.
+ * - Every finding is a warning, because by the standard an expression without a value is null and its model is still valid.
+ * - Unknown names are reported when the expressions are parsed (compile/text.ts), and not here.
  */
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';

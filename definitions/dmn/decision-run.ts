@@ -1,8 +1,8 @@
 /**
  * Holds the budget, the problems and the recorded steps of one evaluation of a decision.
  *
- * R1 A muted evaluation, which only probes a value, reports no problems.
- * R2 At most MAX_PROBLEMS of each severity are kept, because thousands of rules may each report the same problem.
+ * - A muted evaluation, which only probes a value, reports no problems.
+ * - At most MAX_PROBLEMS of each severity are kept, because thousands of rules may each report the same problem.
  */
 import type { Place } from '../../base/engine-error.ts';
 import type { Meter } from '../feel/budget.ts';

@@ -1,8 +1,8 @@
 /**
  * Defines the parsed form of a decision model, before it is compiled.
  *
- * M1 Every text knows its place in the file, exact to the character.
- * M2 References are kept as they are written. Their targets are not guaranteed to exist.
+ * - Every text knows its place in the file, exact to the character.
+ * - References are kept as they are written. Their targets are not guaranteed to exist.
  * Source: OMG DMN 1.5, 6.3 (requirements), 7.3 (boxed expressions), 8.3 (decision tables).
  */
 import type { Place } from '../../base/engine-error.ts';

@@ -1,9 +1,9 @@
 /**
  * Builds the graph of requirements between the elements of all models of a package.
  *
- * G1 Each element is one object, however many others refer to it.
- * G2 Decisions must not require each other in a cycle, and a decision service must not call itself. Knowledge models are
- *    functions, and may be recursive.
+ * - Each element is one object, however many others refer to it.
+ * - Decisions must not require each other in a cycle, and a decision service must not call itself. Knowledge models are
+ *   functions, and may be recursive.
  * Source: DMN 1.5, 6.3 (requirements); 6.3.11 (no cycles).
  */
 import type { Finding, Place } from '../../base/engine-error.ts';

@@ -1,10 +1,10 @@
 /**
  * Defines the syntax tree of FEEL expressions and unary tests, which `parse-expression.ts` builds.
  *
- * S1 A tree holds no computed value. A number is kept as its text, and names are not resolved. A built-in function's name, even
- *    `date and time`, is an ordinary name.
- * S2 Parentheses have no node. They are included in the span of the expression inside them.
- * S3 Nodes nest at most MAX_EXPRESSION_DEPTH deep (parse-tree.ts), so a walk may be recursive.
+ * - A tree holds no computed value. A number is kept as its text, and names are not resolved. A built-in function's name, even
+ *   `date and time`, is an ordinary name.
+ * - Parentheses have no node. They are included in the span of the expression inside them.
+ * - Nodes nest at most MAX_EXPRESSION_DEPTH deep (parse-tree.ts), so a walk may be recursive.
  * Source: OMG DMN 1.5, 10.3.1.2 (grammar rules) and 10.3.1.3.
  */
 

@@ -1,10 +1,10 @@
 /**
  * Implements `=` and `is` for FEEL values.
  *
- * E1 The result does not depend on whether two values are the same object; neither does the cost. A variable that
- *    was stored and read again is no longer the same object, and must behave as before (budget.ts, K1).
- * E2 Being equal is an equivalence: `ValueKeys` (builtins/value-key.ts) gives the same key to equal values alone.
- * E3 Values may nest to any depth, because the comparison uses a work list instead of recursion.
+ * - The result does not depend on whether two values are the same object; neither does the cost. A variable that
+ *   was stored and read again is no longer the same object, and must behave as before (budget.ts, K1).
+ * - Being equal is an equivalence: `ValueKeys` (builtins/value-key.ts) gives the same key to equal values alone.
+ * - Values may nest to any depth, because the comparison uses a work list instead of recursion.
  *
  * Source: DMN 1.5, 10.3.2.15, table 53 (`=`); 10.3.2.2 and table 77 (`is`).
  */

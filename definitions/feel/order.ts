@@ -1,8 +1,8 @@
 /**
  * Implements `<` and `>` for FEEL values.
  *
- * O1 Where two values have an order, exactly one of less, equal and greater holds, and equality agrees with `=`.
- * O2 Strings are in the order of their Unicode code points, not of the UTF-16 units that JavaScript compares.
+ * - Where two values have an order, exactly one of less, equal and greater holds, and equality agrees with `=`.
+ * - Strings are in the order of their Unicode code points, not of the UTF-16 units that JavaScript compares.
  *
  * Source: DMN 1.5, 10.3.2.13, table 54.
  */

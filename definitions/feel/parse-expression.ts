@@ -1,12 +1,12 @@
 /**
  * Parses FEEL into a syntax tree (ast.ts), with the grammar of `lezer-feel`.
  *
- * P1 The tree depends only on the text and on `knownNames` (W4 in parse-names.ts).
- * P2 Bad input always throws a SyntaxFault with an offset. Length, brackets and words are checked before parsing (check-text.ts),
- *    and depth before the tree is walked. The library recurses up to a thousand levels, and a stack overflow there also becomes a
- *    SyntaxFault (`withinStack`).
- * P3 Where the library differs from the standard, the standard wins: in white space and range types (parse-text.ts), and in
- *    precedence (parse-infix.ts).
+ * - The tree depends only on the text and on `knownNames` (W4 in parse-names.ts).
+ * - Bad input always throws a SyntaxFault with an offset. Length, brackets and words are checked before parsing (check-text.ts),
+ *   and depth before the tree is walked. The library recurses up to a thousand levels, and a stack overflow there also becomes a
+ *   SyntaxFault (`withinStack`).
+ * - Where the library differs from the standard, the standard wins: in white space and range types (parse-text.ts), and in
+ *   precedence (parse-infix.ts).
  */
 import { parser } from 'lezer-feel';
 import { childExpressions, type Arguments, type Expression, type UnaryTests } from './ast.ts';

@@ -1,9 +1,9 @@
 /**
  * Checks that an expression's result is a value that a variable can hold.
  *
- * R1 Nothing is copied, so the result may share parts with variables.
- * R2 Ranges and functions are refused. Each part is checked and charged every time it occurs. A large value that was checked
- *    before is not walked again, but costs and fails exactly as if it were.
+ * - Nothing is copied, so the result may share parts with variables.
+ * - Ranges and functions are refused. Each part is checked and charged every time it occurs. A large value that was checked
+ *   before is not walked again, but costs and fails exactly as if it were.
  */
 import { LargeValueMemo } from '../data/values/large-value-memo.ts';
 import { isFeelNumber } from '../data/values/number.ts';

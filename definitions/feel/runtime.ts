@@ -1,8 +1,8 @@
 /**
  * Defines FEEL's values, and the state that an evaluation passes to functions.
  *
- * R1 A FEEL value is immutable. A variable's value (`Value` of values/value.ts) is used as it is, never copied.
- * R2 A wrong argument or operand gives null and a warning, never an exception; only the budget throws.
+ * - A FEEL value is immutable. A variable's value (`Value` of values/value.ts) is used as it is, never copied.
+ * - A wrong argument or operand gives null and a warning, never an exception; only the budget throws.
  */
 import type { FeelNumber } from '../data/values/number.ts';
 import type { Temporal } from '../data/values/value.ts';

@@ -1,12 +1,12 @@
 /**
  * The barrier: nothing in a failed instance moves on, and no finished work is lost meanwhile.
  *
- * B1 A terminal task with `on-terminal: suspend` fails its instance. Its token keeps waiting, so the task keeps its id and
- *    its idempotency key.
- * B2 A failed instance keeps the outcome of a contract's task in the call's wait. All kept outcomes are applied by the
- *    turn that removes the last failure, before any timer that became due meanwhile.
- * B3 Resuming one call leaves every other failure as it is.
- * B4 A blocked instance is failed permanently. It can only be cancelled.
+ * - A terminal task with `on-terminal: suspend` fails its instance. Its token keeps waiting, so the task keeps its id and
+ *   its idempotency key.
+ * - A failed instance keeps the outcome of a contract's task in the call's wait. All kept outcomes are applied by the
+ *   turn that removes the last failure, before any timer that became due meanwhile.
+ * - Resuming one call leaves every other failure as it is.
+ * - A blocked instance is failed permanently. It can only be cancelled.
  */
 import { endedRefusal, isEnded, refusal, run, callGone, type StimulusOf } from './apply-stimulus.ts';
 import { findCall } from './data/correlation.ts';

@@ -1,13 +1,13 @@
 /**
  * Runs tokens until none can move by itself, which is the quiescent point.
  *
- * E1 Tokens run in the order in which they became ready, so equal input gives equal output. A depth-first process follows its
- *    agenda instead (state/agenda.ts).
- * E2 A failure stops only its own token. Earlier work stays done, and the other tokens continue.
- * E3 Every turn ends. After `stepLimit` flow nodes, or when the budget is spent, the tokens that are still ready are marked as
- *    failed, to be retried or cancelled.
- * E4 Conditional events and inclusive joins are evaluated only when no token can move. A depth-first process evaluates both as
- *    its tokens move (depth-first/phases.ts).
+ * - Tokens run in the order in which they became ready, so equal input gives equal output. A depth-first process follows its
+ *   agenda instead (state/agenda.ts).
+ * - A failure stops only its own token. Earlier work stays done, and the other tokens continue.
+ * - Every turn ends. After `stepLimit` flow nodes, or when the budget is spent, the tokens that are still ready are marked as
+ *   failed, to be retried or cancelled.
+ * - Conditional events and inclusive joins are evaluated only when no token can move. A depth-first process evaluates both as
+ *   its tokens move (depth-first/phases.ts).
  */
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';

@@ -1,9 +1,9 @@
 /**
  * An operator cancels activities of one process and starts others, at any depth. `move.ts` keeps a token in its scope.
  *
- * M1 Either all instructions apply or none does. New tokens run only after the last instruction.
- * M2 A new token begins in the innermost sub-process around its element that is open when its instruction comes.
- * M3 An activity that a cancellation leaves empty is cancelled too. So is the process, if it is empty at the end.
+ * - Either all instructions apply or none does. New tokens run only after the last instruction.
+ * - A new token begins in the innermost sub-process around its element that is open when its instruction comes.
+ * - An activity that a cancellation leaves empty is cancelled too. So is the process, if it is empty at the end.
  */
 import {
   calledInstanceGone,

@@ -1,8 +1,8 @@
 /**
  * Compiles the FEEL expressions and unary tests of a decision model, keeping their places in the file.
  *
- * T1 A syntax error is reported at its place, and the expression evaluates to null.
- * T2 A warning refers to the text that is being evaluated (feel/compile/evaluation.ts, V4).
+ * - A syntax error is reported at its place, and the expression evaluates to null.
+ * - A warning refers to the text that is being evaluated (feel/compile/evaluation.ts, V4).
  */
 import { nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';

@@ -2,8 +2,8 @@
  * Checks a DMN file against the element table: every element known and well placed, every attribute known, every id
  * unique.
  *
- * C1 Nothing in a valid file is silently ignored: each DMN element is either logic or documentation.
- * C2 Elements and attributes of other vendors' namespaces are allowed anywhere, and their content is not checked.
+ * - Nothing in a valid file is silently ignored: each DMN element is either logic or documentation.
+ * - Elements and attributes of other vendors' namespaces are allowed anywhere, and their content is not checked.
  */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { findAttribute } from '../../data/xml/document.ts';

@@ -1,8 +1,8 @@
 /**
  * Compiles the input entries of decision tables, with fast paths for the most common kinds.
  *
- * C1 A list of constants, or a range of numbers, is compared with the value directly. The result is the same as that of
- *    the general unary tests (feel/compile/unary-tests.ts), which evaluate all other entries.
+ * - A list of constants, or a range of numbers, is compared with the value directly. The result is the same as that of
+ *   the general unary tests (feel/compile/unary-tests.ts), which evaluate all other entries.
  */
 import type { Expression, RangeLiteral, UnaryTests } from '../../feel/ast.ts';
 import { constantOf } from '../../feel/compile/constants.ts';

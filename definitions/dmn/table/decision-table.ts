@@ -1,9 +1,9 @@
 /**
  * Compiles and evaluates decision tables.
  *
- * D1 Inputs are evaluated once, outputs only of rules that match. An input that is not of its type is null, and one that
- *    is not allowed leaves the table without a result; both are errors.
- * D2 One output is the value itself, several are a context.
+ * - Inputs are evaluated once, outputs only of rules that match. An input that is not of its type is null, and one that
+ *   is not allowed leaves the table without a result; both are errors.
+ * - One output is the value itself, several are a context.
  *
  * Source: DMN 1.5, 8.2 (decision tables), 8.3 (their metamodel), 10.3.2.11 (their semantics).
  */

@@ -1,10 +1,10 @@
 /**
  * Finds the matching rules of a decision table.
  *
- * M1 Rules are tested in order. A rule's entries are tested from the left, until one fails.
- * M2 Each tested rule and entry is charged to the evaluation's budget.
- * M3 In a large table whose entries of one input are all strings and numbers (or `-`), only the rules that have the
- *    input's value or `-` are tested.
+ * - Rules are tested in order. A rule's entries are tested from the left, until one fails.
+ * - Each tested rule and entry is charged to the evaluation's budget.
+ * - In a large table whose entries of one input are all strings and numbers (or `-`), only the rules that have the
+ *   input's value or `-` are tested.
  */
 import type { Frame } from '../../feel/compile/evaluation.ts';
 import type { FeelValue } from '../../feel/runtime.ts';

@@ -1,7 +1,7 @@
 /**
  * Compiles the output entries of a decision table's rules, and its default outputs.
  *
- * O1 An output that is not of its type, or none of the values listed for it, is null, and that is an error.
+ * - An output that is not of its type, or none of the values listed for it, is null, and that is an error.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';

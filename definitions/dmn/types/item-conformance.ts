@@ -1,9 +1,9 @@
 /**
  * Checks values against item types, and applies DMN's implicit conversions.
  *
- * C1 A value has a type if all its parts have their types, and pass the tests of the allowed values at each level.
- * C2 Null has every type, but must be among the allowed values if there are any.
- * C3 Only a whole value is converted, never its parts, and only if its type is wrong, not if it is outside the allowed values.
+ * - A value has a type if all its parts have their types, and pass the tests of the allowed values at each level.
+ * - Null has every type, but must be among the allowed values if there are any.
+ * - Only a whole value is converted, never its parts, and only if its type is wrong, not if it is outside the allowed values.
  * Source: DMN 1.5, 7.3.3 (allowed values, type constraint), 10.3.2.9.4 (implicit conversions).
  */
 import { Temporal } from '../../data/values/value.ts';

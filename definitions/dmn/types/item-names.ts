@@ -1,10 +1,10 @@
 /**
  * Resolves the type names in decision models.
  *
- * N1 A name is first looked up as written: in the model, then among FEEL's types. After that its prefix decides where to look.
- * N2 A prefix is an XML prefix, as in DMN 1.1 (`ns1:tLoan`), or an import's name and a dot (`loans.tLoan`). The longest matching
- *    import name wins. A type of a nested import needs both import names.
- * N3 An import without a name makes the imported types visible under their own names.
+ * - A name is first looked up as written: in the model, then among FEEL's types. After that its prefix decides where to look.
+ * - A prefix is an XML prefix, as in DMN 1.1 (`ns1:tLoan`), or an import's name and a dot (`loans.tLoan`). The longest matching
+ *   import name wins. A type of a nested import needs both import names.
+ * - An import without a name makes the imported types visible under their own names.
  */
 import type { DmnModel, ItemDefinition, TypeReference } from '../model.ts';
 import { isFeel } from '../read/namespaces.ts';

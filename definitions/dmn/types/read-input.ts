@@ -1,9 +1,9 @@
 /**
  * Converts a caller's values to an item type. Such values often come from JSON, which has no dates.
  *
- * R1 A string is parsed where the type has a date, time or duration. If it does not parse, it stays a string and fails the check.
- * R2 A context entry that the type has and the value lacks becomes null, as missing input data does.
- * R3 A value that needs no conversion is not copied.
+ * - A string is parsed where the type has a date, time or duration. If it does not parse, it stays a string and fails the check.
+ * - A context entry that the type has and the value lacks becomes null, as missing input data does.
+ * - A value that needs no conversion is not copied.
  */
 import type { Temporal, TemporalKind } from '../../data/values/value.ts';
 import { payForTemporalText } from '../../feel/builtins/temporal-text-cost.ts';

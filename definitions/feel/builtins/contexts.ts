@@ -1,8 +1,8 @@
 /**
  * Context functions.
  *
- * C1 Properties are defined, never assigned, and only own ones are read: `__proto__` is a key like any other.
- * C2 Entries keep their order, except for keys that are whole numbers: JavaScript puts those first.
+ * - Properties are defined, never assigned, and only own ones are read: `__proto__` is a key like any other.
+ * - Entries keep their order, except for keys that are whole numbers: JavaScript puts those first.
  *
  * Source: DMN 1.5, 10.3.4.11, table 81. `get value` also takes a list of keys, as in other engines.
  */

@@ -1,8 +1,8 @@
 /**
  * Built-in functions that search and transform lists.
  *
- * L1 Positions start at 1; those from -1 downwards count from the end. A position that no element has gives null.
- * L2 An element matches if FEEL's `=` gives true (../equality.ts).
+ * - Positions start at 1; those from -1 downwards count from the end. A position that no element has gives null.
+ * - An element matches if FEEL's `=` gives true (../equality.ts).
  *
  * Source: DMN 1.5, 10.3.4.4, table 75.
  */

@@ -1,10 +1,10 @@
 /**
  * Turns FEEL values into map keys, so that finding an equal value takes one look-up instead of a scan.
  *
- * K1 Two values have the same key if and only if `=` is true for them (../equality.ts). So the order of a context's entries does
- *    not matter, and times are keyed by their instants.
- * K2 No key is a prefix of another: a part of variable length starts with its length, or ends with a terminator.
- * K3 A key is charged as it is built. A value that two lists share counts twice, as it does when copied.
+ * - Two values have the same key if and only if `=` is true for them (../equality.ts). So the order of a context's entries does
+ *   not matter, and times are keyed by their instants.
+ * - No key is a prefix of another: a part of variable length starts with its length, or ends with a terminator.
+ * - A key is charged as it is built. A value that two lists share counts twice, as it does when copied.
  */
 import { isFeelNumber } from '../../data/values/number.ts';
 import { Temporal } from '../../data/values/value.ts';

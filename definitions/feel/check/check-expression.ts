@@ -1,9 +1,9 @@
 /**
  * Checks expressions and unary tests before they run, for unknown names and incompatible types.
  *
- * E1 An error is wrong for all data: an unknown name, an impossible value, or a condition that never holds. So the caller may
- *    refuse the expression. A null value is never an error.
- * E2 Nothing is reported that depends on names or types which are not fully known.
+ * - An error is wrong for all data: an unknown name, an impossible value, or a condition that never holds. So the caller may
+ *   refuse the expression. A null value is never an error.
+ * - Nothing is reported that depends on names or types which are not fully known.
  */
 import type { Expression, UnaryTests } from '../ast.ts';
 import type { ValueKind } from '../value-kind.ts';

@@ -1,9 +1,9 @@
 /**
  * Matches the arguments of a call to the signatures of the called function.
  *
- * A1 The first signature that fits the arguments' number or names is used.
- * A2 A positional call must supply every required parameter. A named call may omit some, which are then undefined, but a
- *    signature whose required parameters are all supplied is preferred.
+ * - The first signature that fits the arguments' number or names is used.
+ * - A positional call must supply every required parameter. A named call may omit some, which are then undefined, but a
+ *   signature whose required parameters are all supplied is preferred.
  *
  * Source: DMN 1.5, 10.3.2.13 (positional and named parameters).
  */

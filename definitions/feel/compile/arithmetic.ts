@@ -1,8 +1,8 @@
 /**
  * Compiles `+`, `-`, `*`, `/`, `**` and negation, of numbers, strings, dates, times and durations.
  *
- * A1 Operands that an operator does not take give null. So does an operation without a result: division by zero, a number or a
- *    date that is too large.
+ * - Operands that an operator does not take give null. So does an operation without a result: division by zero, a number or a
+ *   date that is too large.
  *
  * Source: DMN 1.5, 10.3.2.15, tables 56 to 60 and 62.
  */

@@ -1,9 +1,9 @@
 /**
  * Compiles a syntax tree to closures, one for each node, that compute the nodes' values.
  *
- * E1 Everything that the source alone determines is worked out here: the meaning of names, constant values and costs.
- * E2 An invalid operation gives null and a warning. Evaluation throws only if it exceeds its budget, or if values or calls nest
- *    too deeply.
+ * - Everything that the source alone determines is worked out here: the meaning of names, constant values and costs.
+ * - An invalid operation gives null and a warning. Evaluation throws only if it exceeds its budget, or if values or calls nest
+ *   too deeply.
  */
 import type { Expression } from '../ast.ts';
 import { compileArithmetic, compileNegation } from './arithmetic.ts';

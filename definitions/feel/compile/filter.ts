@@ -1,11 +1,11 @@
 /**
  * Compiles filters: `list[condition]` and `list[index]`.
  *
- * F1 The expression in brackets is an index if it gives a number for the first element. For an empty list it is evaluated once
- *    without an element.
- * F2 Indexes count from 1, and negative ones from the end.
- * F3 A single value counts as a list of one, except in Camunda's FEEL. Filtering null gives null.
- * F4 An element passes if the condition is true for it, and not if it is null.
+ * - The expression in brackets is an index if it gives a number for the first element. For an empty list it is evaluated once
+ *   without an element.
+ * - Indexes count from 1, and negative ones from the end.
+ * - A single value counts as a list of one, except in Camunda's FEEL. Filtering null gives null.
+ * - An element passes if the condition is true for it, and not if it is null.
  *
  * Source: DMN 1.5, 10.3.2.5; 10.3.2.15, table 68.
  */

@@ -1,8 +1,8 @@
 /**
  * Compiles function definitions and `instance of`.
  *
- * F1 Each call is charged for the function's body, and adds to the evaluation's stack use (evaluation.ts, V3).
- * F2 An argument that cannot be converted to its parameter's type becomes null.
+ * - Each call is charged for the function's body, and adds to the evaluation's stack use (evaluation.ts, V3).
+ * - An argument that cannot be converted to its parameter's type becomes null.
  */
 import type { FunctionDefinition, InstanceOf, Span } from '../ast.ts';
 import type { FeelValue } from '../runtime.ts';

@@ -1,9 +1,9 @@
 /**
  * Compiles function calls.
  *
- * I1 A called name means the built-in function unless the expression declares that name. A filtered element's property does not
- *    hide a built-in function.
- * I2 A call gives null, without evaluating its arguments, if they fit no signature or the callee is not a function.
+ * - A called name means the built-in function unless the expression declares that name. A filtered element's property does not
+ *   hide a built-in function.
+ * - A call gives null, without evaluating its arguments, if they fit no signature or the callee is not a function.
  *
  * Source: DMN 1.5, 10.3.2.15, table 63.
  */

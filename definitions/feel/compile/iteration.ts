@@ -1,10 +1,10 @@
 /**
  * Compiles `for`, `some` and `every`.
  *
- * I1 Later variables change faster, and see those before them.
- * I2 If any list to iterate over is null, the result is null.
- * I3 `some` is the `or` of its conditions, `every` the `and`: true, false or null as in logic.ts. They stop where the
- *    rest cannot change it.
+ * - Later variables change faster, and see those before them.
+ * - If any list to iterate over is null, the result is null.
+ * - `some` is the `or` of its conditions, `every` the `and`: true, false or null as in logic.ts. They stop where the
+ *   rest cannot change it.
  *
  * Source: DMN 1.5, 10.3.2.14 (for), 10.3.2.15, table 49 (some, every).
  */

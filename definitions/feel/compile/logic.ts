@@ -1,9 +1,9 @@
 /**
  * Compiles `and`, `or` and `if`.
  *
- * L1 Null is "unknown": `and` is false when one operand is, whatever the others are, and `or` is true when one is.
- * L2 A value that is neither true nor false counts as null.
- * L3 Operands are evaluated from the left, until the result is decided.
+ * - Null is "unknown": `and` is false when one operand is, whatever the others are, and `or` is true when one is.
+ * - A value that is neither true nor false counts as null.
+ * - Operands are evaluated from the left, until the result is decided.
  *
  * Source: DMN 1.5, 10.3.2.15, tables 49 and 50.
  */

@@ -1,8 +1,8 @@
 /**
  * Compiles expressions and unary tests into programs that a caller can run.
  *
- * P1 A program keeps no state, so it serves any number of evaluations, even nested ones.
- * P2 The cost of an evaluation depends only on its source and its data (../budget.ts, K1).
+ * - A program keeps no state, so it serves any number of evaluations, even nested ones.
+ * - The cost of an evaluation depends only on its source and its data (../budget.ts, K1).
  */
 import type { Expression, Span, UnaryTests } from '../ast.ts';
 import type { FeelFunction, FeelValue } from '../runtime.ts';

@@ -1,8 +1,8 @@
 /**
  * Parses dates, times and durations into numeric fields. Each parser returns null for an invalid string.
  *
- * P1 `fieldsFromText(kind, textOf(fields))` gives the same fields.
- * P2 Parsing is strict. A value is refused if it does not exist, is outside FEEL's range, or would have to be rounded.
+ * - `fieldsFromText(kind, textOf(fields))` gives the same fields.
+ * - Parsing is strict. A value is refused if it does not exist, is outside FEEL's range, or would have to be rounded.
  *
  * The texts are those of XML Schema, with an IANA zone after `@` as the other form of an offset. Beyond them a `z` is
  * taken for a `Z`, seconds may be left out of a time (as ISO 8601 allows), and an offset may have seconds, since

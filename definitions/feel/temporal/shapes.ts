@@ -1,9 +1,9 @@
 /**
  * Defines the numeric fields by which dates, times and durations are represented in calculations.
  *
- * S1 Fields say exactly what the text says: nothing is kept that cannot be printed and read again.
- * S2 They are within FEEL's limits; the functions that make them give null where they would not be.
- * S3 Numbers are safe integers. Only the nanoseconds of a duration need more, and are a bigint.
+ * - Fields say exactly what the text says: nothing is kept that cannot be printed and read again.
+ * - They are within FEEL's limits; the functions that make them give null where they would not be.
+ * - Numbers are safe integers. Only the nanoseconds of a duration need more, and are a bigint.
  */
 
 export const NANOS_PER_SECOND = 1_000_000_000;

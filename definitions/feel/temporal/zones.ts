@@ -1,9 +1,9 @@
 /**
  * The offsets of IANA time zones, from the runtime's own zone data (`Intl`).
  *
- * Z1 At most `MAX_CLOCKS` formatters are kept, those used last: one takes 0.3 ms to make and 15 KB to keep.
- * Z2 Years that `Date` does not hold have the offsets of years that it holds: before 1800 all zones are at
- *    their local mean time, and from 2800 on the rules repeat with the calendar's cycle of 400 years.
+ * - At most `MAX_CLOCKS` formatters are kept, those used last: one takes 0.3 ms to make and 15 KB to keep.
+ * - Years that `Date` does not hold have the offsets of years that it holds: before 1800 all zones are at
+ *   their local mean time, and from 2800 on the rules repeat with the calendar's cycle of 400 years.
  *
  * An offset is in seconds, positive east of Greenwich. A moment is given as a day number and a second of that day.
  */

@@ -1,10 +1,10 @@
 /**
  * Keeps a compensation record for each completed activity that can be undone, in order of completion.
  *
- * K1 A record names the scope in which the activity can be compensated. It is removed when that scope ends.
- * K2 A sub-process's record holds the records of its inner activities, and its variables at completion. It exists only if there
- *    is something to undo. A handler on the sub-process itself replaces the inner records.
- * K3 The runs of a loop can be compensated only when the whole activity is done. BPMN 2.0.2 §10.7.1, §13.5.5.
+ * - A record names the scope in which the activity can be compensated. It is removed when that scope ends.
+ * - A sub-process's record holds the records of its inner activities, and its variables at completion. It exists only if there
+ *   is something to undo. A handler on the sub-process itself replaces the inner records.
+ * - The runs of a loop can be compensated only when the whole activity is done. BPMN 2.0.2 §10.7.1, §13.5.5.
  */
 import { mergeContext } from '../../../definitions/data/values/value.ts';
 import type { Activity } from '../../../definitions/model/model.ts';

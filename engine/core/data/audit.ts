@@ -1,12 +1,12 @@
 /**
  * Decides which data the history may show: the payloads of audited elements (`q:audit`), without sensitive values.
  *
- * A1 A property with a sensitive name (definitions/package/sensitive-names.ts) is withheld at any depth. A whole payload is
- *    withheld if it goes to a sensitive variable or comes from an expression that mentions one. In a called process, the
- *    sensitive names of its callers count too.
- * A2 A value that has a sensitive name, in the payload or in a variable that the element sees, is not shown under another name.
- * A3 In case of doubt the whole payload is withheld, and the history names the variable that caused this.
- * A4 An element that is not audited costs nothing. Auditing an element is charged to the turn's budget.
+ * - A property with a sensitive name (definitions/package/sensitive-names.ts) is withheld at any depth. A whole payload is
+ *   withheld if it goes to a sensitive variable or comes from an expression that mentions one. In a called process, the
+ *   sensitive names of its callers count too.
+ * - A value that has a sensitive name, in the payload or in a variable that the element sees, is not shown under another name.
+ * - In case of doubt the whole payload is withheld, and the history names the variable that caused this.
+ * - An element that is not audited costs nothing. Auditing an element is charged to the turn's budget.
  */
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';

@@ -1,12 +1,12 @@
 /**
  * Variable mappings and event payloads as Camunda 8 treats them.
  *
- * Z1 The mappings of one direction are evaluated in order, each seeing the results of those before it. Nothing is
- *    written unless all succeed.
- * Z2 An input with a nested target creates a variable with only the mapped properties. Later sources still see the other
- *    properties of the variable that it hides.
- * Z3 An output with a nested target keeps the other properties of the variable that the element sees.
- * Z4 An event with output mappings keeps its payload to itself: only the mapped values leave it.
+ * - The mappings of one direction are evaluated in order, each seeing the results of those before it. Nothing is
+ *   written unless all succeed.
+ * - An input with a nested target creates a variable with only the mapped properties. Later sources still see the other
+ *   properties of the variable that it hides.
+ * - An output with a nested target keeps the other properties of the variable that the element sees.
+ * - An event with output mappings keeps its payload to itself: only the mapped values leave it.
  *
  * Source: Camunda 8 manual, "Variables"; BpmnVariableMappingBehavior.
  */

@@ -2,8 +2,8 @@
  * Makes the HTTP request of a connector from a step's input. It is made once, in the turn, so every attempt to deliver it
  * sends the same bytes, and a value that cannot be sent fails the element, where an operator can correct it.
  *
- * Q1 A value stays a value. It cannot add a path segment, a parameter or a header, or change the host.
- * Q2 A failure names the part of the request, never its value.
+ * - A value stays a value. It cannot add a path segment, a parameter or a header, or change the host.
+ * - A failure names the part of the request, never its value.
  */
 import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';

@@ -1,9 +1,9 @@
 /**
  * Writes into the history how a decision came out: its inputs, the tables and decisions that it went through, and its result.
  *
- * R1 Matched rules tell much about the inputs and all about the outputs. So if the decision may have read or given anything
- *    sensitive, only its other inputs are kept.
- * R2 Recording never fails a turn: it takes nothing of the turn's budget, and has bounds of its own instead.
+ * - Matched rules tell much about the inputs and all about the outputs. So if the decision may have read or given anything
+ *   sensitive, only its other inputs are kept.
+ * - Recording never fails a turn: it takes nothing of the turn's budget, and has bounds of its own instead.
  */
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';

@@ -1,11 +1,11 @@
 /**
  * Reads and writes variables along the chain of scopes.
  *
- * V1 A name is looked up in the token's scope first, then outwards as far as its process. A called process sees nothing of its
- *    caller.
- * V2 A write goes to the nearest scope that has the variable, or else to the process, so a sub-process's results outlive it. A
- *    scope's own variables are those that it was created with. No write passes beyond the frame of an activity with `q:local`.
- * V3 A context that was handed out is never changed. The next write copies it first.
+ * - A name is looked up in the token's scope first, then outwards as far as its process. A called process sees nothing of its
+ *   caller.
+ * - A write goes to the nearest scope that has the variable, or else to the process, so a sub-process's results outlive it. A
+ *   scope's own variables are those that it was created with. No write passes beyond the frame of an activity with `q:local`.
+ * - A context that was handed out is never changed. The next write copies it first.
  */
 import { contentOf, isCamundaObject, TYPE_TAG } from '../../../definitions/data/values/camunda-object.ts';
 import {

@@ -4,9 +4,9 @@
  * The token of such an activity waits while its runs go on. Each run has a frame: a scope with the run's own
  * variables and one token, which stands at the same activity and does its work.
  *
- * O1 `active` counts the frames, `completed` the runs that have ended normally; they never exceed `started`.
- * O2 Boundary events belong to the activity as a whole: they are armed once, at its own token.
- * O3 A run that fails is retried by itself; the others go on.
+ * - `active` counts the frames, `completed` the runs that have ended normally; they never exceed `started`.
+ * - Boundary events belong to the activity as a whole: they are armed once, at its own token.
+ * - A run that fails is retried by itself; the others go on.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { numberLiteral } from '../../../definitions/data/values/number-literal.ts';

@@ -1,5 +1,5 @@
 /**
- * Decides whether each run of a parallel multi-instance activity is stored as a separate part (S6), or inside the snapshot.
+ * Decides whether each run of a parallel multi-instance activity is stored as a separate part (S6 in snapshot.ts), or inside the snapshot.
  *
  * The activity's own model is not always enough: a called process is found only when it starts, and a migration changes the
  * model. Runs that turn out not to fit are merged into the snapshot. Their keys, timers and user tasks still name the part. That

@@ -1,8 +1,8 @@
 /**
  * Puts new tokens at elements anywhere in a process.
  *
- * P1 A token begins as if it had come over a sequence flow.
- * P2 A sub-process around such elements is entered once, with its input mappings and events, but not at its start event.
+ * - A token begins as if it had come over a sequence flow.
+ * - A sub-process around such elements is entered once, with its input mappings and events, but not at its start event.
  */
 import { isActivity, type FlowNode, type SubProcess } from '../../../definitions/model/model.ts';
 import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';

@@ -1,9 +1,9 @@
 /**
  * Reads and writes the records of data stores. BPMN 2.0.2 §10.4.1.
  *
- * R1 A record is read and written inside the turn, and the turn reads its own writes.
- * R2 For `expect="unchanged"` the snapshot keeps the revision of each record as it was last read. A revision has the number
- *    of writes and the time of the last, so a record that was deleted and created again has a different revision.
+ * - A record is read and written inside the turn, and the turn reads its own writes.
+ * - For `expect="unchanged"` the snapshot keeps the revision of each record as it was last read. A revision has the number
+ *   of writes and the time of the last, so a record that was deleted and created again has a different revision.
  */
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { StoreReference } from '../../../definitions/model/data-store.ts';

@@ -26,7 +26,7 @@ export interface NodeFacts {
   /** The id of the activity that undoes this node, as linked by its compensation boundary event, or null. */
   readonly compensationHandlerId: string | null;
   /**
-   * The call activities inside a parallel multi-instance activity whose runs may be stored as separate parts (S6). `parts.ts`
+   * The call activities inside a parallel multi-instance activity whose runs may be stored as separate parts (S6 in snapshot.ts). `parts.ts`
    * must still check the processes that they call. It is null for any other node.
    */
   readonly callsInParts: readonly CallActivity[] | null;

@@ -1,10 +1,10 @@
 /**
  * Defines the mutable forms of scopes, tokens and parts, and converts them from and to a snapshot.
  *
- * L1 Nothing of the snapshot is ever changed: scopes and tokens are copies; waits and variable contexts
- *    are shared, and replaced instead of written to.
- * L2 Loading keeps the snapshot's order, and so does storing: equal states give equal bytes, whichever
- *    parts were loaded.
+ * - Nothing of the snapshot is ever changed: scopes and tokens are copies; waits and variable contexts
+ *   are shared, and replaced instead of written to.
+ * - Loading keeps the snapshot's order, and so does storing: equal states give equal bytes, whichever
+ *   parts were loaded.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';

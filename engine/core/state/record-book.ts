@@ -1,8 +1,8 @@
 /**
  * Tracks one turn's writes to data stores, and its open transactions.
  *
- * B1 While a transaction is open, only its own tokens run. So all writes since it began are its own, and nobody else sees them.
- * B2 No transaction is open when the step ends.
+ * - While a transaction is open, only its own tokens run. So all writes since it began are its own, and nobody else sees them.
+ * - No transaction is open when the step ends.
  */
 import type { Effect, RecordKey } from './effect.ts';
 import { isWithin, type LiveScope, type LiveToken } from './live-state.ts';

@@ -1,11 +1,11 @@
 /**
  * The working state of one `advance`: built from the snapshot, changed in place, turned into the next one.
  *
- * W1 A token is in `tokens` unless it is `gone`; its waits are in `waits` and in the token itself.
- * W2 A `ready` token is in the queue exactly once; when the step ends, none is left.
- * W3 Effects that cancel each other out are never emitted: a timer set and cleared in one step leaves no
- *    trace, and a call made and given up in one step was never sent.
- * W4 The contents of a part that is not loaded are never guessed. Code that needs them throws `NeedsParts`.
+ * - A token is in `tokens` unless it is `gone`; its waits are in `waits` and in the token itself.
+ * - A `ready` token is in the queue exactly once; when the step ends, none is left.
+ * - Effects that cancel each other out are never emitted: a timer set and cleared in one step leaves no
+ *   trace, and a call made and given up in one step was never sent.
+ * - The contents of a part that is not loaded are never guessed. Code that needs them throws `NeedsParts`.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
@@ -161,7 +161,7 @@ export class Step {
     this.root.writes.copyUnits = 0;
   }
 
-  /** Returns the instance's next sequence number, for use as an id (S5). */
+  /** Returns the instance's next sequence number, for use as an id (S5 in snapshot.ts). */
   allocate(): number {
     return this.#nextSequence++;
   }

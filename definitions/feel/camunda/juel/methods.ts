@@ -1,10 +1,10 @@
 /**
  * Translates the Java methods that FEEL has equivalents for, and suggests replacements for the rest.
  *
- * M1 A method is recognised by its name and argument count, whatever it is called on. A bean cannot be told from a variable, so a
- *    bean with such a method is read as a variable.
- * M2 The other engine's objects `execution` and `task` stay variables with properties. The caller decides whether they exist, and
- *    what replaces them (`Replacements` in paths.ts).
+ * - A method is recognised by its name and argument count, whatever it is called on. A bean cannot be told from a variable, so a
+ *   bean with such a method is read as a variable.
+ * - The other engine's objects `execution` and `task` stay variables with properties. The caller decides whether they exist, and
+ *   what replaces them (`Replacements` in paths.ts).
  */
 import { shown } from '../../../data/xml/shown.ts';
 import { JuelFault } from './fault.ts';

@@ -1,9 +1,9 @@
 /**
  * Translates JUEL's operators into FEEL.
  *
- * O1 An operand whose type only the data tells is converted at run time, as JUEL does it
- *    (feel/camunda/juel-conversions.ts). An operand that JUEL could never convert is refused.
- * O2 A boolean that is used as a value is never null, as in JUEL. A condition may be null, which acts as false.
+ * - An operand whose type only the data tells is converted at run time, as JUEL does it
+ *   (feel/camunda/juel-conversions.ts). An operand that JUEL could never convert is refused.
+ * - A boolean that is used as a value is never null, as in JUEL. A condition may be null, which acts as false.
  *
  * Source: JSR 245, Expression Language 2.2, 1.7 to 1.12 and 1.18.
  */

@@ -1,9 +1,9 @@
 /**
  * Translates JUEL's variables, property accesses and indexes into FEEL.
  *
- * P1 JUEL counts elements from 0, FEEL from 1.
- * P2 Inside FEEL's brackets, the elements' properties hide variables. So only a literal index is written in brackets.
- * P3 Whether a computed index is a position or a name depends on the data, as in JUEL.
+ * - JUEL counts elements from 0, FEEL from 1.
+ * - Inside FEEL's brackets, the elements' properties hide variables. So only a literal index is written in brackets.
+ * - Whether a computed index is a position or a name depends on the data, as in JUEL.
  */
 import { shown } from '../../../data/xml/shown.ts';
 import { JuelFault } from './fault.ts';

@@ -1,10 +1,10 @@
 /**
  * Translates JUEL, the expression language of Camunda 7, Activiti, Flowable and Operaton, to FEEL.
  *
- * J1 Every translation compiles, and no input makes the translator throw.
- * J2 Where FEEL would silently give another result for values of the types that the text shows, it is written so that it
- *    gives the same, or the text is refused. Camunda 7 files also get exact.ts.
- * J3 Each offset in the FEEL text maps to an offset in the JUEL text.
+ * - Every translation compiles, and no input makes the translator throw.
+ * - Where FEEL would silently give another result for values of the types that the text shows, it is written so that it
+ *   gives the same, or the text is refused. Camunda 7 files also get exact.ts.
+ * - Each offset in the FEEL text maps to an offset in the JUEL text.
  *
  * Source: JSR 245, Expression Language 2.2, and JUEL 2.2 where that says nothing: methods, escapes, null properties.
  */
