@@ -8,7 +8,7 @@ import { overridesFor, type Options } from './options.ts';
 import type { Peer } from './peer.ts';
 import { createPgbenchPeer } from './pgbench-peer.ts';
 import { RestateServer } from './restate-server.ts';
-import { numberOf, settingsOf } from './settings.ts';
+import { settingsOf } from './settings.ts';
 
 const OPEN_INSTANCES = 'SELECT count(*) FROM instance WHERE ended_at IS NULL';
 
@@ -27,8 +27,11 @@ export async function makePeer(name: string, server: Server, options: Options): 
   }
   const overrides = overridesFor(name, options);
   if (name === 'restate') {
-    const partitions = numberOf(settingsOf(name, 1, overrides), 'partitions');
-    return new DrivenPeer(name, new RestateServer(options['data-dir'], partitions), overrides);
+    return new DrivenPeer(
+      name,
+      new RestateServer(options['data-dir'], settingsOf(name, 1, overrides)),
+      overrides,
+    );
   }
   const database = await Database.create(server, options['commit-delay']);
   if (name.startsWith('pgbench-')) return createPgbenchPeer(name, database, overrides);

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { onCleanup, stopProcess, temporaryFolder } from '../harness/cleanup.ts';
 import type { Backend, Endpoint } from './driven-peer.ts';
+import { numberOf, type Settings } from './settings.ts';
 
 /** Of statfs: files that live in memory, for which a sync to disk costs nothing. */
 const TMPFS = 0x01021994;
@@ -16,13 +17,13 @@ export class RestateServer implements Backend {
   readonly database = null;
   readonly hasOwnWorkers = true;
   readonly #parent: string;
-  readonly #partitions: number;
+  readonly #settings: Settings;
   #adminUrl = '';
 
   /** @param parent the folder in which its own is made */
-  constructor(parent: string, partitions: number) {
+  constructor(parent: string, settings: Settings) {
     this.#parent = parent;
-    this.#partitions = partitions;
+    this.#settings = settings;
   }
 
   /** @throws Error when the folder is in memory, where nothing is durable and everything is fast */
@@ -46,7 +47,9 @@ export class RestateServer implements Backend {
         RESTATE_ADVERTISED_ADDRESS: `http://127.0.0.1:${String(fabric)}/`,
         RESTATE_INGRESS__BIND_ADDRESS: `127.0.0.1:${String(ingress)}`,
         RESTATE_ADMIN__BIND_ADDRESS: `127.0.0.1:${String(admin)}`,
-        RESTATE_DEFAULT_NUM_PARTITIONS: String(this.#partitions),
+        RESTATE_DEFAULT_NUM_PARTITIONS: String(numberOf(this.#settings, 'partitions')),
+        RESTATE_WORKER__MAX_COMMAND_BATCH_SIZE: String(numberOf(this.#settings, 'commandBatchSize')),
+        RESTATE_ROCKSDB_DISABLE_STATISTICS: 'true',
         RESTATE_DISABLE_TELEMETRY: 'true',
         // It looks for a newer release of itself at GitHub, and has no setting against that: not a word of it.
         RESTATE_LOG_FILTER: 'error,octocrab=off',

@@ -1,10 +1,9 @@
 /**
- * How each peer is set: at its best for this unit, as far as its own documents and trials on a machine with two cores
- * tell. `--settings` overrides any of them. Units "in hand" are those that workers hold at once.
+ * The best known settings of each peer, from its own documentation and from trials on two cores. `--settings` overrides them.
  *
- * Every row has `processes` (drivers, each with its share of senders and workers), `senders` (sends under way at
- * once) and `maxOpen` (units sent and not yet recorded: the closed loop, so that a figure is what is sustained).
- * Engines have `fiveCallBytes`: 0 for the small order with one call, or the size of an order with five (unit.ts). The rest is the peer's own.
+ * `processes` is the number of drivers, which share the senders and workers. `senders` is the number of concurrent sends.
+ * `maxOpen` limits the units that are sent but not yet recorded, so that a figure is a sustained rate.
+ * `fiveCallBytes` is the size of the five-call order, or 0 for the small order. With `readBody`, each call reads all of it.
  */
 
 export type Setting = number | boolean | string;
@@ -12,6 +11,8 @@ export type Settings = Readonly<Record<string, Setting>>;
 
 /** Open units of everything that keeps a backlog: as `npm run bench` has it. */
 const BACKLOG = 400;
+/** The queues pause between fetches, and their senders must not wait for that. */
+const QUEUE_BACKLOG = 10_000;
 /** Sends that are under way at once, where they do not wait for the result. */
 const SENDERS = 64;
 
@@ -84,16 +85,16 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
   }),
 
   /**
-   * https://pgboss.io/api/workers: `localConcurrency` fetch loops (here: `loops`) of `batchSize` jobs; `burstWhenBatchFull`
-   * fetches again at once while batches are full, and `pollingIntervalSeconds` 0.5 is the least there is.
-   * https://pgboss.io/api/queues: `notify` wakes an idle worker; under load it costs each insert a NOTIFY, which commits
-   * one after the other, so it is used only where units are sent one at a time. `partition` gives the queue a table of its own.
-   * A batch is completed by one statement, so the jobs in hand are divided over few loops.
+   * https://pgboss.io/api/workers: `loops` is its `localConcurrency`. A loop sleeps for half a second after any batch that is
+   * not full, so `maxOpen` must hold more than half a second of sends. Otherwise the closed loop, not pg-boss, sets the rate.
+   * https://pgboss.io/api/queues: `notify` wakes an idle worker, but makes the inserts commit one after the other.
+   * `partition` gives the queue its own table.
    */
   'pg-boss': (workers) => ({
     processes: 1,
     senders: SENDERS,
-    maxOpen: BACKLOG,
+    maxOpen: QUEUE_BACKLOG,
+    batchSends: false,
     loops: isSingle(workers) ? 1 : 2,
     batchSize: isSingle(workers) ? 1 : Math.ceil((workers * 5) / 2),
     notify: isSingle(workers),
@@ -110,10 +111,11 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
   'graphile-worker': (workers) => ({
     processes: 1,
     senders: SENDERS,
-    maxOpen: BACKLOG,
-    poolSize: 20,
-    concurrentJobs: workers,
-    localQueueSize: isSingle(workers) ? -1 : workers * 5,
+    maxOpen: QUEUE_BACKLOG,
+    batchSends: false,
+    poolSize: 25,
+    concurrentJobs: isSingle(workers) ? 1 : 24,
+    localQueueSize: isSingle(workers) ? -1 : 500,
     refetchDelayMs: isSingle(workers) ? -1 : 50,
     pollIntervalMs: 100,
     completeJobBatchDelay: isSingle(workers) ? -1 : 0,
@@ -143,6 +145,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     senders: isSingle(workers) ? 1 : workers * 4,
     maxOpen: isSingle(workers) ? 1 : workers * 4,
     partitions: 4,
+    commandBatchSize: 32,
     kind: 'service',
     client: 'http',
     fiveCallBytes: 0,

@@ -8,6 +8,7 @@
 import { makeWorkerUtils, run, Logger, type Runner, type WorkerUtils } from 'graphile-worker';
 import pg from 'pg';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
+import { batchSends } from '../batch-sends.ts';
 import { numberOf, shareOf } from '../settings.ts';
 import { order } from '../unit.ts';
 
@@ -20,6 +21,9 @@ export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Ada
 class GraphileAdapter implements Adapter {
   readonly #options: AdapterOptions;
   readonly #events: AdapterEvents;
+  readonly #sendInBatch = batchSends({ identifier: TASK, payload: order }, async (jobs) =>
+    this.#utils?.addJobs(jobs),
+  );
   #runner: Runner | null = null;
   #utils: WorkerUtils | null = null;
   #pool: pg.Pool | null = null;
@@ -76,6 +80,7 @@ class GraphileAdapter implements Adapter {
 
   async send(): Promise<void> {
     if (this.#utils === null) throw new Error('graphile-worker is not started');
+    if (this.#options.settings['batchSends'] && !this.#options.isLatency) return this.#sendInBatch();
     await this.#utils.addJob(TASK, order);
   }
 

@@ -5,6 +5,7 @@
  */
 import { PgBoss } from 'pg-boss';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
+import { batchSends } from '../batch-sends.ts';
 import { numberOf, shareOf } from '../settings.ts';
 import { order, outcome, type Order } from '../unit.ts';
 
@@ -18,6 +19,7 @@ class PgBossAdapter implements Adapter {
   readonly #options: AdapterOptions;
   readonly #events: AdapterEvents;
   readonly #boss: PgBoss;
+  readonly #sendInBatch = batchSends({ data: order }, (jobs) => this.#boss.insert(QUEUE, jobs));
 
   constructor(options: AdapterOptions, events: AdapterEvents) {
     this.#options = options;
@@ -58,6 +60,7 @@ class PgBossAdapter implements Adapter {
   }
 
   async send(): Promise<void> {
+    if (this.#options.settings['batchSends'] && !this.#options.isLatency) return this.#sendInBatch();
     const id = await this.#boss.send(QUEUE, order);
     if (id === null) throw new Error('pg-boss took no job');
     if (!this.#options.isLatency) return;
