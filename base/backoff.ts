@@ -1,6 +1,6 @@
 /** Exponential backoff. Every growing delay of the engine uses this formula; the worker SDK, which imports nothing, has a copy. */
 
-/** The delay after `failureCount` failures in a row: `initialMs` up to the first, then multiplied each time, up to `maxMs`. */
+/** Returns the delay after `failureCount` failures in a row. It starts at `initialMs` and grows up to `maxMs`. */
 export function growingDelayMs(
   failureCount: number,
   initialMs: number,
@@ -27,7 +27,7 @@ export interface BackoffSettings {
   readonly baseDelayMs: number;
   /** No delay is longer, however many failures. */
   readonly maxDelayMs: number;
-  /** Spread the delays, so that what failed together does not come back together. */
+  /** Spreads the delays at random, so that calls that failed together are not retried together. */
   readonly jitter: boolean;
 }
 

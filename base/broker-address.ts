@@ -18,19 +18,19 @@ export interface BrokerAddress {
   readonly source: string | null;
   /** The engine sends to this queue, routing key, subject, topic or subfolder. It is null if the channel only receives. */
   readonly target: string | null;
-  /** `target` is an expression, and each message names its own. */
+  /** True if `target` is an expression, so that each message has its own destination. */
   readonly isComputed?: true;
-  /** RabbitMQ. An inbound channel binds its queue to it with `routingKey`; any other publishes to it. */
+  /** The RabbitMQ exchange. An inbound channel binds its queue to it with `routingKey`, and other channels publish to it. */
   readonly exchange: string | null;
   readonly routingKey: string | null;
-  /** NATS. */
+  /** The name of the NATS JetStream stream. */
   readonly stream: string | null;
-  /** NATS: where a new consumer begins, if not at the first message: with new ones, at a sequence number, or at a time. */
+  /** A new NATS consumer starts with new messages, at a sequence number, or at a time. Default: at the first message. */
   readonly startFrom?: 'new' | number | { readonly time: string };
-  /** The name under which the broker remembers what the module has consumed of `source`. */
+  /** The name under which the broker remembers the module's position in `source`. */
   readonly consumer: string;
   readonly mayCreate: boolean;
-  /** Release 0.2.0 may have served it, which did not mark what it made. */
+  /** True if release 0.2.0 may have served the channel. That release did not mark the broker objects that it created. */
   readonly mayBeUnmarked?: true;
   /** One replica at a time consumes. */
   readonly isSingleton: boolean;
@@ -38,12 +38,12 @@ export interface BrokerAddress {
   readonly isOrdered: boolean;
   /** One replica holds at most this many unacknowledged messages. */
   readonly prefetch: number;
-  /** MQTT: a message that matches no subscription is not delivered. */
+  /** If true, an MQTT message that matches no subscription does not count as delivered. */
   readonly needsSubscriber: boolean;
-  /** Files: how long one must be unchanged before it is taken. */
+  /** A file must be unchanged for this long before the channel reads it. */
   readonly settleMs: number;
   readonly hasHeaderFiles: boolean;
-  /** Files: each row of a CSV file is a message. The channel's options for CSV, with the names of its columns. */
+  /** The CSV options and column names of a file channel that turns each row into a message. */
   readonly rows?: {
     readonly delimiter: string | null;
     readonly decimal: '.' | ',' | null;
@@ -60,6 +60,6 @@ export interface BrokerAddress {
   };
   /** With `typed`, a structured CloudEvent must have its content type. With `structured`, every message is a CloudEvent. */
   readonly events?: 'none' | 'typed' | 'structured';
-  /** References to PEM texts. */
+  /** Secret references to the certificates and the key, in PEM format. */
   readonly tls: Readonly<Partial<Record<'ca' | 'cert' | 'key', string>>>;
 }

@@ -5,14 +5,14 @@
  * fragment. Where libpq would refuse a URL that node-postgres takes (`+` for a space, a bare `%` or `@` in the password,
  * an unknown parameter), it is taken here too.
  *
- * U1 No message quotes the URL, and `shown` holds no part of a password, encoded or not.
+ * - No message quotes the URL, and `shown` holds no part of a password, encoded or not.
  */
 
 export interface DatabaseHost {
   /** The host is a name, an address or the folder of a Unix socket. If it is empty, the driver's default applies. */
   readonly host: string;
   readonly port: number | null;
-  /** `hostaddr`: connect here, and use `host` only to check the certificate. */
+  /** The URL's `hostaddr`. If it is set, the driver connects there, and uses `host` only to check the certificate. */
   readonly address: string | null;
 }
 
@@ -21,15 +21,15 @@ export interface DatabaseUrl {
   readonly hosts: readonly DatabaseHost[];
   readonly user: string | null;
   readonly password: string | null;
-  /** The path, without its slash. */
+  /** The database's name, which is the URL's path without its slash. */
   readonly database: string | null;
   /** The known parameters that have a value. Of two with one name, the last counts. */
   readonly parameters: ReadonlyMap<string, string>;
-  /** The names of the other parameters. Safe to print. */
+  /** The names of the URL's unknown parameters. They are safe to print. */
   readonly ignored: readonly string[];
   /** An `@` follows the host, so what was read as host, port and database may be parts of a password. */
   readonly isAmbiguous: boolean;
-  /** The URL for people to read. */
+  /** The URL without its password, for messages and logs. */
   readonly shown: string;
 }
 
@@ -78,7 +78,7 @@ export function parseDatabaseUrl(text: string): DatabaseUrlResult {
   return { ok: true, url };
 }
 
-/** The index of the `@` before the hosts, or -1. An `@` in the value of a parameter is not the one. */
+/** Returns the index of the `@` before the hosts, or -1. It ignores an `@` in the value of a parameter. */
 function endOfCredentials(rest: string): number {
   const [beforePath = ''] = rest.split('/', 1);
   const parameter = [...beforePath.matchAll(/[?&]([\w%]+)=/g)].find(
@@ -102,7 +102,7 @@ function readQuery(query: string): Pick<DatabaseUrl, 'parameters' | 'ignored' | 
     if (KNOWN.has(name)) {
       if (value !== '') parameters.set(name, value);
     } else if (isAfterSecret) {
-      // It may be the rest of a password with a bare `&`.
+      // This pair may be the rest of a password with a bare `&`.
       continue;
     } else {
       hasStrayAt ||= pair.includes('@');
@@ -115,7 +115,7 @@ function readQuery(query: string): Pick<DatabaseUrl, 'parameters' | 'ignored' | 
   return { parameters, ignored, shown: shown.join('&'), hasStrayAt };
 }
 
-/** The hosts, or what is wrong with them. Parameters replace what stands before the path. */
+/** Returns the URL's hosts, or an error message. Query parameters override the hosts and ports before the path. */
 function readHosts(authority: string, parameters: ReadonlyMap<string, string>): DatabaseHost[] | string {
   const written = authority.split(',').map((part) => /^(?:\[([^\]]+)\]|([^:[\]\s]*))(?::(.*))?$/s.exec(part));
   if (written.includes(null)) return 'a host cannot be read';

@@ -26,8 +26,8 @@ const PATTERN =
   /^(?:([a-z][a-z0-9+]*:)\/\/)?(\*|(?:\*\.)?[^\s/:@*?#[\]\\]+|\[[0-9a-f:.]+\])(?::(\d{1,5}|\*))?(\/[^\s*?#]*)?$/i;
 
 /**
- * Reads `*`, a range such as `10.0.0.0/8`, `file:///folder`, or `[scheme://]host[:port][/path]`. Null: it is none of these.
- * Without a port, a pattern with a scheme means that scheme's default port, and one without a scheme means any port.
+ * Parses `*`, a range such as `10.0.0.0/8`, `file:///folder`, or `[scheme://]host[:port][/path]`, or else returns null. Without a
+ * port, a pattern with a scheme means that scheme's default port, and a pattern without a scheme means any port.
  */
 export function parseDestinationPattern(text: string): DestinationPattern | null {
   if (text === '*') return (url) => url.protocol !== 'file:';
@@ -67,7 +67,7 @@ function parseHost(host: string): ((name: string) => boolean) | null {
   return isIP(wanted) === 0 ? (name) => name.endsWith(`.${wanted}`) : null;
 }
 
-/** Dots that only become a step upwards when the receiver decodes the path, or drops what follows a semicolon. */
+/** Matches dots that become `..` only when the receiver decodes the path, or drops the part after a semicolon. */
 const HIDDEN_STEP_UP = /(?:\/|\\|%2f|%5c)(?:\.|%2e){2}(?:$|[/\\;]|%2f|%5c|%3b)/i;
 
 /** Whether the path is the prefix itself or lies below it, by whole segments. */

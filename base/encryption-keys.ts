@@ -1,4 +1,4 @@
-/** Reads the list that `sutra.encryption.keys` refers to: `id:base64[,id:base64…]`. No message quotes any of it but an id. */
+/** Parses the key list of `sutra.encryption.keys`: `id:base64[,id:base64…]`. Error messages quote only ids. */
 import { createHmac } from 'node:crypto';
 
 export interface EncryptionKey {
@@ -13,7 +13,7 @@ export interface EncryptionKey {
 const KEY_BYTES = 32;
 export const MAX_KEYS = 16;
 
-/** The entry `none`: a replica that has it first writes without encryption. Its secret is no secret. */
+/** The entry `none`. A replica whose list starts with it writes without encryption. Its secret is all zeros. */
 export const NO_KEY: EncryptionKey = { ...keyOf('none', Buffer.alloc(KEY_BYTES)), label: 'none' };
 
 export type ParsedKeys =
@@ -37,7 +37,7 @@ export function parseEncryptionKeys(text: string | null): ParsedKeys {
   return { ok: true, keys: [first, ...others] };
 }
 
-/** A string says what is wrong. */
+/** Returns the key, or an error message. */
 function parseKey(entry: string): EncryptionKey | string {
   if (entry === NO_KEY.id) return NO_KEY;
   const [, id, base64] = /^([\w.-]{1,32}):(.*)$/.exec(entry) ?? [];
@@ -55,7 +55,7 @@ function keyOf(id: string, secret: Buffer): EncryptionKey {
   return { id, secret, fingerprint, label: `${id}:${fingerprint.toString('hex')}` };
 }
 
-/** The id in a label. */
+/** Returns the key's id, which is the part of its label before the colon. */
 export function keyIdOf(label: string): string {
   return label.replace(/:.*/, '');
 }

@@ -5,7 +5,7 @@
  * `codes.ts` table, and `docs/reference/errors.md` is generated from all of them.
  */
 
-/** One documented error code. `remedy` is written for the operator at three in the morning. */
+/** One documented error code. `remedy` tells an operator what to do. */
 export interface CodeRow {
   readonly httpStatus: number;
   /** Can the caller repeat the same request? `safe`: yes; `after-change`: once the cause is gone. */
@@ -26,7 +26,7 @@ export interface Place {
   readonly elementId?: string;
 }
 
-/** A fault or a warning in a file, as `lint`, a refused deployment and the boot report show it. */
+/** An error or a warning in a file, as `lint`, a refused deployment and the start-up report show it. */
 export interface Finding {
   readonly code: string;
   readonly severity: 'error' | 'warning';

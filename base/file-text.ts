@@ -1,8 +1,8 @@
-/** Text files as editors save them, and as people paste them. */
+/** Decodes text files in the encodings that editors use, and finds characters that break pasted YAML. */
 
 /**
- * Reads UTF-8, or UTF-16 with a byte order mark, as Windows PowerShell and Notepad's "Unicode" write it. The mark is
- * dropped. A file whose only line ends are CR gets LF instead. Null: the bytes are neither.
+ * Reads UTF-8, or UTF-16 with a byte order mark, as Windows PowerShell and Notepad's "Unicode" write it. The mark is dropped. A
+ * file whose only line ends are CR gets LF instead. Returns null for any other encoding.
  */
 export function decodeFileText(content: Uint8Array): string | null {
   const [first, second] = content;

@@ -10,26 +10,26 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 export interface HeapLimits {
-  /** The values of one JSON text, as `jsonSize` estimates them, and its different keys. */
+  /** The limit on the memory of one JSON document: its values, as `jsonSize` estimates them, and its distinct keys. */
   readonly jsonBytes: number;
   /** This replaces `jsonBytes` for any JSON but a message's body, because its values may be held twice: as a request and as its result. */
   readonly copiedJsonBytes: number;
-  /** Different keys in one JSON text. Each costs V8 some microseconds, so a million stall the process for seconds. */
+  /** The limit on distinct keys in a JSON document. Each costs V8 microseconds, so a million stall the process for seconds. */
   readonly jsonKeyCount: number;
   readonly csvCellCount: number;
-  /** The variables of one instance, as `memorySize` estimates them. Also the other instances and the records of one turn. */
+  /** The limit on one instance's variables, by `memorySize`. It also limits the other instances and the records of a turn. */
   readonly instanceBytes: number;
   /** A turn may always hold this much beside its first instance, however large that instance is. */
   readonly spareBytes: number;
-  /** The values that one commit of several turns holds, and those that are cached between commits. Also estimated. */
+  /** The limit on the estimated size of the values in one batch of turns, and of the values cached between commits. */
   readonly batchBytes: number;
-  /** The bodies of the requests that are being worked on, and the instances that are being shown, as text. */
+  /** The limit on the text of the request bodies that are being handled, and of the instances that are being shown. */
   readonly requestBytes: number;
-  /** The request bodies that are arriving, or wait for their turn. */
+  /** The limit on the request bodies that are still arriving or waiting to be handled. */
   readonly waitingBytes: number;
-  /** The models and schemas of a new package, weighted by their format. */
+  /** The limit on the models and schemas of a new package, weighted by their format. */
   readonly packageBytes: number;
-  /** Characters of all expressions in one model of a new package. Each takes up to 150 bytes, and 10 microseconds to compile. */
+  /** The limit on the characters of a new model's expressions. Each takes up to 150 bytes, and 10 microseconds to compile. */
   readonly expressionLength: number;
   /** The time that a message's schema check may take, and as much again for each MiB. */
   readonly schemaCheckMs: number;
@@ -55,7 +55,7 @@ export function heapLimitsOf(heapBytes: number, isStrict = false): HeapLimits {
     schemaCheckMs: 250,
   };
   if (isStrict) return strict;
-  // About the sizes at which release 0.1.0 ran out of memory. They leave room for some texts of 10 MiB.
+  // Release 0.1.0 ran out of memory at about these sizes. They leave room for a few strings of 10 MiB.
   const free = usable - 32 * 1024 * 1024;
   return {
     ...strict,
@@ -79,7 +79,7 @@ export function useStrictLimits(): void {
 }
 
 /**
- * For work whose memory cannot be estimated. The function says whether the heap has grown much since this call and is
+ * Guards work whose memory cannot be estimated. The returned function says whether the heap has grown much since this call and is
  * nearly full. Garbage counts too, but V8 collects it before it takes half of the free space.
  */
 export function watchHeap(): () => boolean {

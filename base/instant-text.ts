@@ -1,6 +1,6 @@
-/** Instants as RFC 3339 text, for what is written for every task: `toISOString` formats every field anew. */
+/** Formats instants as RFC 3339 on the hot path. It is faster than `toISOString`, which formats every field each time. */
 
-/** The texts of whole seconds, up to their point. Tasks under way were parked and locked within a few of them. */
+/** Caches each second's string up to the decimal point. The times of current tasks fall within a few seconds. */
 const seconds = new Map<number, string>();
 const MAX_SECONDS = 64;
 

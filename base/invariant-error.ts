@@ -1,7 +1,6 @@
 /**
- * A bug: the core's own state, or a model that compiled, is not what it must be.
- *
- * Crashes the step; the turn is answered as an internal error and never retried.
+ * Reports a bug, such as an impossible state of the core or of a compiled model. The turn fails with an internal error and is
+ * never retried.
  */
 export class InvariantError extends Error {
   constructor(message: string) {
@@ -10,7 +9,7 @@ export class InvariantError extends Error {
   }
 }
 
-/** The end of a closed union: the compiler proves that it is never reached. */
+/** Ends a switch over a union, so that the compiler reports a missing case. */
 export function assertNever(value: never): never {
   throw new InvariantError(`unexpected ${JSON.stringify(value)}`);
 }

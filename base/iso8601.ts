@@ -1,15 +1,14 @@
 /**
- * ISO-8601 durations of fixed length and instants, stricter than any library reads them. What needs a calendar (months,
- * zone names, cycles) is for timers alone: see `definitions/model/time`.
+ * Parses ISO 8601 instants and fixed-length durations strictly. Months, zone names and cycles need a calendar, and only timers
+ * have them: see `definitions/model/time`.
  *
- * I1 Our own grammar decides what is accepted; nothing is read leniently, rounded or clamped.
- * I2 A duration is an exact, non-negative number of milliseconds that a double holds exactly.
- * I3 `parseDuration(formatDuration(ms))` gives `ms` again for every such number.
- * I4 A text that is not ISO-8601 and one that is but means something we do not keep (calendar months,
- *    negative time) are refused with different kinds and messages: the remedies differ.
+ * - Nothing is read leniently, rounded or clamped.
+ * - A duration is a non-negative whole number of milliseconds that a double holds exactly.
+ * - `parseDuration(formatDuration(ms))` returns `ms` for every such number.
+ * - Invalid ISO 8601 and unsupported forms (months, negative time) get different errors, because the remedies differ.
  *
- * No library does the conversion. luxon takes `PT`, `P1DT` and `-PT-5M`, rounds `PT0.0000001S` to zero, and reads the
- * clock while it parses an instant, which the core must not do.
+ * No library does the conversion. luxon takes `PT`, `P1DT` and `-PT-5M`, rounds `PT0.0000001S` to zero, and reads the clock while
+ * it parses an instant, which the core must not do.
  */
 import { quoteText } from './quote-text.ts';
 
@@ -26,7 +25,7 @@ export type DurationResult = { readonly ok: true; readonly ms: number } | Iso860
 /** `ms` counts from the epoch. */
 export type InstantResult = { readonly ok: true; readonly ms: number } | Iso8601Fault;
 
-/** No text that we accept needs more; longer ones are refused before any pattern sees them. */
+/** No valid input is longer. Longer strings are refused before any pattern runs on them. */
 const MAX_TEXT_LENGTH = 100;
 
 const SECOND_MS = 1_000;
@@ -45,7 +44,7 @@ const UNIT_MS = [WEEK_MS, DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS];
 /** Nearly every fetch gives its durations in whole seconds, which need no exact arithmetic. */
 const WHOLE_SECONDS = /^PT\d{1,9}S$/;
 
-/** Every shape that the standard or its known extensions give a duration, to tell the two kinds apart. */
+/** `ANY_DURATION` matches all forms of the standard and its extensions, to tell unsupported durations from invalid ones. */
 const SIGNED_NUMBER = String.raw`[+-]?\d+(?:[.,]\d+)?`;
 const ANY_DURATION = new RegExp(
   `^([+-]?)P(?=.)((?:${SIGNED_NUMBER}Y)?(?:${SIGNED_NUMBER}M)?)((?:${SIGNED_NUMBER}W)?)((?:${SIGNED_NUMBER}D)?)` +
@@ -177,7 +176,7 @@ function refuseDuration(text: string): Iso8601Fault {
   return notIso(text, 'write a duration as PT30S, PT5M, PT1H30M or P7D');
 }
 
-/** Five to seven fields, at least one of them a star or a number. */
+/** Recognises a cron expression: an `@` word, or five to seven fields with at least one star or number. */
 function isCron(text: string): boolean {
   return (
     text.length <= MAX_TEXT_LENGTH &&

@@ -1,6 +1,6 @@
 /**
- * Cheaper ways to load a package than `import`, for which every start of the engine and of every command waits.
- * Name its type by `import type`, which the table of imports checks as it does any other.
+ * Loads packages more cheaply than `import`, which delays every start of the engine and of a command. Get the package's type with
+ * `import type`, so that the import rules still check it.
  */
 import { closeSync, openSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -8,19 +8,19 @@ import { devNull } from 'node:os';
 
 const require = createRequire(import.meta.url);
 
-/** The exports of its CommonJS build: for a package that is many files as a module, or that Node would have to scan for its names. */
+/** Loads a package's CommonJS build. That is faster if its ES module has many files, or Node must scan it for exports. */
 export function commonJs(name: string): unknown {
   return require(name);
 }
 
 /**
- * The same, when the function is first called. That throws while the process has no file descriptor left, so it is for
- * packages whose caller can be told to try again.
+ * Returns a function that loads a package at its first call. That call throws while the process has no free file descriptor, so
+ * use it only where the caller can be told to retry. Load the libraries that a turn needs at start-up.
  */
 export function onFirstUse<Exports>(name: string): () => Exports {
   let exports: Exports | undefined;
   const load = (): Exports => {
-    // Fails before Node can: it takes a package.json that it could not open as absent, for as long as the process lives.
+    // This fails before Node can. Node would treat a package.json that it cannot open as absent until the process ends.
     closeSync(openSync(devNull, 'r'));
     return commonJs(name) as Exports;
   };

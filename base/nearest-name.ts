@@ -2,10 +2,10 @@
 
 /** Longer names are not compared: nobody misspells one, and the comparison is quadratic. */
 const MAX_LENGTH = 64;
-/** Names that are compared with one: 15 ms for the longest. Only a file made to cost has so many. */
+/** At most this many names are compared, which takes up to 15 ms. Only a hostile file has more. */
 const MAX_COMPARED = 500;
 
-/** The nearest of `known` within a third of the name's letters, at least two of four or more; else null. */
+/** Returns the nearest known name, or null. A third of the letters may differ, and at least two (one in a name of up to three). */
 export function nearestName(name: string, known: Iterable<string>): string | null {
   if (name.length > MAX_LENGTH) {
     return null;
@@ -54,7 +54,7 @@ export function nearestHint(
   return near === null ? '' : `; the nearest is ${show(near)}`;
 }
 
-/** Insertions, deletions and replacements (Levenshtein), one row at a time. */
+/** Returns the Levenshtein distance: the number of insertions, deletions and replacements. */
 export function editDistance(from: string, to: string): number {
   let previous = Array.from({ length: to.length + 1 }, (_, index) => index);
   for (let i = 1; i <= from.length; i += 1) {

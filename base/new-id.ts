@@ -1,14 +1,13 @@
 /**
- * Ids of rows: UUIDs of version 7, so that what is made later is stored behind what was made before (RFC 9562 §5.7).
- *
- * I1 Within a process they rise, also within a millisecond and when the clock goes back.
+ * Generates the ids of rows. They are UUIDs of version 7, so that new rows go to the end of an index (RFC 9562 §5.7). Within a
+ * process the ids always rise, even in one millisecond or when the clock goes back.
  */
 import { v7 } from 'uuid';
 import { drawRandom } from './random-bytes.ts';
 
 const RANDOM_BYTES = 16;
 let lastMs = -Infinity;
-/** 32 bits, of which the first is free for what follows within the millisecond. */
+/** A 32-bit counter within the millisecond. It starts at a random value below 2^31, which leaves room to count up. */
 let sequence = 0;
 
 export function newId(): string {

@@ -1,10 +1,10 @@
 /**
- * YAML text to the library's document, with hostile input bounded before anything recurses.
+ * Parses YAML into the library's document, and limits hostile input before anything recurses.
  *
- * Y1 Depth is measured on the library's own token parser, which keeps its stack on the heap, and reading
- *    stops at the bound. Composing recurses: 100,000 open brackets may throw there, or end the whole
- *    process (the pattern compiler runs out of memory near the stack's end).
- * Y2 One document a file; the library's warnings (unknown tags) count as faults.
+ * Depth is measured on the library's token parser, which keeps its stack on the heap, and reading stops at the limit. Composing
+ * recurses: 100,000 open brackets may throw there, or end the process, because the regular expression compiler runs out of memory
+ * near the end of the stack.
+ * A file holds one document. The library's warnings, such as for unknown tags, count as errors.
  */
 import { CST, Composer, Lexer, LineCounter, Parser } from 'yaml';
 import type { Document, ParsedNode, YAMLError } from 'yaml';
@@ -18,10 +18,10 @@ export interface YamlFault {
 }
 
 export interface YamlText {
-  /** Null when there is a fault that leaves no document to read. */
+  /** The root is null if the file is empty, or if an error leaves no document to read. */
   readonly root: ParsedNode | null;
   readonly faults: readonly YamlFault[];
-  /** Offsets to lines and columns, both from 1. */
+  /** Converts offsets to lines and columns, which both start at 1. */
   readonly lines: LineCounter;
 }
 
@@ -31,13 +31,13 @@ export interface YamlLimits {
   readonly isCoreOnly?: boolean;
 }
 
-/** One broken line can cause thousands of faults; nobody reads more than these. */
+/** One broken line can cause thousands of errors, so only this many are reported. */
 export const MAX_FAULTS = 20;
 
-/** Composes `text`, one document. An empty text has no root and no fault. */
+/** Parses one YAML document. An empty string has no root and no error. */
 export function parseYaml(text: string, limits: YamlLimits): YamlText {
   const lines = new LineCounter();
-  // The library's own `parse` begins so.
+  // The first line must be registered by hand, as the library's own `parse` does.
   lines.addNewLine(0);
   const parser = new Parser(lines.addNewLine);
   const tokens: CST.Token[] = [];
@@ -61,7 +61,7 @@ export function parseYaml(text: string, limits: YamlLimits): YamlText {
     prettyErrors: false,
     logLevel: 'silent',
   });
-  // Ends at the second document, if there is one.
+  // Composing stops at the second document, if there is one.
   const [document, second] = withoutStackTraces(() => {
     const [first, next] = composer.compose(tokens, true, text.length);
     return [first, next];
@@ -87,7 +87,7 @@ function withoutStackTraces<Result>(work: () => Result): Result {
   }
 }
 
-/** Collections around the parser's position: its stack less the document, and less a scalar being read. */
+/** Counts the collections around the parser's position: its stack, without the document and any scalar being read. */
 function depthOf(parser: Parser): number {
   const top = parser.stack.at(-1);
   return parser.stack.length - (top !== undefined && CST.isCollection(top) ? 1 : 2);
@@ -102,7 +102,7 @@ function documentFaults(document: Document.Parsed): YamlFault[] {
   return faults.slice(0, MAX_FAULTS);
 }
 
-/** The library's sentence without the text it quotes: it may be a secret. */
+/** Returns the library's message without the quoted source, which may hold a secret. */
 function messageOf(error: YAMLError): string {
   return (error.message.split(/[:\n]/)[0] ?? error.message).slice(0, 120);
 }

@@ -1,4 +1,4 @@
-/** Random bytes that are fit for secrets, drawn many at once: a draw costs more than its bytes. */
+/** Supplies secure random bytes from a pool, because a call to the generator costs more than the bytes that it returns. */
 import { randomFillSync } from 'node:crypto';
 
 const pool = Buffer.alloc(4_096);

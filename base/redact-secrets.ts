@@ -8,7 +8,7 @@
 
 const HIDDEN = '***';
 
-/** To the end of the text if the block was cut. */
+/** Matches a PEM private key, up to the end of the string if the key was cut off. */
 const PRIVATE_KEY =
   /-----BEGIN [A-Z0-9 ]{0,30}PRIVATE KEY[A-Z ]{0,10}-----[^]*?(?:-----END [A-Z0-9 ]{1,60}-----|$)/g;
 
@@ -76,7 +76,7 @@ function valueAfter(text: string, match: RegExpExecArray): Span | null {
   if (quote !== null) {
     const from = at + quote[0].length;
     const to = closingQuote(text, from, quote[1] ?? '');
-    // Parsers say: unexpected token: '}'.
+    // A parser's message such as "unexpected token: '}'" holds no secret.
     return isAfterWord && name === 'token' && to - from < 4 ? null : [from, to];
   }
   if (name === 'cookie' && separator === ':') return spanAt(COOKIES, text, at);
@@ -95,7 +95,7 @@ function valueAfter(text: string, match: RegExpExecArray): Span | null {
   return isAfterWord && isSentence && (WORD.test(value) || value.length < 4) ? null : span;
 }
 
-/** The end of the text if the value was cut. In JSON within JSON, `quote` has backslashes of its own. */
+/** Finds the closing quote, or the end of a string that was cut off. In JSON within JSON, `quote` includes backslashes. */
 function closingQuote(text: string, from: number, quote: string): number {
   for (let at = from; at < text.length; at += text[at] === '\\' ? 2 : 1) {
     if (text.startsWith(quote, at)) return at;

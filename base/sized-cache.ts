@@ -8,7 +8,7 @@ export class SizedCache<Entry extends { readonly length: number }> {
     this.#maxLength = maxLength;
   }
 
-  /** The one used longest ago first. */
+  /** Lists the entries, starting with the least recently used. */
   entries(): Iterable<[string, Entry]> {
     return this.#entries.entries();
   }
@@ -33,7 +33,7 @@ export class SizedCache<Entry extends { readonly length: number }> {
     const evicted: string[] = [];
     this.#length += entry.length;
     if (this.#length > this.#maxLength) {
-      // Many at once: to find the first of a map, the runtime steps over all that were deleted before it.
+      // Many entries are evicted at once, because V8 steps over all deleted entries to find the first one of a map.
       for (const oldest of this.#entries.keys()) {
         if (this.#length <= 0.9 * this.#maxLength) break;
         this.delete(oldest);

@@ -8,7 +8,7 @@ import { InvariantError } from './invariant-error.ts';
 /** A computation that yields wherever it may pause. It yields a promise when it cannot go on before that has settled. */
 export type Steps<Result> = Generator<Promise<void> | void, Result, void>;
 
-/** The time that requests wait for a slice. A guess. */
+/** A computation blocks the thread for about this long before requests are served again. The value is a guess. */
 const SLICE_MS = 20;
 
 export function runAtOnce<Result>(steps: Steps<Result>): Result {

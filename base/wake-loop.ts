@@ -20,13 +20,13 @@ const RECOVERY = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as const;
 /** A timer may fire a fraction of a millisecond early, and would then find nothing due. */
 const TIMER_SLACK_MS = 2;
 
-/** The longest delay that a timer takes; a longer sleep is slept in pieces. */
+/** The longest delay that `setTimeout` takes. A longer sleep uses several timers in turn. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface WakeLoopOptions {
   /**
-   * One pass. `isTimed`: the timer came due, and whoever set it for later times must say so again.
-   * Answers after how many milliseconds to run again, or null to sleep until woken.
+   * Runs one pass, and returns the milliseconds until the next, or null to sleep until woken. `isTimed` means that the timer
+   * fired. The timer keeps only its earliest due time, so later ones must then be set again.
    */
   readonly pass: (isTimed: boolean) => Promise<number | null>;
   readonly onFailure: (error: unknown, failures: number, delayMs: number) => void;
@@ -68,7 +68,7 @@ export class WakeLoop {
     this.#clearTimer();
   }
 
-  /** True from the call of `stop`: a pass under way should come to its end. */
+  /** True once `stop` has been called. A running pass should then finish soon. */
   get isStopping(): boolean {
     return this.#isStopped;
   }

@@ -1,7 +1,7 @@
 /** The entries of `sutra.secrets.allow` and `sutra.outbound.allow`: a pattern, for all packages or those of one owner. */
 import { parseDestinationPattern } from '../base/destination-pattern.ts';
 
-/** Whose package it is. */
+/** The tenant and the module that a package belongs to. */
 export interface Owner {
   readonly tenant: string;
   readonly module: string;
@@ -34,7 +34,7 @@ export function allowList<Subject>(
   return (owner, subject) => lists.some((allows) => allows(owner, subject));
 }
 
-/** `*`, a reference, or the beginning of one followed by `*`. */
+/** Parses a pattern for secret references: `*`, a whole reference, or a prefix followed by `*`. */
 export const parseReferencePattern: ParsePattern<string> = (text) => {
   if (!/^(?:\*|(?:env|secret):(?:[\w.-]+\*?|\*))$/.test(text)) return null;
   return (reference) => (text.endsWith('*') ? reference.startsWith(text.slice(0, -1)) : reference === text);

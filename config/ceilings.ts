@@ -1,8 +1,8 @@
 /**
  * The ceilings that a running engine can read again, and the settings that follow them.
  *
- * R1 A reload applies all ceilings of the file or none. Other settings keep their values until the next start.
- * R2 A component reads a ceiling from its settings each time it uses it, and keeps no copy.
+ * - A reload applies all ceilings of the file or none. Other settings keep their values until the next start.
+ * - A component reads a ceiling from its settings each time it uses it, and keeps no copy.
  *
  * `EngineOptions.host` leads to these types, so they use the settings in their released shape.
  */
@@ -36,7 +36,7 @@ export function isCeilingKey(key: unknown): key is CeilingKey {
   return ceilingKeys.some((known) => known === key);
 }
 
-/** A count, or a duration in milliseconds. */
+/** Returns a ceiling's value, which is a count or a duration in milliseconds. */
 export function ceilingOf(settings: Settings, key: CeilingKey): number {
   const [group, field] = fieldOf(key);
   return Number(Reflect.get(settings[group], field));
@@ -62,7 +62,7 @@ export interface SettingsState extends Pick<LoadedSettings, 'settings' | 'entrie
   readonly lastReload?: Reload | null;
 }
 
-/** Defaults that may not exceed a ceiling. The loader has compared those of the file, but the running ones stay. */
+/** These defaults must not exceed their ceilings. A reload keeps the running defaults, so it must check them again. */
 const defaults = [
   [
     'sutra.external-task.default-lock-duration',
@@ -74,7 +74,7 @@ const defaults = [
 ] as const;
 
 export class LiveSettings implements SettingsState {
-  /** Its ceilings change with each reload. */
+  /** The running settings, whose ceilings change in place with each reload. */
   readonly settings: Settings;
   entries: readonly SettingEntry[];
   lastReload: Reload | null;

@@ -7,7 +7,7 @@ import { authRows } from './rows/auth.ts';
 import type { SettingKey, SettingValues } from './schema.ts';
 import { repeatedTenant } from './tenant-limits.ts';
 
-/** A rule over two keys, or over the content of a secret. `fault` says what is wrong with the values, or null when they agree. */
+/** A rule over two keys, or over the content of a secret. Its function returns an error message, or null if all is well. */
 export interface Contradiction {
   readonly keys: readonly [SettingKey, ...SettingKey[]];
   readonly fault: (values: SettingValues) => string | null;

@@ -26,7 +26,7 @@ export function parseHandle(entry: string): CredentialHandle | null {
   };
 }
 
-/** The reference of the first entry that fits. */
+/** Returns the secret reference of the first entry that matches the tenant, the module and the handle. */
 export function referenceOf(
   handles: readonly CredentialHandle[],
   wanted: { readonly tenant: string; readonly module: string; readonly handle: string },

@@ -10,7 +10,7 @@ import { readSettingsFile } from './yaml-file.ts';
 
 const DEFAULT_FILE = 'sutra.yaml';
 
-/** The file's name; it need not exist. Adds a warning for each file that is passed over. */
+/** Returns the name of the configuration file, which need not exist. Adds a warning for each file that it ignores. */
 export function findDefaultFile(cwd: string, warnings: string[]): string {
   const names = spellingsIn(cwd);
   const own = names.filter((name) => name === DEFAULT_FILE || isForEngine(resolve(cwd, name)));
@@ -36,7 +36,7 @@ function spellingsIn(cwd: string): string[] {
   }
 }
 
-/** A file with mistakes counts too: to pass it over would start the engine on its defaults, with an empty database. */
+/** A file with mistakes counts as the engine's too. Ignoring it would start the engine on defaults, with an empty database. */
 function isForEngine(file: string): boolean {
   let content: Buffer;
   try {

@@ -6,7 +6,7 @@ export interface Issuer {
   /** The subjects and groups of its tokens get the prefix `name:`. The name is null for the issuer of `sutra.auth.oidc.issuer`. */
   readonly name: string | null;
   readonly issuer: string;
-  /** A token must have one of them. */
+  /** A token must name at least one of these audiences. */
   readonly audiences: readonly string[];
   readonly audienceClaim: string;
   readonly jwksUrl: string | null;
@@ -20,7 +20,7 @@ export const ISSUER_FORM =
 
 const SINGLE_KEYS = ['issuer', 'audience-claim', 'jwks-url', 'groups-claim', 'name-claim'];
 
-/** Signing keys that travel in the clear could be replaced on the way. */
+/** Checks a provider's URL. It needs HTTPS or loopback, because signing keys could otherwise be replaced in transit. */
 export function providerUrlProblem(text: string): string | null {
   const url = URL.canParse(text) ? new URL(text) : null;
   const isSafe = url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname));
@@ -32,7 +32,7 @@ export function providerUrlProblem(text: string): string | null {
 /** Returns null if the string does not have `ISSUER_FORM`. */
 export function parseIssuer(text: string): Issuer | null {
   const [name = '', ...words] = text.split(/ +/);
-  // People of the first issuer are named `oidc:…`.
+  // The name `oidc` is reserved, because users of the first issuer are named `oidc:…`.
   if (!/^[a-z][a-z0-9-]{0,30}$/.test(name) || name === 'oidc') return null;
   const given = new Map<string, string>();
   const audiences: string[] = [];

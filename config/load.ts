@@ -1,11 +1,10 @@
 /**
- * From environment and file to frozen settings, or to one error that lists every fault.
+ * Loads frozen settings from the environment and the file, or throws one error that lists every problem.
  *
- * L1 Environment over file over default, key by key.
- * L2 Every fault of every source is found in one go. Rules over two keys are judged only where both
- *    values are valid by themselves.
- * L3 Nothing that may hold a secret is in a message or in `entries`.
- * L4 The only module that reads the process's environment.
+ * - For each key, the environment overrides the file, and the file overrides the default.
+ * - All errors are found in one pass. A rule over two keys is checked only if both values are valid by themselves.
+ * - Nothing that may hold a secret is in a message or in `entries`.
+ * - No other module reads the process's environment.
  */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -53,17 +52,17 @@ export interface LoadedSettings {
 }
 
 export interface LoadOptions {
-  /** Default: the process's own. */
+  /** The environment variables. Default: those of this process. */
   readonly env?: Environment;
   /** `sutra.yaml` is looked for in this folder, and relative paths start there. Default: the working directory. */
   readonly cwd?: string;
-  /** Wins over `SUTRA_CONFIG`; must exist. */
+  /** The path of the configuration file, which must exist. It overrides `SUTRA_CONFIG`. */
   readonly configFile?: string;
   /** `secret:NAME` is looked up in this folder. Default: `/run/secrets`. */
   readonly secretsDir?: string;
 }
 
-/** The boot is refused. `faults` are all of them; the message lists them too. */
+/** Reports an invalid configuration. Both `faults` and the message list all of its errors. */
 export class ConfigError extends EngineError {
   readonly faults: readonly Finding[];
 
@@ -83,7 +82,7 @@ export function describeFault({ place, message, code }: Finding): string {
   return `${describePlace(place)}${message} [${code}]`;
 }
 
-/** @throws ConfigError SUTRA.CONFIG.INVALID with every fault of file and environment. */
+/** @throws ConfigError SUTRA.CONFIG.INVALID with every error in the file and the environment */
 export function loadSettings(options: LoadOptions = {}): LoadedSettings {
   const loaded = new Loader(options).load();
   rememberEntries(loaded.settings, loaded.entries);
@@ -112,7 +111,7 @@ export function processEnvironment(): Environment {
 }
 
 const FILE_VARIABLE = 'SUTRA_CONFIG';
-/** Variables of the test programs; the engine does not read them. */
+/** Variables with this prefix belong to the tests, and the engine ignores them. */
 const TEST_PREFIX = 'SUTRA_TEST_';
 
 /** This records where a key's value was written. */
@@ -244,7 +243,7 @@ class Loader {
     }
   }
 
-  /** A wrong value in the file is a fault even where the environment wins: it would bite elsewhere. */
+  /** A wrong value in the file is an error even if the environment overrides it, because it would fail in another environment. */
   #checkOverridden(key: SettingKey): void {
     const written = this.#written.get(key);
     const parsed = written === undefined ? null : parseValue(settingRows[key], written.text);

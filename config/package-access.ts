@@ -28,7 +28,7 @@ export interface PackageAccess {
    */
   secret(owner: Owner, reference: string, isOnlyCompared?: boolean): PackageSecret;
   /**
-   * Why the package must not connect or write there. Null: it may.
+   * Returns the reason why the package must not connect or write to the URL, or null if it may.
    * @param isFromData an instance's data has chosen the host, so the operator must have listed it, whatever the mode
    */
   destinationRefusal(owner: Owner, url: URL, isFromData?: boolean): string | null;
@@ -45,7 +45,7 @@ const OWN_VARIABLES = [
   'OTEL_EXPORTER_OTLP_TRACES_HEADERS',
 ];
 
-/** A shorter secret, such as the password `postgres`, is a part of too many unrelated values. A guess. */
+/** Shorter secrets, such as the password `postgres`, occur in too many unrelated values to match as substrings. A guess. */
 const MIN_PART_LENGTH = 12;
 
 export function packageAccess(settings: Settings, source: SecretSource): PackageAccess {
@@ -64,7 +64,7 @@ export function packageAccess(settings: Settings, source: SecretSource): Package
       const found = resolve(source, reference);
       if (!found.ok) return { isForbidden: false, ...found };
       if (mayBeOwn) return found;
-      // A file may have been replaced since the start; its content is the key of the next start.
+      // The secrets are read again, because a replaced file holds the key that the next start will use.
       const secrets = [...atStart, ...ownSecrets(settings, source, ownReferences)];
       const parts = [found.secret.trim(), ...databasePasswords(found.secret)];
       return secrets.some((secret) => parts.some((part) => overlap(secret, part))) ? forbid(own) : found;
@@ -76,7 +76,7 @@ export function packageAccess(settings: Settings, source: SecretSource): Package
   };
 }
 
-/** The secret of a channel's `auth`. `others` are those of its further references that are set; a sender may use any. */
+/** Resolves the secret of a channel's `auth`. `others` has the secrets of its further references, which senders may also use. */
 export function authSecret(
   access: PackageAccess,
   owner: Owner,
@@ -112,7 +112,7 @@ function ownSecrets(settings: Settings, source: SecretSource, references: readon
     .filter((secret) => secret !== '');
 }
 
-/** The source of an embedding program may throw. */
+/** Resolves a reference without throwing, even if the secret source of an embedding program throws. */
 function resolve(source: SecretSource, reference: string): SecretResult {
   try {
     return source.resolve(reference);
@@ -132,7 +132,7 @@ function contentOf(file: string | undefined): string {
   try {
     return file === undefined ? '' : readFileSync(file, 'utf8');
   } catch {
-    // A package cannot read it either.
+    // A package could not read this file either, so it needs no protection.
     return '';
   }
 }

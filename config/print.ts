@@ -1,7 +1,7 @@
 /** `sutra config` prints every key, its value, and where the value came from. It prints no secrets. */
 import type { LoadedSettings } from './load.ts';
 
-/** A table for people. An unset key shows `-`. */
+/** Formats the settings as a table. An unset key shows `-`. */
 export function formatSettings(loaded: LoadedSettings): string {
   const rows = [
     { key: 'key', value: 'value', source: 'source' },

@@ -28,15 +28,15 @@ export interface Settings {
   readonly packages?: {
     readonly secrets: readonly string[] | null;
     readonly outbound: readonly string[] | null;
-    /** The references in these settings. No package may use them. */
+    /** The secret references that occur in the engine's own settings. No package may use them. */
     readonly ownReferences?: readonly string[];
   };
   readonly datasource: {
     readonly url: string | null;
     readonly poolMax: number;
-    /** Default: the URL's `search_path`, else `public`. */
+    /** The PostgreSQL schema of the engine's tables. Default: the URL's `search_path`, else `public`. */
     readonly schema?: string | null;
-    /** Default: ten seconds. */
+    /** PostgreSQL ends a session that is idle in a transaction for this long. Default: ten seconds. */
     readonly idleInTransactionMs?: number;
   };
   /** `keys` is the resolved list, and is never printed. Without keys, nothing is encrypted. */
@@ -55,7 +55,7 @@ export interface Settings {
     readonly maxRetryTimeoutMs: number;
     /** This limits how many locks in a row may expire without an outcome. Null means that there is no limit. */
     readonly maxAttempts: number | null;
-    /** Default: false. */
+    /** If true, a worker's report must carry its lock token. Default: false. */
     readonly requiresLockToken?: boolean;
   };
   /** These settings concern streams and queries. If they are absent, the defaults apply. */
@@ -74,7 +74,7 @@ export interface Settings {
       readonly baseDelayMs: number;
       readonly maxDelayMs: number;
       readonly jitter: boolean;
-      /** Null means that there is no limit. */
+      /** The most attempts to deliver an outgoing message, or null for no limit. */
       readonly maxAttempts: number | null;
     };
   };
@@ -110,20 +110,20 @@ export interface Settings {
   readonly limits?: { readonly isStrict: boolean };
   readonly codec: { readonly maxPayloadBytes: number };
   readonly admin: {
-    /** The resolved key, or null. Never printed. */
+    /** The admin API key itself, or null. It is never printed. */
     readonly apiKey: string | null;
     readonly isOpen: boolean;
   };
   /** Without this, authentication is off. */
   readonly auth?: { readonly mode: 'off' | 'required'; readonly oidc: OidcSettings | null };
-  /** Without this, entries are kept for ever. */
+  /** Without this, the entries of the audit log are kept for ever. */
   readonly audit?: { readonly retentionMs: number; readonly hasReads?: boolean };
   readonly broker?: { readonly maxWaiting: number };
   /** Without this, the replica has no MQTT sessions of its own. */
   readonly mqtt?: { readonly replicaName: string | null };
   /** By default the web console is served. */
   readonly console?: { readonly isEnabled: boolean };
-  /** Default: `info`. */
+  /** The lowest level that is logged. Default: `info`. */
   readonly log?: { readonly level: LogLevel };
   /** These settings say which APIs of other systems are served. */
   readonly compat: {
@@ -137,7 +137,7 @@ export interface Settings {
     readonly usesTimeToLive?: boolean;
     readonly translatesScripts?: boolean;
     readonly translatesConnectors?: boolean;
-    /** Without this, each piece of code has a topic of its own. */
+    /** The one topic for all tasks that replace a model's code. Without it, each piece of code has its own topic. */
     readonly codeTopic?: string | null;
   };
 }
@@ -156,7 +156,7 @@ export interface OidcSettings {
   readonly clientId: string | null;
   readonly scope: string;
   readonly moreAudiences?: readonly string[];
-  /** Default: `aud`. */
+  /** The token claim that holds the audience. Default: `aud`. */
   readonly audienceClaim?: string;
   readonly moreIssuers?: readonly Issuer[];
 }
@@ -165,7 +165,7 @@ export interface LoadedSettings extends Omit<Loaded, 'settings'> {
   readonly settings: Settings;
 }
 
-/** @throws ConfigError SUTRA.CONFIG.INVALID with every fault of the file and the environment. */
+/** @throws ConfigError SUTRA.CONFIG.INVALID with every error in the file and the environment */
 export function loadSettings(options: LoadOptions = {}): LoadedSettings {
   return load(options);
 }

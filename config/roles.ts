@@ -14,7 +14,7 @@ export interface RoleGrant {
 
 /** The spelling of a tenant or a module in a package's labels. */
 const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
-/** These act on deployments, principals and user tasks, none of which is on a channel. */
+/** These roles cannot be limited to channels, because they act on deployments, principals and user tasks. */
 const WITHOUT_CHANNELS: ReadonlySet<Role> = new Set(['admin', 'deployer', 'user']);
 
 /** Says why a grant could never apply to anything, or returns null. The reason follows the grant's name in a message. */

@@ -1,10 +1,10 @@
 /**
- * Every setting: key, kind, default, bounds and meaning, in one table whose rows are in `rows/`. The environment's name
- * follows from the key. `docs/reference/config.md` is generated from here.
+ * The table of all settings, whose rows are in `rows/`: key, kind, default, bounds and meaning. The name of the environment
+ * variable follows from the key. `docs/reference/config.md` is generated from here.
  *
- * C1 A default is written as an operator would write it, and goes through the same parser.
- * C2 A value outside its bounds stops the boot; nothing is clamped.
- * C3 What can be judged only over several keys is a row of `contradictions.ts`, with its reason.
+ * - A default is written as an operator would write it, and goes through the same parser.
+ * - A value outside its bounds stops the start. Nothing is clamped.
+ * - A rule over several keys is a row of `contradictions.ts`, with its reason.
  */
 import { apiRows } from './rows/apis.ts';
 import { authRows } from './rows/auth.ts';

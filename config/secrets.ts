@@ -22,7 +22,7 @@ export interface SecretSource {
 export const DEFAULT_SECRETS_DIR = '/run/secrets';
 
 export const MAX_SECRET_BYTES = 65_536;
-/** Editors, `echo` and env files with CRLF leave one on a value. It is not part of the secret. */
+/** Editors, `echo` and env files with CRLF leave a line end after a value. It is not part of the secret. */
 export const LINE_END = /\r?\n$|\r$/;
 
 export function secretSource(

@@ -9,7 +9,7 @@
 const LINK_NAME = /_SERVICE_(?:HOST|PORT(?:_\w+)?)$|_PORT_\d+_(?:TCP|UDP|SCTP)(?:_PROTO|_PORT|_ADDR)?$/;
 const LINK_ADDRESS = /^(?:tcp|udp|sctp):\/\//;
 
-/** `SUTRA_PORT=8080` is no link: it is a misspelt setting, and is refused as one. */
+/** Whether Kubernetes has set this variable for a Service. `SUTRA_PORT=8080` does not count: it is a misspelt setting. */
 export function isServiceLink(name: string, value: string, isSetting: boolean): boolean {
   return name.endsWith('_PORT') && LINK_ADDRESS.test(value) ? true : !isSetting && LINK_NAME.test(name);
 }

@@ -15,7 +15,7 @@ export function isTenantLimitEntry(text: string): boolean {
   return ENTRY.test(text);
 }
 
-/** The tenant is empty for the entry that holds for all. */
+/** Splits an entry into its tenant and its limit. The tenant is empty if the entry applies to all tenants. */
 function partsOf(entry: string): readonly [tenant: string, limit: number | null] {
   const at = entry.indexOf('=');
   const amount = entry.slice(at + 1);

@@ -1,10 +1,9 @@
 /**
  * Reads a configuration file into dotted keys, each with its text and its place.
  *
- * Y1 Every fault has line and column; one fault does not hide the others.
- * Y2 A value is the text as written: `8_080`, `0x10` and `1e3` reach the key's own parser, which refuses
- *    them; YAML's own idea of numbers never applies.
- * Y3 Aliases are refused: settings need none, and they are how a small file becomes a large one.
+ * - Every error has a line and a column, and one error does not hide the others.
+ * - Values stay as they were written, so `8_080`, `0x10` and `1e3` reach the key's own parser, which refuses them.
+ * - Aliases are refused. Settings need none, and they can expand a small file into a huge one.
  */
 import { isAlias, isMap, isScalar, isSeq, LineCounter } from 'yaml';
 import type { ParsedNode } from 'yaml';
@@ -16,9 +15,9 @@ import { isSettingKey, settingRows } from './schema.ts';
 
 /** One value of the file. `text` is null where the key has nothing after its colon. */
 export interface FileSetting {
-  /** Dotted, however the file nests it. */
+  /** The full key with dots, however the file nests it. */
   readonly key: string;
-  /** `group`: an empty map. */
+  /** The kind is `group` if the value is an empty map. */
   readonly kind: 'scalar' | 'group';
   readonly text: string | null;
   readonly place: Place;
@@ -29,12 +28,12 @@ export interface FileReading {
   readonly faults: readonly Finding[];
 }
 
-/** A file of settings has a few kilobytes; the parser takes a second for one of hostile brackets this large. */
+/** A real file has a few kilobytes. A hostile one of this size, full of brackets, takes the parser a second. */
 export const MAX_FILE_BYTES = 262_144;
 /** The deepest key has five parts. */
 const MAX_DEPTH = 16;
 
-/** Reads the bytes of a YAML file; `file` is only named in places. */
+/** Parses the bytes of a YAML file. `file` is used only to say where a value or an error is. */
 export function readSettingsFile(content: Uint8Array, file: string): FileReading {
   const reader = new Reader(file);
   reader.read(content);

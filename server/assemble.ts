@@ -77,7 +77,7 @@ export interface Simulation {
   readonly access: PackageAccess;
   readonly fetch: typeof fetch;
   readonly brokers: readonly Transport[];
-  /** Holds every lock. */
+  /** The worker id under which the simulator holds every lock. */
   readonly workerId: string;
 }
 
@@ -106,7 +106,7 @@ export interface Components {
   readonly pull: PullTransport;
 }
 
-/** Functions that run at once in this process. A guess; they share one event loop. */
+/** The most registered functions that run at once. The value is a guess; they share one event loop. */
 const registeredConcurrency = 16;
 
 export function assemble(deps: EngineDeps): Components {
@@ -236,7 +236,7 @@ function createIntake(
   sinks: () => DirectSinks,
 ): Intake {
   if (simulation === undefined) return new Intake({ ...parts, tracer, sinks });
-  // No jitter, so that every run takes the same way. Tasks pass the outbox, where a scenario sees what was sent.
+  // A simulation has no jitter, so that it is repeatable. Tasks pass the outbox, where a scenario sees what was sent.
   return new Intake({ ...parts, nowMs: simulation.nowMs, random: () => 0.5 });
 }
 

@@ -36,7 +36,7 @@ export function brokerTransports(
         labels: { transport, tenant, module, channel, direction },
         value: state === 'down' || state === 'connecting' ? 0 : 1,
       }))
-      // Two versions may give one series. The later value counts, and that must be the one that is down.
+      // Two versions may report the same series. The last value wins, so a connection that is down is sorted last.
       .sort((one, other) => other.value - one.value),
   );
   return transports;

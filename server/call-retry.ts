@@ -1,4 +1,4 @@
-/** Whether a failed function is a failed attempt of its call (`q:retry`), for those who run functions. */
+/** Decides whether the failure of a registered function counts as a failed attempt of its call (`q:retry`). */
 import type { PackageModel } from '../definitions/model/package-model.ts';
 import type { ServerCode } from './api/errors/codes.ts';
 

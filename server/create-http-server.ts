@@ -1,4 +1,4 @@
-/** The HTTP server of an engine, from its services. */
+/** Builds an engine's HTTP server from its services. */
 import { HeldRefusals } from './api/http/held-refusals.ts';
 import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';
 import { Origins } from './api/http/origins.ts';
@@ -10,7 +10,7 @@ import type { Services } from './api/services.ts';
 /** Builds the server without starting it. Tests pass `timeouts` to shorten their waits. */
 export function createHttpServer(services: Services, timeouts: Partial<HttpTimeouts> = {}): HttpServer {
   const { settings, identity, log, metrics } = services;
-  // A replica that stops answers all at once.
+  // A replica that is stopping holds back no refusals.
   const maxWaitMs = (): number => (services.isReady() ? settings.intake.maxWaitMs : 0);
   const heldRefusals = new HeldRefusals({ maxWaitMs });
   const tenantRefusals = new HeldRefusals({ maxWaitMs, busyShare: () => 1 });

@@ -43,7 +43,7 @@ export interface DatabaseReport {
 
 export interface Migration {
   readonly lockWaitMs: number;
-  /** Some savings are made only under the newest format, and do not raise the number themselves. */
+  /** Raises the database's format number. Some optimisations need the newest format, but do not raise it themselves. */
   readonly raisesFormat?: boolean;
 }
 
@@ -125,7 +125,7 @@ async function withKeys<Result>(
   const log = withLevel(createLog(), logging.level);
   const database = await openDatabase({ dataDir, log, ...datasource });
   try {
-    // A mistyped URL or directory must not pass for a database that is done.
+    // An unused database is refused, so that a mistyped URL or directory does not look like success.
     if ((await readMigrationStatus(database)).applied.length === 0)
       throw new EngineError(
         'SUTRA.STORE.DATABASE_UNSUITABLE',

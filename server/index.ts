@@ -1,4 +1,4 @@
-/** The public face for embedding programs. */
+/** The public API for programs that embed the engine. */
 export { EngineError, type Finding, type Place } from '../base/engine-error.ts';
 export { ConfigError, type LoadOptions } from '../config/load.ts';
 export { loadSettings, type LoadedSettings, type Settings } from '../config/public-settings.ts';

@@ -1,6 +1,6 @@
 /**
- * Gives the instances that release 0.1.0 wrote what operators find them by: their business key, the elements at which they
- * wait, and rows for their user tasks. No instance takes a turn for it, and no snapshot changes.
+ * Adds the search data that instances of release 0.1.0 lack: their business key, the elements at which they wait, and rows for
+ * their user tasks. No instance takes a turn for it, and no snapshot changes.
  */
 import { EngineError } from '../base/engine-error.ts';
 import { hasUserTasks } from '../definitions/model/package-model.ts';
@@ -28,7 +28,7 @@ export function instanceBackfill(deps: Deps): Backfill {
   return async (pass) => {
     const rows = await listInstancesToFill(deps.database, pass, BATCH_SIZE);
     let isWhole = true;
-    // One at a time, which leaves the connections to other work and lists user tasks in the order of their instances.
+    // Instances are filled one at a time, which leaves connections for other work and keeps user tasks in order.
     for (const { id } of rows.filter(({ isWanted }) => isWanted)) {
       try {
         isWhole = (await fill(deps, id)) && isWhole;

@@ -1,10 +1,10 @@
 /**
- * Stopping in order: each step in turn, all of them within one limit, and the second signal at once.
+ * Shuts down step by step, within one time limit for all steps. A second signal ends the process at once.
  *
  * States: running → stopping → stopped. `shutdown` may be called any number of times; it runs once.
  *
- * L1 A step that fails or is late does not keep the later ones from running.
- * L2 After the limit the process may exit: `shutdown` resolves with the names of the steps that were not done.
+ * - A step that fails or is late does not keep the later ones from running.
+ * - After the limit the process may exit: `shutdown` resolves with the names of the unfinished steps.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Log } from '../engine/telemetry/observe.ts';
@@ -41,7 +41,7 @@ export class Lifecycle {
     return this.#shutdown !== null;
   }
 
-  /** Never rejects. */
+  /** Runs the shutdown steps once, however often it is called. It never rejects. */
   shutdown(reason: string): Promise<ShutdownReport> {
     this.#shutdown ??= this.#runSteps(reason);
     return this.#shutdown;
@@ -67,7 +67,7 @@ export class Lifecycle {
   }
 }
 
-/** The error, when the step failed. After the limit later steps still start, and get no more time. */
+/** Runs a step, and resolves with its error if it fails. After the time limit, steps still start but are not awaited. */
 function attempt(step: ShutdownStep): Promise<unknown> {
   return Promise.resolve()
     .then(step.run)

@@ -3,7 +3,7 @@
 export interface RegisteredTask {
   readonly taskId: string;
   readonly instanceId: string;
-  /** Stable over all attempts: pass it on to whatever must not happen twice. */
+  /** The key is the same in all attempts. Pass it to any service that must not act twice. */
   readonly idempotencyKey: string;
   readonly attempts: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -14,5 +14,5 @@ export interface RegisteredTask {
   readonly signal?: AbortSignal;
 }
 
-/** Gets the call's parameters; what it returns is the answer, as JSON. May throw a `BpmnError`. */
+/** A registered function gets the call's parameters, and returns its result, which must fit JSON. It may throw a `BpmnError`. */
 export type RegisteredFunction = (input: unknown, task: RegisteredTask) => unknown;

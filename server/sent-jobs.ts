@@ -1,9 +1,9 @@
 /**
  * Adds the jobs of `sutra_enqueue`. They have the same fields as the jobs that come over HTTP.
  *
- * J1 A job gets a run of its own, as from the SDKs. Its key, or else its row's id, makes each of the three commits safe to
- *    repeat, and the row goes last.
- * J2 Jobs that are taken together reach the step writer in their order, and share its commits.
+ * - A job gets a run of its own, as from the SDKs. Its key, or else its row's id, makes each of the three commits safe to
+ *   repeat, and the row goes last.
+ * - Jobs that are taken together reach the step writer in their order, and share its commits.
  */
 import { EngineError } from '../base/engine-error.ts';
 import { parseExactJson } from '../definitions/data/values/exact-json.ts';
@@ -19,7 +19,7 @@ import type { RestBody } from './api/rest/rest-route.ts';
 import { stepBody } from './api/rest/runs/step-fields.ts';
 import type { Services } from './api/services.ts';
 
-/** Each takes a pooled connection for its run. A guess. */
+/** The most jobs that are added at once. Each takes a pooled connection for its run. The value is a guess. */
 const MAX_TOGETHER = 32;
 
 interface CheckedJob extends Pick<SentJob, 'tenant' | 'module'> {

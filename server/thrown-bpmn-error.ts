@@ -1,18 +1,18 @@
-/** How a `registered:` function says that its work has ended in a BPMN error of the process, which is no failure. */
+/** Lets a `registered:` function end its work with a BPMN error, which does not count as a failure. */
 import { invalidField } from '../channels/pull/task-limits.ts';
 import type { TaskBpmnError } from '../engine/ports/task-completion.ts';
 import { isJsonObject } from './api/http/parse-request.ts';
 import { jsonResult } from './api/json-result.ts';
 
 /**
- * To be thrown by a registered function: the call throws the BPMN error `bpmnErrorCode`. Any object with a
- * `bpmnErrorCode` does the same, so that a function needs not import this class.
+ * A registered function throws this to raise the BPMN error `bpmnErrorCode` at its call. Any object with a `bpmnErrorCode` does
+ * the same, so a function need not import this class.
  */
 export class BpmnError extends Error {
   override readonly name = 'BpmnError';
   /** The model's error events match this code, which has 1 to 255 characters. */
   readonly bpmnErrorCode: string;
-  /** Written from the call's scope before the error is thrown. */
+  /** These variables are set, from the call's scope, before the error is thrown. */
   readonly variables: Readonly<Record<string, unknown>>;
 
   constructor(bpmnErrorCode: string, variables: Readonly<Record<string, unknown>> = {}, message = '') {

@@ -1,4 +1,4 @@
-/** Holds what a `registered:` function returns to the SDK's rule: JSON must not lose its content. */
+/** Checks, as the SDK does, that the result of a `registered:` function loses no content as JSON. */
 import { asError } from '../base/as-error.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { Log } from '../engine/telemetry/observe.ts';

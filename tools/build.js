@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 
-/** Its modification time is the start of the last build that succeeded. */
+/** This file's modification time is the start of the last build that succeeded. */
 const STAMP = 'dist/.built';
 const CONFIG = 'tsconfig.build.json';
 

@@ -18,7 +18,7 @@ const outdir = 'dist/bin';
 const PGLITE = 'node_modules/@electric-sql/pglite';
 const { dependencies, peerDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
 
-// Names of chunks change with what is in them.
+// Old chunks must be removed, because a chunk's name changes with its content.
 for (const folder of [outdir, 'dist/sutra-worker']) rmSync(folder, { recursive: true, force: true });
 
 // The compiler leaves output whose source is gone, and it would be shipped.

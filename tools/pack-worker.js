@@ -27,7 +27,7 @@ const manifest = {
     },
     './package.json': './package.json',
   },
-  // For streams on Node 20, which has no WebSocket.
+  // Streams need `ws` on Node 20, which has no WebSocket.
   dependencies: { ws: dependencies.ws },
 };
 writeFileSync(`${outdir}/package.json`, `${JSON.stringify(manifest, null, 2)}\n`);

@@ -10,9 +10,9 @@ export interface ChannelAuth {
     | 'stripe'
     | 'slack'
     | 'svix';
-  /** `env:NAME` or `secret:NAME`. The original package format may have several, between commas, or none. */
+  /** The secret's reference, `env:NAME` or `secret:NAME`. The original package format allows a comma-separated list, or none. */
   readonly reference: string;
-  /** The secret that a package of the original format has written out. It holds if no reference is set. */
+  /** A secret that is written out in a package of the original format. It is used if no reference is set. */
   readonly fallback?: string;
   /** This is the header's name for `api-key` and `github`, and the user for `basic`. */
   readonly name: string | null;

@@ -1,22 +1,22 @@
-/** The `charset` parameter of a content type: a body is read in it or refused, and one that we write is what it says. */
+/** Decodes and encodes bodies by the `charset` parameter of their content type. */
 import { isUtf8 } from 'node:buffer';
 import type Iconv from 'iconv-lite';
 import { onFirstUse } from '../load-package.ts';
 
 const CHARSET = /(;\s*charset\s*=\s*)"?([^";\s]*)"?/i;
-/** ASCII is a part of UTF-8, and senders that name it often mean that. */
+/** ASCII is a subset of UTF-8, and senders that declare ASCII often send UTF-8. */
 const UTF8: ReadonlySet<string> = new Set(['utf-8', 'utf8', 'us-ascii', 'ascii', '']);
 const LATIN1: ReadonlySet<string> = new Set(['iso-8859-1', 'latin1', 'windows-1252', 'cp1252']);
 
 /** Node writes few charsets, and does not read those of DOS. */
 const iconv = onFirstUse<typeof Iconv>('iconv-lite');
 
-/** The library also takes these names, which are no charsets or can hide markup. */
+/** Whether iconv-lite knows the charset. Encodings that are not charsets, or that can hide markup, are excluded. */
 function isInLibrary(charset: string): boolean {
   return !/^(?:binary|base64|hex)$|utf-?7/.test(charset) && iconv().encodingExists(charset);
 }
 
-/** Whether text can be read and written in it. */
+/** Whether the engine can read and write text in the charset with this label. */
 export function isCharset(label: string): boolean {
   return /^[\w.:-]+$/.test(label) && isInLibrary(label.toLowerCase());
 }
@@ -47,7 +47,7 @@ export function charsetOf(contentType: string | null | undefined): string | null
 
 export type Transcoded =
   | { readonly ok: true; readonly bytes: Uint8Array }
-  /** `reason` follows "the body". */
+  /** `reason` completes a message that begins with "the body". */
   | { readonly ok: false; readonly isUnknown: boolean; readonly reason: string };
 
 /** Converts the bytes to UTF-8. A byte order mark wins over the content type. Bytes that are declared as UTF-8 come back unchecked. */

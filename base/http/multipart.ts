@@ -1,11 +1,11 @@
 /**
  * Parses a `multipart/form-data` body that is entirely in memory. Source: RFC 7578, RFC 2046 §5.1.1.
  *
- * M1 A malformed body is refused, with the offset of the first bad byte. Nothing is guessed, skipped or repaired, so any
- *    two parsers agree on the parts of an accepted body.
- * M2 A line that starts with the delimiter must be a delimiter, or the body is refused. No part can thus contain a line
- *    that another parser would take for its end.
- * M3 Time is linear in the body. The number of parts and the headers of each part are limited.
+ * - A malformed body is refused, with the offset of the first bad byte. Nothing is guessed, skipped or repaired, so any
+ *   two parsers agree on the parts of an accepted body.
+ * - A line that starts with the delimiter must be a delimiter, or the body is refused. No part can thus contain a line
+ *   that another parser would take for its end.
+ * - Time is linear in the body. The number of parts and the headers of each part are limited.
  *
  * Some forms that RFC 7578 deprecates are accepted because clients send them: `\"` in names (as well as raw UTF-8),
  * `filename*` when there is no `filename`, and a `Content-Transfer-Encoding` that changes nothing.
@@ -22,13 +22,13 @@ export interface FormPart {
   readonly content: Uint8Array;
 }
 
-/** More than a package may have files, and the fields of a deployment. */
+/** The limit leaves room for all files of a package and the other fields of a deployment. */
 export const MAX_PARTS = 2_000;
 /** This limits all headers of one part together. It is a guess that leaves room for a disposition with two long names. */
 export const MAX_HEADER_BYTES = 8_192;
 const MAX_HEADERS = 16;
 
-/** RFC 2046 §5.1.1: these characters, at most 70, no space at the end. */
+/** A boundary has at most 70 of these characters, and does not end in a space. Source: RFC 2046 §5.1.1. */
 const BOUNDARY = /^[0-9A-Za-z'()+_,\-./:=? ]{0,69}[0-9A-Za-z'()+_,\-./:=?]$/;
 const TOKEN = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/;
 const CR = 0x0d;
@@ -78,7 +78,7 @@ function readParts(body: Buffer, boundary: string): readonly FormPart[] {
   return parts;
 }
 
-/** The text of a field. @throws EngineError SUTRA.COMPAT.MULTIPART_INVALID unless it is in its charset. */
+/** Decodes a form field. @throws EngineError SUTRA.COMPAT.MULTIPART_INVALID if it is not valid in its charset */
 export function textOf({ name, content, contentType }: FormPart): string {
   const read = toUtf8(content, contentType);
   if (!read.ok) throw invalid(`the field ${quoteText(name)} ${read.reason}`, null);
@@ -188,9 +188,8 @@ function readDisposition(value: string, at: number): Pick<FormPart, 'name' | 'fi
 }
 
 /**
- * Parameters as they stand after the value, each with its `;` before it, by name in lower case. Null: they are none, or
- * one is there twice. In a quoted value `\"` and `\\` stand for what is escaped; any other backslash is itself, as in the
- * paths that some clients send.
+ * Parses a header's `; name=value` parameters into a map by lower-case name. Returns null if one is malformed or repeated. In a
+ * quoted value, `\"` and `\\` are escapes. Any other backslash is kept, because some clients send Windows paths.
  */
 function readParameters(text: string): Map<string, string> | null {
   const parameters = new Map<string, string>();
@@ -200,7 +199,7 @@ function readParameters(text: string): Map<string, string> | null {
     const match = pattern.exec(text);
     if (match === null) return /^\s*$/.test(text.slice(from)) ? parameters : null;
     const [, name, quoted, plain] = match;
-    // A `;` after which nothing comes.
+    // An empty parameter after a `;` is allowed.
     if (name === undefined) continue;
     const key = name.toLowerCase();
     if (parameters.has(key)) return null;
@@ -209,7 +208,7 @@ function readParameters(text: string): Map<string, string> | null {
   return parameters;
 }
 
-/** `UTF-8''%e2%82%ac.bpmn`. Source: RFC 5987. */
+/** Decodes an extended parameter value, such as `UTF-8''%e2%82%ac.bpmn`. Source: RFC 5987. */
 function readExtended(value: string, at: number): string {
   const match = /^utf-8'[^']*'((?:%[0-9a-f]{2}|[!#$&+\-.^_`|~0-9a-z])*)$/i.exec(value);
   try {
@@ -221,7 +220,7 @@ function readExtended(value: string, at: number): string {
   throw invalid(`the parameter filename* of a part is not UTF-8'' and percent escapes of printable text`, at);
 }
 
-/** `at`: a byte of the body. */
+/** @param at the offset in the body of the first bad byte */
 function invalid(reason: string, at: number | null = null, cause?: unknown): EngineError {
   const place = at === null ? '' : ` (byte ${String(at)})`;
   return new EngineError(

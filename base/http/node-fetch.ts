@@ -86,7 +86,7 @@ export function nodeFetch(
   };
 }
 
-/** Node would take it from the `Host` header, which names the target. */
+/** Returns the proxy's TLS server name. Node would take the name from the `Host` header, which names the target. */
 function serverNameOf(proxy: URL): string {
   return isIP(hostOf(proxy)) === 0 ? proxy.hostname : '';
 }
@@ -105,7 +105,7 @@ function responseOf(answer: IncomingMessage): Response {
   return new Response(null, { status, headers });
 }
 
-/** Decompressed as it is read, so that the reader's bound holds for the result. */
+/** Decompresses the body as it is read, so that the reader's size limit applies to the decompressed bytes. */
 function bodyOf(answer: IncomingMessage): ReadableStream<Uint8Array> {
   let chunks: AsyncIterator<Uint8Array, undefined> | null = null;
   const decoded = (): Readable => {
@@ -122,7 +122,7 @@ function bodyOf(answer: IncomingMessage): ReadableStream<Uint8Array> {
         else controller.enqueue(next.value);
       },
       cancel: () => {
-        // A body that has arrived whole is dropped without its connection.
+        // A body that has fully arrived can be discarded without closing its connection.
         if (answer.complete && chunks === null) answer.resume();
         else answer.destroy();
       },

@@ -1,7 +1,7 @@
 /** Chooses a request's proxy by `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. This machine is always reached directly. */
 import { BlockList, isIP } from 'node:net';
 
-/** Undefined: the variable is not set. */
+/** Returns the value of an environment variable, or undefined if it is not set. */
 export type ReadVariable = (name: string) => string | undefined;
 
 /** Returns null if no proxy applies. @throws Error with a `code` when the variable is no http or https URL */
@@ -41,7 +41,7 @@ export function isInRange(host: string, network: string, bits: number): boolean 
   return range.check(host, family);
 }
 
-/** An IPv6 address without its brackets. */
+/** Returns the URL's host name, without the brackets of an IPv6 address. */
 export function hostOf({ hostname }: URL): string {
   return hostname.replace(/^\[|\]$/g, '');
 }

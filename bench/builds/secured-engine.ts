@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { HttpClient } from '../harness/http-client.ts';
 
 const adminKey = randomBytes(24).toString('hex');
-// For the `sutra deploy` commands that this process starts.
+// The `sutra` commands that this process starts read the key from here.
 process.env['ADMIN_API_KEY'] = adminKey;
 
 export const AUTH_REQUIRED: Readonly<Record<string, string>> = {

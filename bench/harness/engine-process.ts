@@ -16,7 +16,7 @@ const KEPT_LOG_LENGTH = 2_000;
 
 export type Environment = Readonly<Record<string, string>>;
 
-/** For closed loops, whose senders do not retry. By default, a cold engine would refuse some large orders. */
+/** Lets orders wait longer than the default, at which a cold engine would refuse some large ones. */
 export const NO_REFUSALS: Environment = { SUTRA_INTAKE_MAX_WAIT: 'PT30S' };
 
 export interface EngineProcess {

@@ -1,9 +1,7 @@
 /**
- * The cheapest HTTP client that is still honest: plain sockets, kept open, one request at a time on each. What a client
- * costs is paid on the same cores as the engine, so it must not hide the engine behind its own work: `node:http` as a
- * client costs about as much for a request as the engine does.
- *
- * It reads what our server writes: a status line, headers with a `content-length`, a body.
+ * A minimal HTTP client on plain sockets, which stay open and carry one request at a time. The client shares its cores with the
+ * measured server, and a request through `node:http` would cost about as much as it costs the engine. Every response must have a
+ * `content-length`.
  */
 import { connect, type Socket } from 'node:net';
 
@@ -78,7 +76,7 @@ export class HttpClient {
   }
 }
 
-/** One connection, made anew when it was closed. */
+/** One connection, which is opened again after it has closed. */
 class Line {
   readonly #host: string;
   readonly #port: number;

@@ -1,9 +1,8 @@
 /**
- * Orders that arrive at a fixed rate, whatever the engine answers, as a process of its own (an open loop). An order for
- * which no connection is free is not sent and counted. Talks with `run.ts` over the channel of `fork`.
+ * A child process of `run.ts` that offers orders at a fixed rate, whatever the engine answers (an open loop). An order that finds
+ * no free connection is counted, but not sent.
  *
- * Latencies begin at the instant at which the order was to arrive, not at which it was sent: a client that was late
- * because the engine was slow must not hide it.
+ * Latencies start when an order was due, not when it was sent. Otherwise a late client would hide a slow engine.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OpenConnections, type OpenAnswer } from './connections.ts';
@@ -14,7 +13,7 @@ export interface ArrivalOptions {
   readonly rate: number;
   readonly seconds: number;
   readonly connections: number;
-  /** Begins every key of this process. */
+  /** The prefix of this process's idempotency keys. */
   readonly prefix: string;
 }
 
@@ -31,7 +30,7 @@ export type ArrivalMessage =
       readonly refusedMs: readonly number[];
       /** How late orders left this process. */
       readonly lagMs: readonly number[];
-      /** Status and text of some failures. */
+      /** The status and the text of each unexpected response. */
       readonly failures: readonly string[];
     };
 

@@ -7,9 +7,9 @@
 import { connect, type Socket } from 'node:net';
 
 export interface OpenAnswer {
-  /** 0: the connection was closed or reset before the answer. */
+  /** The status is 0 if the connection was closed or reset before the response. */
   readonly status: number;
-  /** The header's value; null: the answer has none. */
+  /** The `Retry-After` header, or null if the response has none. */
   readonly retryAfter: string | null;
   readonly text: string;
 }
@@ -48,7 +48,7 @@ export class OpenConnections {
     }
   }
 
-  /** False: every connection has a request under way, and nothing was sent. */
+  /** Returns false, and sends nothing, if every connection is busy. */
   post(path: string, key: string, body: string, answered: Answered): boolean {
     const line = this.#free.shift();
     if (line === undefined) return false;
@@ -104,7 +104,7 @@ class Line {
       this.#received = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk]);
       this.#read();
     });
-    // The close that follows says the rest.
+    // The `close` event that follows reports the failure.
     socket.on('error', () => {});
     socket.on('close', () => {
       if (this.#socket === socket) this.#socket = null;

@@ -1,4 +1,4 @@
-/** The load's processes, seen from `run.ts`: what they have counted so far, and how they ended. */
+/** Starts the child processes that send orders and complete tasks, and collects their results. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { onCleanup, stopProcess } from '../harness/cleanup.ts';
@@ -64,7 +64,7 @@ function forkLoad(file: string, options: unknown): ChildProcess {
   return child;
 }
 
-/** Rejects when the process ends without it. */
+/** Rejects if the process exits before it has sent a message of this kind. */
 function waitForMessage<Message extends { readonly kind: string } = ArrivalMessage>(
   child: ChildProcess,
   kind: Message['kind'],
@@ -77,7 +77,7 @@ function waitForMessage<Message extends { readonly kind: string } = ArrivalMessa
       reject(new Error(`a process of the load ended with ${String(code)} before its ${kind}`));
     });
   });
-  // Whoever waits for it gets the rejection; that nobody waits yet is no fault.
+  // The caller may await the promise only later, so an early rejection must not count as unhandled.
   received.catch(() => {});
   return received;
 }

@@ -1,4 +1,4 @@
-/** What is watched from outside while the engine is overloaded, and the probes that say when it has recovered. */
+/** Samples the engine during an overload, and measures how soon it recovers. */
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readMetrics, type EngineProcess } from '../harness/engine-process.ts';
@@ -44,7 +44,7 @@ export async function watchEngine(
 const GOOD_PROBE_MS = 50;
 const RECOVERY_TIMEOUT_MS = 30_000;
 const PROBE_EVERY_MS = 50;
-/** So many in a row, a second of them, are a recovery. */
+/** The engine has recovered after this many good probes in a row, which take one second. */
 const GOOD_IN_A_ROW = 20;
 
 /** Sends an order every 50 ms until a second's worth is accepted quickly. Returns the ids of the instances that they started. */

@@ -1,6 +1,6 @@
 /**
- * Workers that go on whatever the engine answers, as a process of its own: a refused completion is sent again after
- * `Retry-After`. Talks with `run.ts` over the channel of `fork`; any message from there ends the work.
+ * A child process of `run.ts` with polling workers, which repeat a refused call after `Retry-After`. Any message from the parent
+ * stops them.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HttpClient, type HttpAnswer } from '../harness/http-client.ts';
@@ -17,7 +17,7 @@ export type WorkerMessage =
       readonly kind: 'done';
       readonly refusedCount: number;
       readonly completionMs: readonly number[];
-      /** Fetches that brought tasks. */
+      /** The latencies of the fetches that returned tasks. */
       readonly fetchMs: readonly number[];
       readonly failures: readonly string[];
     };
@@ -27,7 +27,7 @@ interface Task {
   readonly lockToken: string;
 }
 
-/** What the engine asks for with its 429. */
+/** The delay that the engine's 429 responses ask for. */
 const RETRY_AFTER_MS = 1000;
 
 const { url, workers, maxTasks } = JSON.parse(process.env['LOAD_OPTIONS'] ?? '{}') as OverloadWorkerOptions;
@@ -76,7 +76,7 @@ async function complete(workerId: string, { id, lockToken }: Task): Promise<void
   }
 }
 
-/** Null: no answer. */
+/** Returns null if the connection fails. */
 async function post(path: string, body: string): Promise<HttpAnswer | null> {
   try {
     return await client.post(path, body);

@@ -1,22 +1,14 @@
-/**
- * How one peer is spoken to, inside a driver process: units go in by `send`, workers of the peer take them, and the
- * adapter says when a worker has one in its hands and when its outcome is recorded.
- */
+/** An adapter connects a driver process to one peer. It sends units, runs the peer's workers, and reports their progress. */
 import type { Settings } from './settings.ts';
 
 export interface AdapterEvents {
-  /** A worker has a unit in its hands. */
+  /** Reports that a worker has received a task. */
   begun(): void;
-  /** The outcomes of so many units are recorded, or as near to that as the peer lets its users know. */
+  /** Reports that the outcomes of `count` units are stored, as far as the peer lets its users know. */
   recorded(count: number): void;
 }
 
-/**
- * What this process is to do.
- * - `all`: sends and works.
- * - `work`: works only, for others that send.
- * - `send`: sends only, to others that work.
- */
+/** A driver sends units, runs workers, or does both. */
 export type Role = 'all' | 'work' | 'send';
 
 export interface AdapterOptions {
@@ -33,11 +25,11 @@ export interface AdapterOptions {
 
 export interface Adapter {
   start(): Promise<void>;
-  /** Resolves when the unit is durably accepted; of a peer whose callers wait for the result, when it is done. */
+  /** Resolves when the unit is durably accepted. If the peer's callers wait for the result, it resolves with that. */
   send(): Promise<void>;
-  /** Resolves when the unit is durably accepted. Only where `send` waits for the result. */
+  /** Resolves when the unit is durably accepted. An adapter needs this only if its `send` waits for the result. */
   sendOneWay?(): Promise<void>;
-  /** Resolves when its workers have let go of what they held. */
+  /** Resolves when the workers have finished their units. */
   stop(): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** A driver, seen from the bench. */
+/** Starts a driver process (`driver.ts`) and sends it requests. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,7 @@ import { sum } from '../harness/statistics.ts';
 import type { AdapterOptions } from './adapter.ts';
 import type { DriverAnswer, DriverAnswers, DriverRequest } from './driver-protocol.ts';
 
-/** Beyond what it is asked to take, so that a peer that hangs ends the run with a word. */
+/** A request may take this much longer than planned. A peer that hangs then fails with an error. */
 const TIMEOUT_MS = 60_000;
 const DRAIN_TIMEOUT_MS = 30_000;
 
@@ -21,7 +21,7 @@ export class DriverProcess {
     this.#child = fork(fileURLToPath(new URL('driver.ts', import.meta.url)), [], {
       cwd: root,
       execArgv: ['--import', 'tsx', '--no-deprecation'],
-      // Each peer has its own idea of what is worth a line; the table goes to stdout.
+      // The peers' own output would clutter the report.
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       env: { ...process.env, NO_LOG_SUCCESS: '1', NODE_ENV: 'production' },
     });

@@ -1,4 +1,4 @@
-/** What the bench asks of a driver process, and what it answers. One request at a time; each gets one answer. */
+/** The messages between a benchmark and its driver process. One request runs at a time, and each gets one answer. */
 import type { AdapterOptions } from './adapter.ts';
 
 export type DriverRequest =
@@ -6,7 +6,7 @@ export type DriverRequest =
   /** Starts to send in a closed loop. */
   | { readonly kind: 'load' }
   | { readonly kind: 'count' }
-  /** Ends the closed loop; answers when nothing of it is being sent any more. */
+  /** Ends the closed loop. The answer comes when the last send has finished. */
   | { readonly kind: 'unload' }
   | { readonly kind: 'oneAtATime'; readonly seconds: number }
   | { readonly kind: 'pickUp'; readonly units: number }
@@ -29,7 +29,6 @@ export interface PickUpTimes {
   readonly afterRequestMs: readonly number[];
 }
 
-/** What each request is answered with. */
 export interface DriverAnswers {
   readonly start: null;
   readonly load: null;

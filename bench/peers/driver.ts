@@ -1,7 +1,6 @@
 /**
- * A driver: the process that sends units to one peer and runs its workers. Every peer, ours included, is driven by
- * these loops, so that what is measured differs only in the adapter. The bench speaks to it over the channel of its
- * parent; when that closes, it ends, so that it never outlives the bench.
+ * A driver is the process that sends units to one peer and runs its workers. All peers get the same loops, and differ only in
+ * their adapter. The driver exits when its channel to the parent closes, so it never outlives the benchmark.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loadAdapter, type Adapter } from './adapter.ts';
@@ -16,7 +15,7 @@ import type {
 import { shareOf, type Settings } from './settings.ts';
 import { CALL_COUNT } from './unit.ts';
 
-/** So that a worker is idle for certain before the next unit is sent. Longer than any peer's settling. */
+/** The pause between pick-ups, which is long enough for the worker of any peer to become idle. */
 const IDLE_MS = 25;
 
 let adapter: Adapter | null = null;
@@ -27,7 +26,7 @@ let recorded = 0;
 let maxOpen = 0;
 let isLoaded = false;
 let senders: Promise<void>[] = [];
-/** Senders that wait for room. */
+/** The senders that wait because `maxOpen` units are open. */
 const waiting: (() => void)[] = [];
 let onBegun: (() => void) | null = null;
 let onRecorded: (() => void) | null = null;

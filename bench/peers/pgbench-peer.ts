@@ -17,7 +17,7 @@ const payload = orderText.replaceAll(':', ': ');
 const insert = (rows: number): string =>
   `INSERT INTO unit (payload) SELECT '${payload}'::jsonb FROM generate_series(1, ${String(rows)})`;
 
-/** One row whatever is claimed: what others hold at that moment is left to them. */
+/** The statement returns exactly one row, as `\gset` requires, even if other clients hold all the units. */
 const claim = (rows: number): string => `
   WITH claimed AS (
     UPDATE unit

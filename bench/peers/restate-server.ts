@@ -9,7 +9,7 @@ import { onCleanup, stopProcess, temporaryFolder } from '../harness/cleanup.ts';
 import type { Backend, Endpoint } from './driven-peer.ts';
 import { numberOf, type Settings } from './settings.ts';
 
-/** Of statfs: files that live in memory, for which a sync to disk costs nothing. */
+/** The `statfs` type of a file system in memory, on which a sync costs nothing. */
 const TMPFS = 0x01021994;
 const START_MS = 60_000;
 
@@ -20,7 +20,7 @@ export class RestateServer implements Backend {
   readonly #settings: Settings;
   #adminUrl = '';
 
-  /** @param parent the folder in which its own is made */
+  /** @param parent the folder in which the server's data folder is created */
   constructor(parent: string, settings: Settings) {
     this.#parent = parent;
     this.#settings = settings;
@@ -40,7 +40,6 @@ export class RestateServer implements Backend {
       env: {
         PATH: process.env['PATH'],
         RESTATE_BASE_DIR: join(folder, 'data'),
-        // One name, whatever the machine's: the folder belongs to it.
         RESTATE_NODE_NAME: 'bench',
         RESTATE_LISTEN_MODE: 'tcp',
         RESTATE_BIND_ADDRESS: `127.0.0.1:${String(fabric)}`,
@@ -51,7 +50,7 @@ export class RestateServer implements Backend {
         RESTATE_WORKER__MAX_COMMAND_BATCH_SIZE: String(numberOf(this.#settings, 'commandBatchSize')),
         RESTATE_ROCKSDB_DISABLE_STATISTICS: 'true',
         RESTATE_DISABLE_TELEMETRY: 'true',
-        // It looks for a newer release of itself at GitHub, and has no setting against that: not a word of it.
+        // The server asks GitHub for a newer release, and no setting prevents that. This hides the error when it is offline.
         RESTATE_LOG_FILTER: 'error,octocrab=off',
       },
     });
@@ -99,13 +98,13 @@ async function isHealthy(url: string): Promise<boolean> {
   }
 }
 
-/** Not the package's own command: that is a process which starts another, and would outlive it. */
+/** Finds the server's binary. The package's own command is a wrapper, whose child would survive a kill. */
 function binary(): string {
   const require = createRequire(import.meta.url);
   return require.resolve(`@restatedev/restate-server-${process.platform}-${process.arch}/bin/restate-server`);
 }
 
-/** Held together until all are known, so that they differ. */
+/** All ports stay bound until the last is known, so that they differ. */
 async function freePorts(count: number): Promise<readonly number[]> {
   const servers = await Promise.all(
     Array.from({ length: count }, async () => {

@@ -9,7 +9,6 @@
 export type Setting = number | boolean | string;
 export type Settings = Readonly<Record<string, Setting>>;
 
-/** Open units of everything that keeps a backlog: as `npm run bench` has it. */
 const BACKLOG = 400;
 /** The queues pause between fetches, and their senders must not wait for that. */
 const QUEUE_BACKLOG = 10_000;
@@ -38,11 +37,11 @@ export function shareOf(settings: Settings, key: string): number {
   return Math.ceil(numberOf(settings, key) / numberOf(settings, 'processes'));
 }
 
-/** One worker holds one unit where units are measured one at a time: what gathers units only delays the one there is. */
+/** Units that come one at a time get no batching, which would only delay them. */
 const isSingle = (workers: number): boolean => workers === 1;
 
 const table: Readonly<Record<string, (workers: number) => Settings>> = {
-  /** Single-call completes; `maxTasks` is what a fetch may take. docs/reference/config.md has the engine's own, left at their defaults. */
+  /** Long polls, with one completion call for each task. The engine's own settings keep their defaults. */
   sutra: (workers) => ({
     processes: 1,
     senders: SENDERS,
@@ -63,7 +62,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     readBody: false,
   }),
 
-  /** Ours without a process: a unit is a step of a run, and a run has `stepsPerRun` of them. */
+  /** Jobs without a process. Each run groups `stepsPerRun` of them. */
   'sutra-runs': (workers) => ({
     processes: 1,
     senders: SENDERS,
@@ -73,7 +72,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     stepsPerRun: 100,
   }),
 
-  /** Ours again, with one call for all that a worker fetched. */
+  /** Long polls, with one completion call for all tasks of a fetch. */
   'sutra-batch': (workers) => ({
     processes: 1,
     senders: SENDERS,
@@ -162,7 +161,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     poolSize: isSingle(workers) ? 1 : 48,
   }),
 
-  /** pgbench's clients, each with a connection. */
+  /** Each of pgbench's `clients` has a connection, and handles `rows` rows in a statement. */
   'pgbench-1': (workers) => ({ clients: workers, rows: 1 }),
   'pgbench-100': (workers) => ({ clients: isSingle(workers) ? 1 : Math.ceil(workers / 4), rows: 100 }),
 };

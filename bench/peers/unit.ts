@@ -1,8 +1,8 @@
-/** The unit of work, the same for everybody: an order of 300 bytes of JSON, and the outcome that a worker gives it. */
+/** The units of work, which are the same for all peers. */
 import { createHash, randomUUID } from 'node:crypto';
 import type { Settings } from './settings.ts';
 
-/** What is handed to a worker. */
+/** The small order, which has 300 bytes as JSON. */
 export const order = {
   orderId: '0123456789',
   amount: 129.5,
@@ -14,12 +14,12 @@ export type Order = typeof order;
 
 export const orderText = JSON.stringify(order);
 
-/** What a worker answers. */
+/** The result that a worker returns. */
 export const outcome = { score: 72 };
 
 export const outcomeText = JSON.stringify(outcome);
 
-/** The other unit: an order that is given to five calls in a row. The setting `fiveCallBytes` asks for it, and sets its size. */
+/** The five-call order goes to this many calls in a row. The setting `fiveCallBytes` selects it and sets its size. */
 export const CALL_COUNT = 5;
 
 export const LAST_CALL = `step-${CALL_COUNT}`;
@@ -65,7 +65,7 @@ export class LargeOrders {
     this.#linesText = JSON.stringify(this.#lines);
   }
 
-  /** Null: the settings ask for the small order with one call. */
+  /** Returns null if the settings ask for the small order. */
   static of({ fiveCallBytes: bytes }: Settings): LargeOrders | null {
     return typeof bytes === 'number' && bytes > 0 ? new LargeOrders(bytes) : null;
   }
@@ -79,7 +79,7 @@ export class LargeOrders {
   }
 }
 
-/** Its texts differ from line to line, so that an order compresses no better than a real one. */
+/** The strings differ from line to line, so that an order compresses no better than a real one. */
 function orderLine(index: number): OrderLine {
   const hash = createHash('sha256').update(String(index)).digest();
   return {

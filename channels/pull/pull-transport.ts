@@ -28,7 +28,7 @@ export interface PullTransportOptions {
   readonly calls: TaskCallPort;
   readonly meter: Meter;
   readonly log: Log;
-  /** Default: always current. */
+  /** The list of the services that have a gate. Without it, the transport assumes that its gates are up to date. */
   readonly serviceList?: ServiceList;
   /** Unique among the replicas that share the database. */
   readonly replicaId: string;
@@ -81,8 +81,7 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     transport: {
       name: 'pull',
       sink,
-      // Results come in through `calls`, so there is nothing to open. Draining answers the waiting fetches
-      // and moves the streams away.
+      // Results come in through `calls`, so there is nothing to open. Draining answers fetches and asks streams to reconnect.
       source: { open: () => {}, drain },
       bind: (endpoints) => {
         dispatcher.bind(endpoints);

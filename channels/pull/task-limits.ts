@@ -13,7 +13,7 @@ export const MAX_NAME_LENGTH = 255;
 export interface Limit {
   readonly min: number;
   readonly max: number;
-  /** The setting behind `max`; null: there is none. */
+  /** The key of the setting that gives `max`, or null if the limit is fixed. */
   readonly maxKey: string | null;
 }
 
@@ -60,7 +60,7 @@ export function taskLimits(settings: Settings['externalTask']): TaskLimits {
 
 /** Why a value is refused. */
 export interface Violation {
-  /** Follows the field's name in the message. */
+  /** The reason follows the field's name in the error message. */
   readonly reason: string;
   readonly attributes?: Readonly<Record<string, unknown>>;
 }
@@ -98,7 +98,7 @@ export function lengthViolation({ length }: string, limit: number): Violation | 
   };
 }
 
-/** For a string that PostgreSQL must keep exactly. */
+/** Refuses a string that PostgreSQL cannot store exactly. */
 export function storageViolation(text: string): Violation | null {
   if (!text.includes('\u0000') && text.isWellFormed()) return null;
   return { reason: 'has a NUL or half of a surrogate pair, which cannot be stored' };

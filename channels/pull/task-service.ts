@@ -2,9 +2,9 @@
  * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
  * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
  *
- * S1 A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
- * S2 A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
- * S3 Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
+ * - A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
+ * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
+ * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -54,7 +54,7 @@ import { checkPin } from './workers/check-pin.ts';
 
 export interface Fetched {
   readonly tasks: readonly LockedTask[];
-  /** Gives the locks back; for tasks that did not reach the worker. */
+  /** Unlocks the tasks. Call it if they did not reach the worker. */
   readonly release: () => Promise<void>;
 }
 
@@ -71,7 +71,7 @@ export interface Failure
 }
 
 export interface FailureOutcome extends TaskFacts, TaskStanding {
-  /** The message or the details were cut. */
+  /** True if the failure's message or details were cut. */
   readonly isTruncated: boolean;
 }
 
@@ -81,7 +81,7 @@ export interface TaskServiceOptions {
   readonly calls: TaskCallPort;
   readonly dispatcher: TaskDispatcher;
   readonly services: ServiceRules;
-  /** Absent: nobody notes who fetches. */
+  /** Records which workers fetch. Without it, no presence is recorded. */
   readonly presence?: Presence;
   readonly meter: Meter;
   readonly log: Log;
@@ -113,7 +113,7 @@ export class TaskService {
     return this.#options.services.answered(this.#options.calls.call(completionCall(completion)));
   }
 
-  /** Each task once. The outcomes are in the same order; one refusal fails no other task. */
+  /** Completes several distinct tasks. The outcomes are in the same order, and one refusal fails no other task. */
   completeMany(completions: readonly TaskCompletion[]): Promise<readonly PromiseSettledResult<TaskAnswer>[]> {
     return this.#options.services.answeredEach(this.#options.calls.callMany(completions.map(completionCall)));
   }
@@ -143,7 +143,7 @@ export class TaskService {
   }
 
   /**
-   * For a call with `q:retry`: the task goes, and the call has another attempt or its instance the failure.
+   * Fails a call that has `q:retry`. The task is removed, and the call is retried or its instance gets the failure.
    * @throws EngineError as `complete`; COMPLETION_REJECTED for a call without `q:retry`
    */
   async failCall(
@@ -184,7 +184,7 @@ export class TaskService {
     return held;
   }
 
-  /** The task, as long as the caller holds its lock. It changes nothing. */
+  /** Returns the task if the caller holds its lock. It changes nothing. */
   readHeld(lock: LockProof, { hasBody = false } = {}): Promise<HeldTask> {
     const { database } = this.#options;
     const claimant = claimantOf(lock);
@@ -229,7 +229,7 @@ export class TaskService {
       throw taskError('SUTRA.EXTERNAL_TASK.NOT_LOCKABLE', taskId, why);
     }
     let checkedDeploymentId: string | null = null;
-    // Twice: the obstacle may have gone by the time we ask what it was, or it was an expired lock or a contract's unchecked pin.
+    // A second attempt can succeed: the obstacle may have gone, or it was an expired lock or a contract's unchecked pin.
     for (let attempt = 1; attempt <= 2; attempt += 1) {
       const held = await withinCapacity(database, workerId, taskId, (connection) =>
         lockTask(connection, { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId }),
@@ -246,7 +246,7 @@ export class TaskService {
   }
 
   /**
-   * An operator's change. No retries end the lock and make the task terminal; some open a terminal task again.
+   * Applies an operator's change. Zero retries end the lock and make the task terminal. More reopen a terminal task.
    * @throws EngineError NOT_FOUND, WITHDRAWN; LOCK_LOST when there is no lock to extend
    */
   async adjust(taskId: string, change: TaskAdjustment): Promise<TaskPlace> {
@@ -283,7 +283,7 @@ export class TaskService {
   }
 
   /**
-   * Gives a terminal task new retries. Null: the operator's default, but at least one.
+   * Gives a terminal task new retries. With null, it gets the operator's default number, but at least one.
    * @throws EngineError NOT_FOUND, WITHDRAWN, NOT_TERMINAL
    */
   async rearm(taskId: string, asked: number | null): Promise<TaskPlace & { readonly retries: number }> {
@@ -393,7 +393,7 @@ function failureCall(failure: Failure): TaskCall {
   });
 }
 
-/** Another request has opened the task meanwhile. */
+/** Ignores the error that means that another request has reopened the task meanwhile. */
 function ignoreReopened(error: unknown): void {
   if (!(error instanceof EngineError) || error.code !== 'SUTRA.EXTERNAL_TASK.NOT_TERMINAL') throw error;
 }

@@ -6,13 +6,13 @@ import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 
 export interface Topic {
   readonly channel: string;
-  /** Fetchable now. Each count ends at 10,000, which then means: at least so many. */
+  /** The number of tasks that can be fetched now. Each count stops at 10,000, which then means at least that many. */
   readonly open: number;
   readonly locked: number;
-  /** Their retry time is ahead. */
+  /** The number of tasks whose retry time has not come yet. */
   readonly delayed: number;
   readonly terminal: number;
-  /** For how long the longest waiting of the open ones has been fetchable; null without any. */
+  /** How long the oldest open task has been fetchable, or null if no task is open. */
   readonly oldestAgeSeconds: number | null;
   /** Only the fetches on this replica are counted. */
   readonly waitingFetches: number;
@@ -22,7 +22,7 @@ export interface TopicsAnswer {
   readonly topics: readonly Topic[];
 }
 
-/** Every channel of a live deployment, and every other that has a terminal task; by name. Two statements. */
+/** Reports, in two statements and by name, every channel that is in a live deployment or has a terminal task. */
 export async function readTopics(
   database: Database,
   dispatcher: Pick<TaskDispatcher, 'livePairs' | 'waitingByChannel'>,

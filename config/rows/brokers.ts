@@ -1,4 +1,4 @@
-/** The transports over brokers and folders. */
+/** The settings of the transports over brokers and folders. */
 import { type SettingRows } from './row.ts';
 
 export const brokerRows = {

@@ -1,4 +1,4 @@
-/** The web console. */
+/** The settings of the web console. */
 import { type SettingRows } from './row.ts';
 
 export const consoleRows = {

@@ -1,4 +1,4 @@
-/** The engine's log. */
+/** The settings of the engine's log. */
 import { type SettingRows } from './row.ts';
 
 export const LOG_LEVELS = ['info', 'warn', 'error', 'silent'] as const;

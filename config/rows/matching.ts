@@ -1,4 +1,4 @@
-/** Streams of workers, and the queries that they answer. */
+/** The settings of workers' streams, and of the queries that they answer. */
 import { type SettingRows } from './row.ts';
 
 export const matchingRows = {

@@ -44,7 +44,7 @@ export const DAY_MS = 86_400_000;
 /** The runtime's timers hold 2^31-1 ms (24.8 days); a longer one would fire at once. */
 export const TIMER_MAX_MS = 24 * DAY_MS;
 
-/** A century: far beyond any use, and the database's clock can add and subtract it. */
+/** The longest duration is a century, which the database can still add to its clock or subtract from it. */
 export const SPAN_MAX_MS = 36_500 * DAY_MS;
 
 export type SettingRows = Readonly<Record<string, SettingRow>>;

@@ -19,9 +19,9 @@ import { takeStep } from './step.ts';
 
 const REST_FACTOR = 2;
 const MIN_REST_MS = 5;
-/** A step that waited for a lock has not used that time. */
+/** The rest after a step is capped, because a very long step has mostly waited for a lock. */
 const MAX_REST_MS = 2_000;
-/** How soon an idle replica finds the operation of one that has died. */
+/** An idle replica polls this often, to take over the operations of a replica that has died. */
 const POLL_MS = 5_000;
 
 export class OperationLoop extends WakeLoop {
@@ -43,7 +43,7 @@ async function pass(services: Services): Promise<number> {
   const operation = dueInMs > 0 ? null : await takeOperation(database);
   if (operation === null) return Math.max(dueInMs, MIN_REST_MS);
   const end = await takeStep(services, operation).catch((error: unknown): StepEnd => {
-    // The list refuses the filter now, and would do so for ever.
+    // The filter is now refused and a retry would not help, so the operation stops.
     if (error instanceof EngineError && refusalKind(error) === 'refused')
       return { ...operation, stopCode: error.code };
     throw error;

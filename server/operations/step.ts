@@ -1,11 +1,11 @@
 /**
  * One step of an operation: it selects further instances, or acts on the next few.
  *
- * S1 An item is settled in the commit of its instance's turn, so an instance is changed at most once, whatever dies and
- *    however many replicas take the step. A refusal changes nothing, and is recorded afterwards.
- * S2 An instance is changed only if it still matches: the filter is asked again, and the turn holds only for the instance
- *    as the filter saw it.
- * S3 The owner's grants are looked up for each step.
+ * - An item is settled in the commit of its instance's turn, so an instance is changed at most once, whatever dies and
+ *   however many replicas take the step. A refusal changes nothing, and is recorded afterwards.
+ * - An instance is changed only if it still matches: the filter is asked again, and the turn holds only for the instance
+ *   as the filter saw it.
+ * - The owner's grants are looked up for each step.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { covers } from '../../engine/ports/scope.ts';
@@ -34,18 +34,18 @@ import {
 import { selectInstances } from '../api/rest/operations/selection.ts';
 import type { Services } from '../api/services.ts';
 
-/** It pauses itself when this share of so many instances has failed. Guesses: too many for chance, too few for harm. */
+/** An operation pauses itself when `MAX_FAILED_SHARE` of this many instances have failed. Both values are guesses. */
 const JUDGED_COUNT = 50;
 const MAX_FAILED_SHARE = 0.9;
 
-/** At a low concurrency a step makes several commits, which share the cost of taking it. Guesses. */
+/** At a low concurrency a step makes several commits, which share the step's overhead. Both values are guesses. */
 const STEP_ITEMS = 50;
 const STEP_COMMITS = 7;
 
 /** How often a step asks the filter again about an instance that keeps changing. */
 const MAX_ROUNDS = 5;
 
-/** An instance matches these filters for its whole life. S2 is then not needed, and would starve a busy instance. */
+/** An instance matches these filters for its whole life. Checking them again is needless, and would starve a busy instance. */
 const FIXED_FILTERS = new Set(['processId', 'tenant', 'module', 'createdAfter', 'createdBefore']);
 
 export async function takeStep(services: Services, operation: OperationRow): Promise<StepEnd> {
@@ -74,7 +74,7 @@ export async function takeStep(services: Services, operation: OperationRow): Pro
   return { recentCount: 0, recentFailed: 0, stopCode: isFailing ? 'SUTRA.OPERATION.MOSTLY_FAILING' : null };
 }
 
-/** Returns null if authentication is off. */
+/** Returns the principal with whose grants the operation runs, or null if authentication is off. */
 async function ownerOf(
   { identity: { authenticator } }: Services,
   { authority, action, scope }: OperationRow,

@@ -3,7 +3,7 @@ import type { Siblings } from '../../engine/ports/siblings.ts';
 
 /** `sutra serve` gives this to its engine, beside the options that any program can give. */
 export interface EngineHost {
-  /** It holds the engine's settings. */
+  /** The engine's settings, whose ceilings can be reloaded. */
   readonly live: LiveSettings;
   readonly siblings?: Siblings;
 }

@@ -14,8 +14,8 @@ export type ToProcess =
 export type ToSupervisor =
   | { readonly kind: 'hello' | 'pong' }
   | { readonly kind: 'ready'; readonly url: string }
-  /** It takes no more connections, and is no longer asked. */
+  /** The process takes no more connections, and the supervisor sends it no more questions. */
   | { readonly kind: 'stopping' }
   | { readonly kind: 'ask'; readonly question: Question }
-  /** The answer to `question`. Null: it failed. */
+  /** The answer to `question`. The report is null if the process could not produce it. */
   | { readonly kind: 'report'; readonly id: number; readonly report: unknown };

@@ -1,4 +1,4 @@
-/** The side of a process that `supervisor.ts` has started. */
+/** The code that runs in each child process of `supervisor.ts`. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { LiveSettings } from '../../config/ceilings.ts';
 import type { ProcessReports, Question, Siblings } from '../../engine/ports/siblings.ts';
@@ -8,14 +8,14 @@ import type { ToProcess, ToSupervisor } from './messages.ts';
 
 /** Gets the settings from the supervisor, starts an engine with them, and serves until a signal. */
 export async function joinSupervisor(start: (host: EngineHost) => Promise<RunningEngine>): Promise<void> {
-  // The supervisor reads the file. A terminal or a service manager may signal all processes.
+  // Only the supervisor reloads the settings, but a terminal or a service manager may send SIGHUP to all processes.
   process.on('SIGHUP', () => {});
   const link = new SupervisorLink();
-  // From then on the channel keeps nothing alive, so a process whose engine has failed or stopped by itself ends.
+  // After the start, the channel no longer keeps the process alive, so it exits if its engine fails or stops.
   const engine = await start({ live: await link.live, siblings: link }).finally(() =>
     process.channel?.unref(),
   );
-  // For the same reason as above, a signal may come twice. Only the supervisor takes the second one for impatience.
+  // A signal may come twice, from the terminal and from the supervisor. Only the supervisor exits at once on a second one.
   for (const signal of ['SIGTERM', 'SIGINT']) {
     process.on(signal, () => {
       send({ kind: 'stopping' });
@@ -35,7 +35,7 @@ class SupervisorLink implements Siblings {
       let live: LiveSettings | undefined;
       process.on('message', (message: ToProcess) => {
         if (message.kind === 'start') resolve((live = new LiveSettings(message.state)));
-        // One that comes before the start is part of the start's state.
+        // A reload that comes before the start is already included in the start's settings.
         else if (message.kind === 'reload') live?.apply(message.reload);
         else this.#receive(message);
       });

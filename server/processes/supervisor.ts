@@ -21,7 +21,7 @@ import { createLog } from '../../engine/telemetry/log.ts';
 import { Lifecycle } from '../lifecycle.ts';
 import type { ToProcess, ToSupervisor } from './messages.ts';
 
-/** Guesses. A process that has lived for the longest delay has recovered. */
+/** The backoff for restarts; both values are guesses. A process that lives for the longest delay has recovered. */
 const FIRST_DELAY_MS = 100;
 const MAX_DELAY_MS = 30_000;
 /** Pings are counted, not timed, so that a pause of the whole machine kills nothing. */
@@ -29,7 +29,7 @@ const PING_MS = 2_000;
 const MAX_MISSED_PINGS = 30;
 /** A process has 2 s for its probe of the database, and an orchestrator usually waits for 3 s. */
 const ANSWER_MS: Readonly<Record<Question, number>> = { readiness: 2_500, metrics: 5_000 };
-/** A process's own limit is 30 s. */
+/** The supervisor waits this long for a process to stop, which is more than the process's own limit of 30 s. */
 const STOP_MS = 35_000;
 
 export interface SupervisorOptions {
@@ -39,7 +39,7 @@ export interface SupervisorOptions {
   readonly live: LiveSettings;
 }
 
-/** The place of one process, which its successors keep. */
+/** A slot holds one child process. A restarted process takes over the slot of the one that ended. */
 interface Slot {
   readonly number: number;
   worker: Worker | null;
@@ -86,7 +86,7 @@ export class Supervisor {
     live.onReload((reload) => this.#slots.forEach((slot) => send(slot, { kind: 'reload', reload })));
     this.#port = live.settings.http.port || (await freePort(live.settings.http.host));
     let url = '';
-    // The first alone, so that only one migrates, and an error is printed once.
+    // The first process starts alone, so that only one migrates and an error is printed once.
     for (const slots of [this.#slots.slice(0, 1), this.#slots.slice(1)])
       [url = url] = await Promise.all(slots.map((slot) => this.#launch(slot)));
     this.#isStarted = true;
@@ -110,7 +110,7 @@ export class Supervisor {
         this.#ended(slot, code, signal);
       };
       worker.once('exit', ended);
-      // A process that could not be spawned has no exit. Any other error is a message to one that is ending.
+      // A process that could not be spawned emits no `exit`. Other errors come from messages to a process that is ending.
       worker.on('error', (error) => {
         if (worker.process.pid === undefined) ended(null, error.message);
       });
@@ -160,7 +160,7 @@ export class Supervisor {
 
   #ping(): void {
     for (const slot of this.#slots) {
-      // A start may compile a large model, or wait for a migration.
+      // A starting process is not pinged, because it may be compiling a large model or waiting for a migration.
       if (slot.worker === null || slot.state === 'starting') continue;
       slot.missedPings += 1;
       send(slot, { kind: 'ping' });
@@ -170,7 +170,7 @@ export class Supervisor {
     }
   }
 
-  /** One round at a time for each question, however often it is asked. */
+  /** Asks all processes a question. Concurrent callers with the same question share the answers. */
   #askAll(question: Question): Promise<readonly unknown[]> {
     return getOrAdd(this.#asked, question, () =>
       Promise.all(this.#slots.map((slot) => this.#ask(slot, question))).finally(() =>
@@ -180,7 +180,7 @@ export class Supervisor {
   }
 
   async #ask(slot: Slot, question: Question): Promise<unknown> {
-    // One that hangs must not slow down every probe.
+    // A process that hangs is skipped, so that it does not slow down every probe.
     if (slot.worker === null || slot.state !== 'serving' || slot.missedPings > 2) return null;
     this.#lastQuestionId += 1;
     const id = this.#lastQuestionId;
@@ -212,7 +212,7 @@ function send({ worker }: Slot, message: ToProcess): void {
   worker?.send(message, () => {});
 }
 
-/** For port 0, which would otherwise change whenever all processes are down. On an error the first process reports it. */
+/** Picks a port for port 0, which would otherwise change whenever all processes are down. The first process reports errors. */
 async function freePort(host: string): Promise<number> {
   const server = createServer().listen(0, host);
   try {

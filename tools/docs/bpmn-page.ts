@@ -75,7 +75,7 @@ function ownersOf(attribute: string): string {
   return owners.length > 3 ? 'activities' : owners.map(([name]) => `\`${name}\``).join(', ');
 }
 
-/** Puts names of a list into code; a phrase stays as it is. */
+/** Formats the names of a comma-separated list as code, and leaves phrases as they are. */
 function inCode(list: string): string {
   return list
     .split(', ')

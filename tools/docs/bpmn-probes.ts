@@ -1,6 +1,6 @@
 /**
- * Small models that ask the compiler what it does: with each event at each position, and with attributes that
- * readers restrict. The reference page shows the answers, so it cannot say anything else than the compiler.
+ * Compiles small models with each event at each position, and with restricted attributes. The reference page shows the results,
+ * so it cannot disagree with the compiler.
  */
 import { bpmnCodes } from '../../definitions/notations/bpmn/codes.ts';
 import { compileBpmn } from '../../definitions/package/compile/compile-bpmn.ts';
@@ -13,7 +13,7 @@ export interface EventProbe {
   /** The element that holds the event definitions. */
   readonly event: string;
   readonly position: string;
-  /** `timer`; `none`, `multiple` and `parallel multiple` as BPMN calls them. */
+  /** The event's kind by its BPMN name, such as `timer`, `none`, `multiple` or `parallel multiple`. */
   readonly kind: string;
   readonly isInBpmn: boolean;
   readonly outcome: Outcome;
@@ -24,7 +24,7 @@ const SEND = '<extensionElements><q:send channel="out"/></extensionElements>';
 const ROOTS = `<signal id="signal" name="signal"/><error id="error" errorCode="error"/>
   <escalation id="escalation" escalationCode="escalation"/>`;
 
-/** What stands inside an event of each kind, after its extension elements. */
+/** The XML inside an event of each kind, after its extension elements. */
 const DEFINITIONS = {
   none: '',
   message: '<messageEventDefinition/>',
@@ -57,7 +57,7 @@ const KINDS: readonly Kind[] = [
   'parallel multiple',
 ];
 
-/** Triggers that can stand wherever something waits. */
+/** The kinds of trigger that start, intermediate and boundary events have in common. */
 const TRIGGERS: readonly Kind[] = [
   'message',
   'timer',
@@ -72,9 +72,9 @@ const SEVERAL = ['message', 'signal'] as const;
 interface Position {
   readonly event: string;
   readonly position: string;
-  /** Kinds that BPMN 2.0.2 has there, by table 10.93. */
+  /** The kinds of event that BPMN 2.0.2 allows at this position (table 10.93). */
   readonly inBpmn: readonly Kind[];
-  /** The inside of a process around the event; `write` writes it with the given attributes. */
+  /** Returns the content of a process around the event. `write` returns the event with the given attributes. */
   readonly around: (write: (attributes?: string) => string, kind: Kind) => string;
 }
 
@@ -177,7 +177,7 @@ const POSITIONS: readonly Position[] = [
   },
 ];
 
-/** Every kind of event at every position. */
+/** Compiles every kind of event at every position. */
 export function probeEvents(): readonly EventProbe[] {
   return POSITIONS.flatMap((position) =>
     KINDS.map((kind) => ({
@@ -199,7 +199,7 @@ function written({ event }: Position, kind: Kind, attributes = ''): string {
   return `<${event} id="n" ${attributes} ${parallel}>${extension}${definitions}</${event}>`;
 }
 
-/** What the compiler does with a process of the given inside. */
+/** Compiles a process with the given content, and returns the outcome. */
 export function probeProcess(inside: string): Outcome {
   const text = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0"
     targetNamespace="urn:probe">${ROOTS}<process id="p">${inside}</process></definitions>`;

@@ -7,9 +7,9 @@ import type { CodeRow } from '../../base/engine-error.ts';
 export const ROOT_DIR = fileURLToPath(new URL('../..', import.meta.url));
 
 export interface FoundTable {
-  /** `engine/store/driver/codes.ts` */
+  /** The file's path from the root, such as `engine/store/driver/codes.ts`. */
   readonly path: string;
-  /** `engine/store` */
+  /** The folder that holds the file, such as `engine/store/driver`. */
   readonly folder: string;
   readonly rows: readonly (readonly [string, CodeRow])[];
 }
@@ -18,7 +18,7 @@ export const CODE_TABLE_PATH = /\/(?:camunda-)?codes\.ts$/;
 
 const PRODUCT_FOLDERS = ['config', 'definitions', 'engine', 'channels', 'server', 'cli'];
 
-/** In the order of the folders above, deeper ones after their parent. */
+/** Returns the tables in the order of `PRODUCT_FOLDERS`, each folder before its subfolders. */
 export async function readCodeTables(): Promise<readonly FoundTable[]> {
   const tables: FoundTable[] = [];
   for (const top of PRODUCT_FOLDERS) {
@@ -27,7 +27,7 @@ export async function readCodeTables(): Promise<readonly FoundTable[]> {
       .filter((path) => CODE_TABLE_PATH.test(path))
       .sort((one, other) => one.split('/').length - other.split('/').length || one.localeCompare(other));
     for (const path of paths) {
-      // Beside its source, when this file runs compiled.
+      // When this file runs compiled, the table's compiled file lies beside its source.
       const file = join(ROOT_DIR, path.replace(/\.ts$/, extname(import.meta.url)));
       const module: unknown = await import(pathToFileURL(file).href);
       const rows = Object.values(Object(module) as object).flatMap((value: unknown) => rowsOf(value));

@@ -6,7 +6,7 @@ import { GENERATED, table } from './markdown.ts';
 
 export interface FeelExample {
   readonly dialect: FeelDialect;
-  /** The function beside which the page shows it; empty if the page does not show it. */
+  /** The function beside which the page shows the example. It is empty if the page leaves the example out. */
   readonly name: string;
   readonly expression: string;
   readonly value: string;
@@ -22,7 +22,7 @@ export function feelExamples(): readonly FeelExample[] {
   });
 }
 
-/** Old names, and the functions into which JUEL and scripts are translated. */
+/** The page leaves out old names, and the functions into which JUEL and scripts are translated. */
 const UNLISTED = /^(and|or|put|put all|juel.*|script.*)$/;
 
 export function feelPage(): string {

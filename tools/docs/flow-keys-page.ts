@@ -2,7 +2,7 @@
 import { flowSchema } from './flow-schema.ts';
 import { GENERATED, table } from './markdown.ts';
 
-/** The keywords that the page reads. */
+/** The JSON Schema keywords that the page reads. */
 interface Node {
   readonly $ref?: string;
   readonly type?: string | readonly string[];

@@ -1,8 +1,8 @@
 /**
  * Writes `docs/flow.schema.json`: the vocabulary of flows as JSON Schema, for completion in editors.
  *
- * It is draft-07, which editors know best. It is made of the kinds that read flows; what only the reader can see
- * (ids that meet, a step that nothing leads to, the syntax of FEEL) is not in it.
+ * It uses draft-07, which editors know best, and is built from the declarations by which flows are parsed. It cannot express the
+ * parser's other checks, such as for duplicate ids, unreachable steps and the syntax of FEEL.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { formSchema } from '../../definitions/notations/flows/read/forms.ts';
@@ -39,7 +39,7 @@ export function flowSchema(): Schema {
   };
 }
 
-/** Schemas that are written once. */
+/** Collects the named schemas, so that each is written once and referred to elsewhere. */
 class Definitions {
   readonly #schemas = new Map<string, unknown>();
 
@@ -48,7 +48,7 @@ class Definitions {
   }
 
   add(name: string, schema: Schema | NamedSchema): void {
-    // It comes before what it names.
+    // The placeholder puts this schema before the schemas that it refers to.
     if (!this.#schemas.has(name)) this.#schemas.set(name, null);
     const hoisted = this.#hoisted(schema);
     const known = this.#schemas.get(name);
@@ -57,7 +57,7 @@ class Definitions {
     this.#schemas.set(name, hoisted);
   }
 
-  /** The schema with references to what is named in it. */
+  /** Returns the schema with its named parts replaced by references. */
   hoistedObject(schema: Schema): Schema {
     return Object.fromEntries(
       Object.entries(schema).map(([keyword, value]) => [keyword, this.#hoisted(value)]),

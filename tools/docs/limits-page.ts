@@ -1,4 +1,4 @@
-/** docs/reference/limits.md. */
+/** Writes `docs/reference/limits.md`. */
 import { LIMITS, STRICT_LIMITS, VALUE_SIZES } from './limit-tables.ts';
 import { GENERATED, table } from './markdown.ts';
 

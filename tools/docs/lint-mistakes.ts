@@ -1,22 +1,21 @@
 /**
- * Twenty typical mistakes, each as a change of one package that has none (`test/fixtures/lint/orders`).
- *
- * `▮` in what is wrong marks where a finding is to be; it is not part of the file.
+ * Twenty typical mistakes, each as an edit of a correct package (`test/fixtures/lint/orders`). A `▮` in the wrong text marks
+ * where a finding is expected, and is not part of the file.
  */
 
 export interface Mistake {
   readonly title: string;
-  /** What happens, or would happen. */
+  /** Describes the effect of the mistake. */
   readonly text: string;
   readonly edits: readonly MistakeEdit[];
-  /** Of the findings, in their order. */
+  /** The codes of the expected findings, in their order. */
   readonly codes: readonly string[];
   readonly remedy: string;
 }
 
 export interface MistakeEdit {
   readonly file: string;
-  /** Is once in the file. */
+  /** The correct text, which must occur exactly once in the file. */
   readonly right: string;
   readonly wrong: string;
 }
@@ -27,7 +26,7 @@ const CHANNELS = 'channels.yaml';
 const flow = (id: string, source: string, target: string): string =>
   `<bpmn:sequenceFlow id="${id}" sourceRef="${source}" targetRef="${target}" />`;
 
-/** A change of one text in the model. */
+/** Returns an edit that replaces one string in the model. */
 const inModel = (right: string, wrong: string): MistakeEdit => ({ file: MODEL, right, wrong });
 
 const inGraph: readonly Mistake[] = [

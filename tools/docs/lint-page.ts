@@ -12,7 +12,7 @@ import { mistakes, type Mistake, type MistakeEdit } from './lint-mistakes.ts';
 import { GENERATED } from './markdown.ts';
 
 const MARK = '▮';
-/** Around what an edit has put into a file. */
+/** `FROM` and `TO` enclose the text that an edit has put into a file. */
 const FROM = '\u0001';
 const TO = '\u0002';
 const PACKAGE_DIR = join(ROOT_DIR, 'test/fixtures/lint/orders');
@@ -28,7 +28,7 @@ export function soundPackage(): PackageTexts {
   return new Map(paths.sort().map((path) => [path, readFileSync(join(PACKAGE_DIR, path), 'utf8')]));
 }
 
-/** The package with the mistake in it, and where findings are to be, as `file:line:column`. */
+/** Returns the package with the mistake in it, and the places of the expected findings as `file:line:column`. */
 export function withMistake(
   sound: PackageTexts,
   mistake: Mistake,
@@ -47,7 +47,7 @@ export function withMistake(
   return { files, marked };
 }
 
-/** The files with what `choose` gives in place of what is right, between FROM and TO. */
+/** Replaces each edit's correct text with the result of `choose`, enclosed in `FROM` and `TO`. */
 function applyEdits(
   sound: PackageTexts,
   edits: readonly MistakeEdit[],
@@ -62,7 +62,7 @@ function applyEdits(
   return files;
 }
 
-/** What lint says of the package, with the ceilings of an engine whose configuration is empty. */
+/** Lints the package under the default ceilings. */
 export async function lintTexts(files: PackageTexts): Promise<readonly Finding[]> {
   const dir = mkdtempSync(join(tmpdir(), 'sutra-lint-page-'));
   try {
@@ -104,7 +104,7 @@ function mistakeSection(
   ].join('\n\n');
 }
 
-/** Of each file the lines that edits have touched. */
+/** Returns the edited lines of each file as Markdown. */
 function fragments(edited: PackageTexts): readonly string[] {
   return [...edited].flatMap(([path, text]) => {
     const shown = touchedLines(text);
@@ -113,7 +113,7 @@ function fragments(edited: PackageTexts): readonly string[] {
   });
 }
 
-/** With `…` where lines between are left out. What is empty, or ends with a line break, touches no line there. */
+/** Returns the edited lines, with `…` for gaps. An edit that is empty or ends in a line break adds no line at its end. */
 function touchedLines(text: string): readonly string[] {
   const shown: string[] = [];
   let isInside = false;

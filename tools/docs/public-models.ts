@@ -1,14 +1,14 @@
 /**
- * How many public models run, from the two tables that a test keeps and checks: `docs/reference/models.md` says it.
+ * Counts the public models that deploy, for `docs/reference/models.md`, from two tables that a test checks.
  *
- * P1 A model that does not deploy is listed with its class and a reason; nothing else is.
- * P2 Negative tests and drawings run nowhere as they are: no other class is left out of a share.
+ * - Exactly the models that do not deploy are listed, each with a class and a reason.
+ * - Only negative tests and drawings are left out of a share, because no engine runs them as they are.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT_DIR } from './code-tables.ts';
 
-/** What keeps a model from being deployed, and what that means. */
+/** The reasons why a model does not deploy, each with its explanation. */
 export const REFUSAL_CLASSES = {
   'negative test': 'its project uses it to test that invalid models are refused',
   drawing: 'it lacks conditions, messages or timers that it would need to run',
@@ -23,15 +23,15 @@ export type RefusalClass = keyof typeof REFUSAL_CLASSES;
 /** Classes of models that the engine they were made for does not run either, as they are. */
 const RUN_NOWHERE: ReadonlySet<RefusalClass> = new Set(['negative test', 'drawing']);
 
-/** `deploys`, or the codes of the errors. */
+/** A public model with its outcomes. Each outcome is `deploys`, or the codes of the errors. */
 export interface PublicModel {
   readonly path: string;
   readonly isExecutable: boolean;
-  /** In a package that allows nothing. */
+  /** The outcome in a package without compatibility settings. */
   readonly alone: string;
-  /** In one with `unbound-tasks: external-task` and `listeners: ignore`. */
+  /** The outcome in a package with `unbound-tasks: external-task` and `listeners: ignore`. */
   readonly allowed: string;
-  /** As `allowed`, with stand-ins for decisions whose files are not there. */
+  /** The outcome under the settings of `allowed`, with stand-ins for missing decision files. */
   readonly withDecisions: string;
 }
 
@@ -82,11 +82,11 @@ export interface PublicShares {
   readonly alone: Share;
   readonly allowed: Share;
   readonly withDecisions: Share;
-  /** As `withDecisions`, of those that the engine they were made for runs. */
+  /** The share of `withDecisions`, counted only among the models that their original engine runs. */
   readonly runElsewhere: Share;
 }
 
-/** Of the models that say that they are executable. */
+/** Returns the shares that deploy, among the models that are marked as executable. */
 export function publicShares(): PublicShares {
   const models = readPublicModels().filter(({ isExecutable }) => isExecutable);
   const runNowhere = readRefusals().filter(({ refusalClass }) => RUN_NOWHERE.has(refusalClass)).length;
@@ -103,7 +103,7 @@ export function publicShares(): PublicShares {
   };
 }
 
-/** In hundredths, rounded down: a share is never said to be more than it is. */
+/** Rounds down, so that a share is never overstated. */
 export function percentOf({ deployed, of }: Share): number {
   return Math.floor((deployed * 100) / of);
 }

@@ -14,7 +14,7 @@ const UNRELEASED = 'unreleased.txt';
 /** The record in the commit of 0.2.0 has other kinds too, which test/public/promises.test.ts reads from the build. */
 const ENTRY = /^(?:route|code|metric) /;
 
-/** Of every API, for what the rows say. */
+/** Returns the routes of all APIs. Their handlers cannot run, because the services are placeholders. */
 export function allRoutes(): ReturnType<typeof routeTable> {
   return routeTable(placeholderServices());
 }
@@ -33,7 +33,7 @@ export function placeholderServices(): Parameters<typeof routeTable>[0] {
   return placeholder as Parameters<typeof routeTable>[0];
 }
 
-/** Sorted. A fact that can grow, such as a metric's labels, has a line per item. */
+/** Lists today's routes, codes and metrics, sorted. A fact that can grow, such as a metric's labels, has a line per item. */
 export async function currentEntries(): Promise<string[]> {
   const routes = allRoutes();
   const codes = (await readCodeTables()).flatMap(({ rows }) => rows);

@@ -6,7 +6,7 @@ import {
 } from '../../definitions/notations/bpmn/q-elements.ts';
 import { GENERATED, table } from './markdown.ts';
 
-/** The other kinds explain themselves. */
+/** Describes the kinds of attribute value whose names do not explain themselves. */
 const VALUES: Partial<Record<QAttributeKind, string>> = {
   expression: 'FEEL',
   setting: 'text',

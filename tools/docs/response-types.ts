@@ -17,7 +17,7 @@ interface Schema {
   readonly additionalProperties?: Schema | boolean;
 }
 
-/** It has the schemas that `console/api/responses.ts` names as `api.Name`, and those to which they refer. */
+/** Generates types for the schemas that `console/api/responses.ts` names as `api.Name`, and for all that they refer to. */
 export function responseTypes(): string {
   const source = readFileSync(join(ROOT_DIR, 'console/api/responses.ts'), 'utf8');
   const names = new Set(Array.from(source.matchAll(/\bapi\.([A-Z]\w+)/g), ([, name = '']) => name));

@@ -1,6 +1,6 @@
 /**
- * The ceiling: what PostgreSQL does for a queue that does nothing else. Single inserts, each a commit; claims and
- * settling in batches, each a commit. A unit is done when its row is gone: no outcome is kept.
+ * The raw cycle, which is the limit for a PostgreSQL queue that commits each insert by itself. Claims and deletions are batched.
+ * A unit is done when its row is gone, and no outcome is kept.
  */
 import pg from 'pg';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
@@ -47,7 +47,7 @@ class RawAdapter implements Adapter {
   #running: Promise<void>[] = [];
   #isOver = false;
   #sent = 0;
-  /** Claimers that found nothing. They share the process with the senders, which wake them: the floor of any pick-up. */
+  /** The claimers that found nothing. Senders wake them within the process, so no pick-up can be faster. */
   readonly #idle: (() => void)[] = [];
 
   constructor(options: AdapterOptions, events: AdapterEvents) {
@@ -87,7 +87,7 @@ class RawAdapter implements Adapter {
       const sent = this.#sent;
       const { rows } = await client.query<{ id: string }>({ ...CLAIM, values: [limit] });
       if (rows.length === 0) {
-        // What was sent meanwhile found nobody to wake.
+        // A unit that was sent during the claim has woken nobody, so the claimer must not sleep then.
         if (sent === this.#sent && !this.#isOver)
           await new Promise<void>((resolve) => this.#idle.push(resolve));
         continue;

@@ -1,4 +1,4 @@
-/** Ours, as docs/workers.md shows it: the built SDK's `Client` sends the orders of `sutra.ts`, and its `Worker` does their tasks. */
+/** Drives Sutra as docs/workers.md shows it: the built SDK's `Client` sends the orders, and its `Worker` does their tasks. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -1,7 +1,6 @@
 /**
- * Ours. A unit: message in over HTTP, instance started, request in the outbox, parked, fetched by a worker over HTTP,
- * completed by a call of its own (or, with `batchComplete`, with all that were fetched with it), gateway, instance ended
- * with history. With `stepsPerRun` a unit is a step instead: enqueued over HTTP, fetched, completed, its result stored.
+ * Drives Sutra with plain HTTP and long polls. Each task has its own completion call, or with `batchComplete` each fetch has one.
+ * With `stepsPerRun`, a unit is a job instead of a process instance.
  */
 import { HttpClient } from '../../harness/http-client.ts';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
@@ -55,7 +54,7 @@ class SutraAdapter implements Adapter {
     this.#isBatch = settings['batchComplete'] === true;
     this.#stepsPerRun = 'stepsPerRun' in settings ? numberOf(settings, 'stepsPerRun') : null;
     this.#largeOrders = LargeOrders.of(settings);
-    // Of `bench:builds`, which deploys as many.
+    // `bench:builds` sets `channels`, and deploys that many copies of the process.
     const count = settings['channels'];
     this.#channels =
       typeof count === 'number'

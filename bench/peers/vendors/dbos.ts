@@ -1,7 +1,7 @@
 /**
- * DBOS Transact. A unit: a workflow with one step, started directly in the process that runs it. Three commits, each
- * awaited: the workflow's row and input; the step's output; the workflow's status and output. All rows are kept.
- * With `fiveCallBytes` it has five steps. They have the order in memory, so it is stored once and never sent.
+ * In DBOS, a unit is a workflow with one step, started in the process that runs it. It awaits three commits: the input, the
+ * step's output and the workflow's output. All rows are kept. With `fiveCallBytes` the workflow has five steps. They share the
+ * order in memory, so it is stored once and never sent.
  */
 import { DBOS } from '@dbos-inc/dbos-sdk';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
@@ -49,7 +49,7 @@ class DbosAdapter implements Adapter {
     await DBOS.launch();
   }
 
-  /** Resolves at the commit of the workflow's row; the result, which comes after the last commit, is what is recorded. */
+  /** Resolves when the workflow's row is committed. The unit counts as recorded when its result arrives. */
   async send(): Promise<void> {
     const handle = await DBOS.startWorkflow(this.#workflow)(this.#largeOrders?.next() ?? order);
     void handle.getResult().then(() => this.#events.recorded(1));

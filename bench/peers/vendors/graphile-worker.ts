@@ -1,9 +1,7 @@
 /**
- * graphile-worker. A unit: `addJob` (one call of a function, one commit), a fetch (one UPDATE over SKIP LOCKED; with a
- * local queue, for a batch), the task, the deletion of the row (one commit; with `completeJobBatchDelay`, for a batch).
- * The worker does not wait for the deletion before it takes the next job, and no outcome is kept: a job is done when its
- * row is gone. Its events tell of the end of a task (`job:complete`), not of the deletion; a unit is one whose outcome is
- * recorded, so the connections of its pool are watched for the deletions.
+ * In graphile-worker, a unit is `addJob`, a fetch, the task, and the deletion of the row. Fetches and deletions are batched under
+ * load, and no outcome is kept. The worker does not await the deletion and no event reports it, so the adapter watches the pool's
+ * connections for deletions.
  */
 import { makeWorkerUtils, run, Logger, type Runner, type WorkerUtils } from 'graphile-worker';
 import pg from 'pg';
@@ -91,7 +89,7 @@ class GraphileAdapter implements Adapter {
   }
 }
 
-/** Its deletions are promises of a query with a `text`; everything else goes by unseen. */
+/** Wraps `client.query`, and reports how many jobs each deletion has removed. */
 function watchDeletions(client: pg.PoolClient, deleted: (count: number) => void): void {
   const query = client.query.bind(client) as (...values: unknown[]) => unknown;
   const watched = (...values: unknown[]): unknown => {

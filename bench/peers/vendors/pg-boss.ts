@@ -1,7 +1,6 @@
 /**
- * pg-boss. A unit: `send` (one insert, one commit), a fetch by one of its workers (one UPDATE over SKIP LOCKED, one
- * commit for a batch), the handler, `complete` (one UPDATE, one commit for a batch; awaited by the worker before it
- * fetches again). The row is kept as completed, with its output.
+ * In pg-boss, a unit is `send`, a fetch, the handler and a completion. Fetches and completions are batched, and the worker awaits
+ * a completion before it fetches again. The row is kept as completed.
  */
 import { PgBoss } from 'pg-boss';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
@@ -30,7 +29,7 @@ class PgBossAdapter implements Adapter {
       useListenNotify: options.settings['notify'] === true,
       // Nothing that runs on a schedule is measured.
       schedule: false,
-      // The only word that pg-boss gives of a completion; it costs a copy, so it is asked for one unit at a time only.
+      // Only a spy reports a completion. It copies each job, so it is used only when units come one at a time.
       __test__enableSpies: options.isLatency,
     });
     this.#boss.on('error', (error) => process.stderr.write(`pg-boss: ${String(error)}\n`));
@@ -53,7 +52,7 @@ class PgBossAdapter implements Adapter {
     };
     await this.#boss.work<Order>(QUEUE, options, async (jobs) => {
       for (let index = 0; index < jobs.length; index += 1) this.#events.begun();
-      // The batch is completed when this returns: at most two batches too early for a closed loop of hundreds.
+      // pg-boss completes the batch when this returns, so the count is ahead by at most one batch for each loop.
       if (!this.#options.isLatency) this.#events.recorded(jobs.length);
       return outcome;
     });

@@ -1,9 +1,8 @@
 /**
- * Restate. A unit: a call of a handler with one durable step (`ctx.run`), over the HTTP ingress of its server, which keeps
- * the invocation, the step and the result in its log (RocksDB, its write-ahead log synced: `rocksdb-disable-wal-fsync` is
- * false by default), and the finished invocation for a day (`default-journal-retention`). The server gathers records
- * of invocations that run side by side into one sync.
- * With `fiveCallBytes` the handler has five steps. They have the order in memory, so it is stored and sent once.
+ * In Restate, a unit is an HTTP call of a handler with one durable step (`ctx.run`). The server writes the invocation, the step
+ * and the result to its log. Concurrent invocations share a sync (`rocksdb-disable-wal-fsync` is false by default), and finished
+ * ones are kept for a day (`default-journal-retention`).
+ * With `fiveCallBytes` the handler has five steps. They share the order in memory, so it is stored and sent once.
  */
 import { randomUUID } from 'node:crypto';
 import type { Http2Server } from 'node:http2';
@@ -27,7 +26,7 @@ import {
 
 const NAME = 'unit';
 
-/** The one thing of Node 22 that this SDK uses. */
+/** A polyfill for the only feature of Node 22 that Restate's SDK uses. */
 function withResolvers<Value>(): unknown {
   let settle: readonly unknown[] = [];
   const promise = new Promise<Value>((...functions) => (settle = functions));
@@ -120,7 +119,7 @@ class RestateAdapter implements Adapter {
     this.#http.close();
     const server = this.#endpoint;
     if (server === null) return;
-    // The Restate server keeps its connection for as long as it lives; this process ends now.
+    // The close is not awaited, because Restate's server keeps its connection open.
     server.close();
   }
 

@@ -1,25 +1,25 @@
 /**
  * Per-channel options of a fetch ("terms"): a lock duration and a limit on the number of tasks.
  *
- * C1 Options that equal those of the whole fetch are dropped, so the fetch is handled as if it only named its channels.
- * C2 Fetches in one group have the same options. A task limit applies to one fetch, so a fetch with a limit forms a
- *    group of its own.
+ * - Options that equal those of the whole fetch are dropped, so the fetch is handled as if it only named its channels.
+ * - Fetches in one group have the same options. A task limit applies to one fetch, so a fetch with a limit forms a
+ *   group of its own.
  */
 import type { ChannelTerms } from '../../../engine/store/tasks/fetch.ts';
 import type { QueueList } from './queue-lists.ts';
 
 export type TermsByChannel = ReadonlyMap<string, ChannelTerms>;
 
-/** What a fetch may ask for, and what it comes to. */
+/** The task limit and the lock duration of a fetch, overall and for single channels. */
 export interface FetchTerms {
   readonly maxTasks: number;
-  /** If it is null, the task's own policy applies, or else the default. */
+  /** If the duration is null, the task's own policy applies, or else the default. */
   readonly lockDurationMs: number | null;
-  /** Absent: none. */
+  /** The options for single channels, if the fetch has any. */
   readonly terms?: TermsByChannel;
 }
 
-/** @param entries each channel once; null: the channel has no terms */
+/** Drops the per-channel options that equal those of the whole fetch. A null entry is a channel without options. */
 export function simplifyTerms(
   entries: ReadonlyMap<string, ChannelTerms | null>,
   { maxTasks, lockDurationMs }: Pick<FetchTerms, 'maxTasks' | 'lockDurationMs'>,
@@ -54,7 +54,7 @@ export function lockDurationOn(channel: string, { lockDurationMs, terms }: Fetch
   return terms?.get(channel)?.lockDurationMs ?? lockDurationMs;
 }
 
-/** The same for all fetches that one group can stand for. `sequence` is the fetch's own. */
+/** Returns a key that is equal for fetches that can form one group in a claim. `sequence` is the fetch's arrival number. */
 export function groupKeyOf({ key }: QueueList, terms: TermsByChannel | undefined, sequence: number): string {
   if (terms === undefined) return key;
   const isBounded = [...terms.values()].some(({ maxTasks }) => maxTasks !== null);

@@ -20,10 +20,7 @@ import type { LiveQueues } from './live-queues.ts';
 import type { Queue } from './queue.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
 
-/**
- * Tasks in one claim. The highest `maxTasks` an operator can allow fits in; more would only hold the
- * rows longer.
- */
+/** The most tasks in one claim. The highest `maxTasks` that an operator can allow fits; more would hold rows longer. */
 const MAX_SLOTS = 1_000;
 
 /**
@@ -36,7 +33,7 @@ const TOKEN_BYTES = 32;
 
 /** A task on its way to its worker. */
 export interface LockedTask extends Omit<FetchedTask, 'group' | 'position'> {
-  /** It is null if the task's channel has no contract. */
+  /** The terms of the task's contract, or null if its channel has none. */
   readonly terms: TaskRecord['terms'];
   /** The secret proof of this lock. Never logged; the database has its hash only. */
   readonly lockToken: string;
@@ -51,7 +48,7 @@ export interface SlotOwner<Fetch> {
 
 type OfLock = 'generation' | 'lockExpiresAt' | 'lockMs' | 'createdAt' | 'deadline' | 'lostLocks';
 
-/** Field by field: a spread would take along what no worker is told, and cost more. */
+/** Copies the row field by field. A spread would cost more, and would include fields that workers must not see. */
 export function lockedTask(
   row: Omit<FetchedTask, OfLock | 'group' | 'position'>,
   lock: Pick<FetchedTask, OfLock>,
@@ -87,7 +84,7 @@ export function lockedTask(
   };
 }
 
-/** When the attempt ends at the latest, however often its lock is extended. Null: never. */
+/** Returns the time at which the attempt ends even if its lock is extended, or null if there is no such limit. */
 export function attemptDeadlineOf({ terms, deadline, lockExpiresAt, lockMs }: LockedTask): Date | null {
   const timeoutMs = terms?.timeoutMs ?? null;
   if (timeoutMs === null) return deadline;
@@ -97,11 +94,11 @@ export function attemptDeadlineOf({ terms, deadline, lockExpiresAt, lockMs }: Lo
 
 export interface ClaimPlan<Fetch> {
   readonly request: FetchRequest;
-  /** By group, then by position - 1. */
+  /** The owner of each slot, as `owners[group][position - 1]`. */
   readonly owners: readonly (readonly SlotOwner<Fetch>[])[];
 }
 
-/** The secret proof of a lock. */
+/** Generates a lock token, the secret with which a worker proves that it holds a lock. */
 export function newToken(): string {
   return drawRandom(TOKEN_BYTES).toString('base64url');
 }
@@ -112,11 +109,11 @@ export function hashToken(token: string): Buffer {
 }
 
 /**
- * Null: none of the fetches has a live queue that is asked for.
+ * Plans one claim for several fetches. Returns null if there is no live queue to query.
  * @param fetches oldest first
- * @param askedOf which of a fetch's queues are asked for
+ * @param askedOf selects the queues of a fetch that the claim queries
  * @param maxTasksOf how many tasks a fetch may get, where a gate allows fewer than it asked for
- * @param limitOf null: the queue has neither a gate nor fairness keys
+ * @param limitOf returns null if the queue has neither a gate nor fairness keys
  */
 export function planClaim<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
@@ -229,7 +226,7 @@ function dealSlots<Fetch extends WaitingFetch>(
   return owners;
 }
 
-/** The places of the groups that want each queue. */
+/** Lists each queue with the indexes of the groups that want its tasks. */
 function groupsByQueue(groups: readonly Group[]): Iterable<{ queue: Queue; sharing: number[] }> {
   const byKey = new Map<string, { queue: Queue; sharing: number[] }>();
   groups.forEach(({ queues }, group) => {

@@ -26,12 +26,12 @@ export interface ClaimOptions {
   readonly log: Log;
   readonly gates: readonly Gate[];
   readonly services: ServiceGates;
-  /** By fair queue that has a backlog: the fairness key whose turn is next. */
+  /** For each fair queue with a backlog, the fairness key that is served next. */
   readonly nextKeys: Map<string, string>;
-  /** Is told what each round has seen, before anybody is answered who might come back at once. */
+  /** Each round updates this cache before it answers any fetch, because that worker may fetch again at once. */
   readonly empty: EmptyQueues;
   readonly defaultLockDurationMs: number;
-  /** Ends the attempts of tasks whose locks have expired. `busy`: somebody else has locked the row. */
+  /** Ends the attempts of tasks whose locks have expired. The result is `busy` if another transaction has locked the row. */
   readonly settleLostLocks: (taskIds: readonly string[]) => Promise<string>[];
   readonly maxBodyBytes: number;
 }
@@ -40,11 +40,11 @@ export interface ClaimOutcome<Fetch> {
   /** The fetches for which nothing was claimed, because of a gate. */
   readonly stopped: ReadonlyMap<Fetch, Stop>;
   readonly taskCount: number;
-  /** Queues that have more than was picked. */
+  /** The queues that have more tasks than the claim took. */
   readonly leftover: ReadonlyMap<string, number>;
-  /** Rows were held by others to the end: what is there could not be seen. */
+  /** True if other transactions still held rows in the last round, so that the claim may have missed tasks. */
   readonly isContended: boolean;
-  /** When the first of the locks expires, or null without any. */
+  /** The duration of the shortest lock that the claim took, or null if it took none. */
   readonly firstExpiryMs: number | null;
 }
 
@@ -131,7 +131,7 @@ async function settleExpired(
   });
 }
 
-/** @param notEmpty null: what is remembered of the queues is not trusted */
+/** @param notEmpty is null if the cache of empty queues must not be used */
 function claimOnce<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
   live: LiveQueues,

@@ -14,7 +14,7 @@ interface Closed<Fetch> {
 export class ClosedGates<Fetch> {
   readonly #retry: (fetch: Fetch) => void;
   readonly #byKey = new Map<string, Closed<Fetch>>();
-  /** The gates that opened while a claim was running, which may have counted before that. Null: none is running. */
+  /** The gates that opened during the running claim, whose counts may be outdated. It is null between claims. */
   #openedMeanwhile: Set<string> | null = null;
 
   /** @param retry also gets fetches that were answered meanwhile */
@@ -30,7 +30,7 @@ export class ClosedGates<Fetch> {
     this.#openedMeanwhile = null;
   }
 
-  /** For one tick at most, because a gate that opens on another replica is not announced here. */
+  /** Holds a fetch at a gate for one tick at most, because a gate that opens on another replica is not announced here. */
   hold(fetch: Fetch, key: string, forMs: number): void {
     if (forMs <= 0 || this.#openedMeanwhile?.has(key) === true) {
       this.#retry(fetch);

@@ -57,26 +57,25 @@ export interface TaskDispatcherOptions {
   readonly defaultLockDurationMs: number;
   readonly settleLostLocks: ClaimOptions['settleLostLocks'];
   readonly replicaId: string;
-  /** Default: none. */
   readonly gates?: readonly Gate[];
-  /** Default: always current. */
+  /** The list of the services that have a gate. Without it, the dispatcher assumes that its gates are up to date. */
   readonly serviceList?: ServiceList | undefined;
   readonly meter: Meter;
   readonly log: Log;
-  /** Default: 20,000, of which each costs about 4.5 KB. */
+  /** The most fetches that may wait. Each takes a few kilobytes. Default: 20,000. */
   readonly maxWaiting?: number;
-  /** Default: `TICK_MS` of the wake timer. */
+  /** The longest time between two polls. Default: `TICK_MS` of the wake timer. */
   readonly tickMs?: number;
-  /** Default: `MAX_BODY_BYTES` of the claim plan. */
+  /** The limit on the task bodies of one claim. Default: `MAX_BODY_BYTES`. */
   readonly maxBodyBytes?: number;
 }
 
 export const DEFAULT_MAX_WAITING = 20_000;
 
-/** Fetches in one claim: with more, one statement gets long and its answers wait for each other. */
+/** The most fetches in one claim. With more, the statement takes long and delays all of their answers. */
 const MAX_BATCH = 250;
 
-/** After a claim that found rows held by others to the end: look again, less and less often. */
+/** The first delay of the backoff after a claim whose rows stayed locked by other transactions. */
 const CONTENTION_DELAY_MS = 50;
 
 export class TaskDispatcher implements Service {
@@ -92,7 +91,7 @@ export class TaskDispatcher implements Service {
   readonly #closed = new ClosedGates<OpenFetch>((fetch) => this.#retry(fetch));
   readonly #wakeUps: WakeUps;
   #endpoints: readonly QueueEndpoint[] = [];
-  /** A fetch with a scope has come, so tenants and modules have queues of their own. */
+  /** True once a fetch with a scope has arrived. Each tenant's modules then have queues of their own. */
   #isScoped = false;
   #sequence = 0;
   #working: Promise<void> | null = null;
@@ -131,7 +130,7 @@ export class TaskDispatcher implements Service {
     meter.gauge('sutra_fetches_waiting', () => this.#waiting.size);
   }
 
-  /** Listens to the other replicas. Fetching works before, and without, this. */
+  /** Starts listening for the notifications of other replicas. Fetches also work without them. */
   start(): Promise<void> {
     return this.#wakeUps.start();
   }
@@ -156,7 +155,6 @@ export class TaskDispatcher implements Service {
     return this.#isStopped;
   }
 
-  /** How many fetches wait. */
   get waitingCount(): number {
     return this.#waiting.size;
   }
@@ -189,7 +187,7 @@ export class TaskDispatcher implements Service {
       fetch.groupKey = groupKeyOf(list, fetch.terms, fetch.sequence);
     });
     this.#wakeUps.add(new Map([...gained].map((key) => [key, 1])), 'elsewhere');
-    // For the names that only a deployment with computed job types has.
+    // A poll finds the tasks on undeclared channels, which a deployment with computed job types can have.
     this.#wakeUps.timer.expect(FIRST_LOOK_DELAY_MS);
   }
 
@@ -206,7 +204,7 @@ export class TaskDispatcher implements Service {
     this.#closed.reopen(key);
   }
 
-  /** Tasks were parked, let go or released by this replica; by channel. */
+  /** Wakes fetches for tasks that this replica has parked, unlocked or released. `counts` is keyed by channel. */
   parked(counts: ReadonlyMap<string, number>): void {
     this.#wakeUps.addNamed(counts, 'here');
   }
@@ -216,7 +214,7 @@ export class TaskDispatcher implements Service {
     this.#wakeUps.add(counts, 'here');
   }
 
-  /** Takes idle fetches of a queue for at most `count` tasks, oldest first: to be handed over to, or given up. A gated queue has none. */
+  /** Reserves the oldest idle fetches of an ungated queue for up to `count` tasks. Pass each to `handOver` or `giveUp`. */
   reserve(key: string, count: number): readonly OpenFetch[] {
     return this.#mayHandOff(key) ? this.#waiting.reserve(key, count, (fetch) => this.#isGated(fetch)) : [];
   }
@@ -249,7 +247,7 @@ export class TaskDispatcher implements Service {
     this.#wakeUps.timer.expect(Math.min(...tasks.map(({ lockMs }) => lockMs)));
   }
 
-  /** The tasks of reserved fetches do not come: they look for themselves. */
+  /** Cancels a hand-off. The reserved fetches then run their own claim. */
   giveUp(fetches: readonly OpenFetch[]): void {
     this.#putBack(fetches, () => true);
     if (this.#due.size > 0) this.#work();
@@ -286,7 +284,7 @@ export class TaskDispatcher implements Service {
     return new Promise((resolve, reject) => this.#admit(demand, disconnected, resolve, reject));
   }
 
-  /** Gives locks back whose holder never got them. Failing is harmless: the locks expire. */
+  /** Unlocks tasks that never reached their worker. A failure is harmless, because the locks expire. */
   release(tasks: readonly LockedTask[]): Promise<void> {
     if (tasks.length === 0) {
       return Promise.resolve();
@@ -376,7 +374,7 @@ export class TaskDispatcher implements Service {
     fetch.settle(tasks);
   }
 
-  /** Starts claiming unless it is under way. What comes in the same turn of the event loop goes together. */
+  /** Starts claiming, unless a claim is running. Fetches from the same iteration of the event loop share a claim. */
   #work(): void {
     this.#working ??= new Promise<void>((resolve) => setImmediate(resolve))
       .then(() => this.#claimAll())
@@ -400,7 +398,7 @@ export class TaskDispatcher implements Service {
     }
   }
 
-  /** The fetches to claim for: those that are due, oldest first, with those that the wakes are for. */
+  /** Takes the fetches for the next claim, oldest first, after it has woken idle fetches for the pending wake-ups. */
   #takeBatch(): OpenFetch[] {
     this.#wakeUps.spend(this.#due, MAX_BATCH);
     const batch = [...this.#due].sort((left, right) => left.sequence - right.sequence).slice(0, MAX_BATCH);
@@ -414,7 +412,7 @@ export class TaskDispatcher implements Service {
   async #claim(batch: readonly OpenFetch[]): Promise<void> {
     const arrivedBefore = this.#sequence;
     const isUnserved = (fetch: OpenFetch): boolean => fetch.state === 'claiming';
-    // Also those that are still due: they may be spared a claim by this one.
+    // The fetches that are still due count too, because this claim's result may replace their own claim.
     const trustsEmpty = [...batch, ...this.#due].every(({ isPatient, isExpired }) => isPatient && !isExpired);
     let claimed: ClaimOutcome<OpenFetch>;
     try {
@@ -483,7 +481,7 @@ export class TaskDispatcher implements Service {
     void this.release(tasks);
   }
 
-  /** Unserved fetches wait on, unless their time is up; those for which there is more look again at once. */
+  /** Lets unserved fetches wait again, unless they have timed out. A fetch whose queues have more tasks is due at once. */
   #putBack(unserved: readonly OpenFetch[], hasMore: (fetch: OpenFetch) => boolean): void {
     for (const fetch of unserved) {
       fetch.isWoken = false;
@@ -507,8 +505,8 @@ export class TaskDispatcher implements Service {
   }
 
   /**
-   * What the claim did not find for a fetch is not there for another of the same queues, if that one
-   * had arrived before the claim: hundreds of newcomers cost one statement.
+   * Skips the claim of each due fetch whose group the last claim found no task for, if the fetch arrived before that claim.
+   * Hundreds of new fetches thus cost one statement.
    */
   #spare(fruitlessKeys: ReadonlySet<string>, arrivedBefore: number): void {
     if (fruitlessKeys.size === 0) {
@@ -532,7 +530,7 @@ export class TaskDispatcher implements Service {
       this.#waiting.move(fetch, 'answered');
       fetch.fail(error);
     }
-    // Their wakes are spent; the look finds what they were for.
+    // The failed fetches have used up their wake-ups, so the next poll must find those tasks.
     this.#wakeUps.timer.expect(Infinity);
   }
 }

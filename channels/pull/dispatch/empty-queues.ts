@@ -9,22 +9,25 @@
  * E3 Only the queues of declared channels are cached.
  */
 
-/** Several times the delay after which the wake clock looks for a fetch that has begun to wait, so that its looks renew it. */
+/**
+ * A queue counts as empty for this long, which is several times the delay of the wake timer's first poll. A whole second saved up
+ * to half of the claims, but gained no throughput.
+ */
 const FRESH_MS = 250;
 
-/** The place of a queue that no live deployment has: nothing is written there. */
+/** The array index for all queues that no live deployment has. Nothing is written there. */
 const NOWHERE = 0;
 
-/** Times are milliseconds of a monotonic clock. They lie side by side, so that those of many queues stay in the processor's caches. */
+/** Keeps monotonic times in typed arrays, so that the times of many queues stay in the processor's caches. */
 export class EmptyQueues {
   #places: ReadonlyMap<string, number> = new Map();
   #heardAt = new Float64Array(1);
-  /** When the last question began that found nothing. */
+  /** For each queue, the start of the last query that found it empty. */
   #emptyAt = new Float64Array(1).fill(-Infinity);
-  /** By the arrays of `queue-lists.ts`. */
+  /** Caches the array indexes for each list of queues from `queue-lists.ts`. */
   #ofLists = new WeakMap<readonly string[], readonly number[]>();
 
-  /** Forgets everything: another deployment may bring tasks along. */
+  /** Clears the cache for a new set of queues, because another deployment may already have tasks. */
   bind(queues: Iterable<string>, nowMs: number): void {
     const names = [...queues];
     this.#places = new Map(names.map((name, index) => [name, index + 1]));
@@ -33,7 +36,7 @@ export class EmptyQueues {
     this.#ofLists = new WeakMap();
   }
 
-  /** There is, or may be, something to fetch. */
+  /** Notes that the queue may have a task to fetch. */
   heard(queue: string, nowMs: number): void {
     const place = this.#places.get(queue);
     if (place !== undefined) this.#heardAt[place] = nowMs;

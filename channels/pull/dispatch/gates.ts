@@ -2,11 +2,11 @@
  * A gate limits how many tasks a claim may hand out, exactly and across replicas. A claim that meets no gate is one
  * statement. Any other is a transaction: each gate locks its rows and counts, and then the same statement runs.
  *
- * A1 A gate knows from memory which fetches it concerns.
- * A2 Tasks are handed to their fetches only after the commit.
- * A3 A hand-off passes no gate, so it never serves a fetch that a gate concerns.
- * A4 The gates of services (`service-gates.ts`) limit queues instead of fetches. They share the transaction.
- * A5 A channel with a concurrency key always passes its service's gate. The claim itself keeps each key within its limits.
+ * - A gate knows from memory which fetches it concerns.
+ * - Tasks are handed to their fetches only after the commit.
+ * - A hand-off passes no gate, so it never serves a fetch that a gate concerns.
+ * - The gates of services (`service-gates.ts`) limit queues instead of fetches. They share the transaction.
+ * - A channel with a concurrency key always passes its service's gate. The claim itself keeps each key within its limits.
  */
 import type { Connection, Database } from '../../../engine/store/driver/database.ts';
 import { fetchAndLock, type FetchedTask, type FetchResult } from '../../../engine/store/tasks/fetch.ts';
@@ -19,7 +19,7 @@ export interface Gate {
   concerns(fetch: WaitingFetch): boolean;
   /**
    * Locks the gate's rows without waiting, and counts in a later statement.
-   * @param fetches those that it concerns, oldest first
+   * @param fetches the fetches that the gate applies to, oldest first
    */
   enter(transaction: Connection, fetches: readonly WaitingFetch[]): Promise<Passage>;
 }
@@ -36,12 +36,12 @@ export type Stop =
   | { readonly kind: 'refused'; readonly error: Error };
 
 export interface GatedClaim<Fetch> {
-  /** It is null if no task was asked for. */
+  /** The claim is null if it had no task to ask for. */
   readonly claim: { readonly plan: ClaimPlan<Fetch>; readonly result: FetchResult } | null;
   readonly stopped: ReadonlyMap<Fetch, Stop>;
 }
 
-/** @param maxTasksOf how many tasks a fetch may get; at least 1. @param allowed by the id of a service's gate */
+/** Plans the claim within the gates' limits: `maxTasksOf` for each fetch (at least 1), and `allowed` for each gate id. */
 type Planner<Fetch> = (
   fetches: readonly Fetch[],
   maxTasksOf?: (fetch: Fetch) => number,

@@ -35,13 +35,13 @@ export interface HandOffOptions {
   >;
   readonly defaultLockDurationMs: number;
   readonly meter: Meter;
-  /** Default: `MAX_BODY_BYTES` of the claim plan. */
+  /** The limit on the task bodies that one commit hands off. Default: `MAX_BODY_BYTES`. */
   readonly maxBodyBytes?: number;
 }
 
 type Deal = SlotOwner<OpenFetch>;
 
-/** By the id of the task. */
+/** Maps a task's id to the fetch and the lock token that it was assigned. */
 type Deals = ReadonlyMap<string, Deal>;
 
 const BY_PULL = Object.freeze({ transport: 'pull' });
@@ -84,7 +84,7 @@ export class HandOff {
     const { dispatcher, maxBodyBytes = MAX_BODY_BYTES } = this.#options;
     for (const [key, parked] of byQueue(mostUrgent(rows, maxBodyBytes), dispatcher)) {
       const counts = new Map<OpenFetch, number>();
-      /** Whether the fetch has room for more. */
+      /** Assigns a task to a fetch, and returns whether the fetch has room for more. */
       const deal = ({ id, channel }: OutgoingRow, fetch: OpenFetch): boolean => {
         const token = newToken();
         deals.set(id, { fetch, token, tokenHash: hashToken(token) });
@@ -135,7 +135,7 @@ function fetchesOf(deals: Deals): readonly OpenFetch[] {
   return [...new Set([...deals.values()].map(({ fetch }) => fetch))];
 }
 
-/** By priority; none is taken once those before it have `maxBodyBytes`. */
+/** Takes rows in the order of their priority, until their bodies reach `maxBodyBytes`. */
 function mostUrgent(rows: readonly OutgoingRow[], maxBodyBytes: number): readonly OutgoingRow[] {
   const taken: OutgoingRow[] = [];
   let bytes = 0;
@@ -147,7 +147,7 @@ function mostUrgent(rows: readonly OutgoingRow[], maxBodyBytes: number): readonl
   return taken;
 }
 
-/** By the key of their queue. A row whose deployment is not live here has no queue, and is left out. */
+/** Groups rows by the key of their queue. A row whose deployment is not live here has no queue, and is left out. */
 function byQueue(
   rows: readonly OutgoingRow[],
   dispatcher: HandOffOptions['dispatcher'],

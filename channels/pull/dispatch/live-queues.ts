@@ -16,7 +16,7 @@ export class LiveQueues {
   #isScoped = false;
 
   /**
-   * Replaces the whole set. Answers the keys of the queues that gained a deployment: they may have tasks to fetch.
+   * Replaces all queues. Returns the keys of the queues that gained a deployment, and so may have tasks to fetch.
    * @param isScoped each module of each tenant gets queues of its own
    */
   bind(endpoints: readonly QueueEndpoint[], isScoped = false): ReadonlySet<string> {

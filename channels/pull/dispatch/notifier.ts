@@ -19,17 +19,17 @@ import { queueKey, splitQueueKey } from './queue.ts';
 
 const NOTIFY_CHANNEL = 'sutra_tasks_parked';
 
-/** Guesses: under load 25 notifications a second, of what the workers here do not fetch; a worker elsewhere waits 40 ms. */
+/** Under load, a replica sends 25 notifications a second, so a worker elsewhere waits up to 40 ms. Both values are guesses. */
 const MIN_INTERVAL_MS = 5;
 const MAX_INTERVAL_MS = 40;
 
-/** `Database.notify` takes 7,900; the rest is for what surrounds the counts. */
+/** `Database.notify` takes 7,900 bytes, some of which are needed for the rest of the payload. */
 const MAX_COUNTS_BYTES = 7_500;
 
 export interface TaskNotifierOptions {
   readonly database: Database;
   readonly replicaId: string;
-  /** By the key of the queue. */
+  /** Receives the task counts that another replica has announced, keyed by queue. */
   readonly heard: (counts: ReadonlyMap<string, number>) => void;
   readonly log: Log;
 }
@@ -80,7 +80,7 @@ export class TaskNotifier implements Service {
     }
   }
 
-  /** One notification; the next starts when it has ended and its interval has passed. */
+  /** Sends one notification. The next starts when this one has ended and the interval has passed. */
   async #send(): Promise<void> {
     const { database, log } = this.#options;
     const counts = this.#take();

@@ -10,27 +10,26 @@ export interface FetchDemand extends FetchTerms {
   readonly workerId: string;
   readonly channels: readonly string[];
   readonly access: QueueAccess;
-  /** How long to wait when there is nothing; 0 looks once. */
+  /** How long the fetch waits for a task. With 0 it polls once. */
   readonly waitMs: number;
   /** The worker asks again within moments, so queues that were just found empty are not read for it. */
   readonly isPolling?: boolean;
   readonly part?: FetchPart;
-  /** Its worker keeps the large values of its tasks (`value-holders.ts`). */
+  /** True if the worker caches the large values of its tasks (`value-holders.ts`). */
   readonly keepsValues?: boolean;
 }
 
 /** Links a fetch to the standing fetch that it is a part of (`standing-fetch.ts`). */
 export interface FetchPart {
-  /** Set by the dispatcher. Its `maxTasks` may be raised while it is idle or due. */
+  /** The dispatcher sets this to the part's fetch, whose `maxTasks` may be raised while it is idle or due. */
   fetch: OpenFetch | null;
-  /** The part has lost so many slots, which must wait as a new part. */
+  /** Moves `restCount` slots that the dispatcher has not taken into a new part. */
   split(restCount: number): void;
 }
 
 /** A fetch that is aborted with this reason stops waiting, but still takes the tasks that are being locked for it. */
 export const END_WAIT = Symbol('end the wait');
 
-/** A fetch that waits, until it is answered. */
 export interface OpenFetch extends WaitingFetch {
   state: FetchState;
   maxTasks: number;
@@ -38,13 +37,13 @@ export interface OpenFetch extends WaitingFetch {
   groupKey: string;
   readonly channels: readonly string[];
   readonly access: QueueAccess;
-  /** It waits long enough for the wake timer to look for it, so it can rely on what is known as empty. */
+  /** True if the fetch waits long enough for a poll of the wake timer, so that it can rely on the cache of empty queues. */
   readonly isPatient: boolean;
-  /** Its time is up: it is answered after the claim that it is due for. */
+  /** True if the fetch has timed out. It is answered after its pending claim. */
   isExpired: boolean;
-  /** Its client hung up while it was being claimed for. */
+  /** True if the client disconnected during the fetch's claim. */
   isGone: boolean;
-  /** It was taken from the idle ones, so that a wake hangs on it (D4). */
+  /** True if the fetch has used a wake-up, which it must return if it ends before its claim (D4 in `dispatcher.ts`). */
   isWoken: boolean;
   readonly settle: (tasks: readonly LockedTask[]) => void;
   readonly fail: (error: unknown) => void;

@@ -9,13 +9,13 @@
 import type { LiveQueues } from './live-queues.ts';
 import { admits, type QueueAccess } from './queue.ts';
 
-/** A guess: the lists of some thousand kinds of workers. */
+/** The cache holds this many channel names, which is a guess at the needs of a few thousand kinds of workers. */
 export const MAX_NAMES = 16_384;
 
 export interface QueueList {
-  /** Keys, without repetitions, in the order of the request. */
+  /** The distinct keys of the queues, in the order of the request. */
   readonly queues: readonly string[];
-  /** The same for all lists of the same queues. */
+  /** The key is equal for all lists that have the same queues. */
   readonly key: string;
 }
 
@@ -28,7 +28,7 @@ export class QueueLists {
     this.#live = live;
   }
 
-  /** @param names none has a NUL */
+  /** Resolves channel names, which must not contain a NUL, to their queues. */
   of(names: readonly string[], access: QueueAccess): QueueList {
     const text = `${JSON.stringify(access)}\0${names.join('\0')}`;
     const known = this.#lists.get(text);

@@ -2,10 +2,10 @@
  * A queue is the part of a channel whose tasks are alike in who may take them. Fetches wait on queues, and claims,
  * hand-offs and wake-ups go by queue, so a fetch never comes near a task that it may not have.
  *
- * U1 Each channel of a live deployment is in exactly one queue.
- * U2 Whatever `admits` reads of an endpoint is part of `partitionOf`. Otherwise it would refuse a whole queue for one member.
- * U3 While nothing tells the deployments of a channel apart, they share one queue, whose key is the channel's name.
- *    An installation without scopes then pays nothing for having many tenants.
+ * - Each channel of a live deployment is in exactly one queue.
+ * - Whatever `admits` reads of an endpoint is part of `partitionOf`. Otherwise it would refuse a whole queue for one member.
+ * - While nothing tells the deployments of a channel apart, they share one queue, whose key is the channel's name.
+ *   An installation without scopes then pays nothing for having many tenants.
  */
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import type { ChannelEndpoint, ServiceGate } from '../../../engine/ports/transport.ts';
@@ -16,21 +16,21 @@ export type QueueEndpoint = Pick<
 >;
 
 export interface Queue {
-  /** The same on every replica, and from one deployment of a module to the next. */
+  /** The key is the same on every replica, and from one deployment of a module to the next. */
   readonly key: string;
   readonly channel: string;
-  /** One for each live deployment, so never empty. A deployment that computes job types is here under its wildcard name. */
+  /** The channel in each live deployment; never empty. A deployment that computes job types appears with its wildcard name. */
   readonly endpoints: readonly QueueEndpoint[];
 }
 
 /** Decides which queues a fetch may take from. It is plain data, because its JSON is the key of a cache. */
 export interface QueueAccess {
   readonly scope: Scope;
-  /** The digest of a registered worker's release, or `ANY_RELEASE`. Absent: only channels that pin no release. */
+  /** The digest of a registered worker's release, or `ANY_RELEASE`. Without it, channels that pin a release are excluded. */
   readonly release?: string;
 }
 
-/** For the simulator, which stands in for every worker. */
+/** Matches every pinned release. The simulator uses it, because it stands in for every worker. */
 export const ANY_RELEASE = '*';
 
 /** Endpoints of one channel with the same partition share a queue. */
@@ -43,7 +43,7 @@ export function partitionOf(
   return `${place}${task?.release ?? ''}${gate?.id ?? ''}${isFair === true ? keys : ''}`;
 }
 
-/** The gate of its service. Undefined: its tasks pass none. */
+/** Returns the gate of the queue's service, if it has one. */
 export function gateOf(queue: Queue | undefined): ServiceGate | undefined {
   return queue?.endpoints[0]?.gate;
 }
@@ -67,7 +67,7 @@ export function isOpenTo({ endpoints }: Queue, release: QueueAccess['release']):
   return pinned === null || pinned === release || release === ANY_RELEASE;
 }
 
-/** No channel name has a NUL. */
+/** Joins the channel and the partition with a NUL, which no channel name contains. */
 export function queueKey(channel: string, partition: string): string {
   return partition === '' ? channel : `${channel}\0${partition}`;
 }

@@ -2,9 +2,9 @@
  * The gates of services, as one replica's dispatcher sees them. They close queues, not fetches: a worker that also asks for
  * other channels goes on getting those. The database decides in every claim; memory only spares claims that would be in vain.
  *
- * S1 A closed queue wakes no fetch and is not polled. When it may have opened, its fetches are woken.
- * S2 A gate that a task's end can open is tried again after one tick at the latest, because not every end is announced.
- * S3 An opening during a claim is not lost: that claim may have counted before it, and so does not close the gate.
+ * - A closed queue wakes no fetch and is not polled. When it may have opened, its fetches are woken.
+ * - A gate that a task's end can open is tried again after one tick at the latest, because not every end is announced.
+ * - An opening during a claim is not lost: that claim may have counted before it, and so does not close the gate.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import { growingDelayMs } from '../../../base/backoff.ts';
@@ -21,8 +21,8 @@ import { gateOf, keyLimitOf, type Queue } from './queue.ts';
 import { TICK_MS } from './wake-timer.ts';
 
 /**
- * While another replica's claim has the row: about as long as a claim takes, and random, so that replicas take turns. It
- * grows to a third of a second if the row stays locked, as it does when that replica is frozen.
+ * Returns the retry delay while another replica has locked a gate's row. It is about the time of a claim, and random so that
+ * replicas take turns. It grows to a third of a second if the row stays locked, as when that replica is frozen.
  */
 function busyDelayMs(busyCount: number): number {
   return (1 + 4 * Math.random()) * growingDelayMs(busyCount - 3, 1, 64);
@@ -34,7 +34,7 @@ const FETCHES_AT_OPENING = 32;
 /** This replica's list of the services that have a gate. No task is handed out while it is too old. */
 export interface ServiceList {
   isCurrent(): boolean;
-  /** Reads it again, and binds the endpoints anew if it has changed. */
+  /** Reads the list again, and rebinds the endpoints if it has changed. */
   catchUp(): Promise<void>;
 }
 
@@ -44,26 +44,26 @@ export interface ServiceGatesOptions {
   readonly list: ServiceList | undefined;
   readonly meter: Meter;
   readonly live: LiveQueues;
-  /** By the key of the queue. */
+  /** Wakes waiting fetches. `counts` is keyed by queue. */
   readonly wake: (counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere') => void;
 }
 
 /** Describes how much the gates allow in one claim. */
 export interface ServicePassage {
-  /** By the id of the gate; may be Infinity. A gate that is absent allows nothing. */
+  /** The number of tasks that each gate allows, by its id. It may be Infinity. A gate that is absent allows nothing. */
   readonly allowed: ReadonlyMap<string, number>;
-  /** Sends the statements that debit the tasks. @param tasksOf those that passed a gate, by its id */
+  /** Charges the claimed tasks to their gates. `tasksOf` returns the tasks that passed the gate with an id. */
   debit(tasksOf: (id: string) => readonly FetchedTask[]): Promise<unknown>;
 }
 
 interface Memory {
-  /** With `hasLimit` if any of its queues has. */
+  /** The gate's `hasLimit` is true if it is true for any of its queues. */
   gate: ServiceGate;
   readonly queues: string[];
-  /** `isUntilEnd`: the end of a task can open it. */
+  /** Null while the gate is open. `isUntilEnd` means that the end of a task can open it. */
   closed: { readonly isUntilEnd: boolean; readonly timer: NodeJS.Timeout | null } | null;
   endCount: number;
-  /** How often in a row somebody else had the gate's row. */
+  /** How many claims in a row found the gate's row locked. */
   busyCount: number;
 }
 
@@ -81,7 +81,7 @@ export class ServiceGates {
     return this.#byId.size > 0;
   }
 
-  /** The live queues, or a service's settings, have changed: any gate may be open now. */
+  /** Resets the gates after a change of the live queues or of a service's settings, which may have opened any of them. */
   bind(): void {
     const closed = [...this.#byId.values()].filter((memory) => memory.closed !== null);
     this.stop();
@@ -112,13 +112,13 @@ export class ServiceGates {
     return this.isInUse && (this.#of(this.#options.live.get(key))?.closed ?? null) !== null;
   }
 
-  /** A lock of the queue may have ended, here or on another replica. */
+  /** Notes that a lock on a task of the queue may have ended, here or on another replica. */
   ended(queue: Queue | undefined, origin: 'here' | 'elsewhere'): void {
     const memory = this.#of(queue);
     if (memory !== undefined) this.#ended(memory, origin);
   }
 
-  /** Tasks of the module were withdrawn. */
+  /** Notes that tasks of the module were withdrawn, which may open its gates. */
   withdrawn({ tenant, module }: Pick<ServiceGate, 'tenant' | 'module'>): void {
     for (const memory of this.#byId.values()) {
       if (memory.gate.tenant === tenant && memory.gate.module === module) this.#ended(memory, 'here');
@@ -158,7 +158,7 @@ export class ServiceGates {
     };
   }
 
-  /** For each gate, and the first key, that time alone will open: in how many milliseconds, by the database's clock. */
+  /** Returns the delays, by the database's clock, after which time alone opens each gate and the first limited key. */
   async opensInMs(connection: Connection): Promise<readonly number[]> {
     const states = this.isInUse ? await readGates(connection, [...this.#byId.keys()], () => []) : [];
     const delays = states.flatMap((state) => {

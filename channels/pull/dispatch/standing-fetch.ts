@@ -4,11 +4,11 @@
  *
  * The dispatcher sees ordinary fetches, the *parts*, so its rules about order, scope and gates hold unchanged.
  *
- * F1 Every free slot is in exactly one part. The slots that a part's tasks did not fill are added again.
- * F2 The dispatcher takes from an idle part only as many slots as it has tasks for. The others stay idle, as a new part.
- *    Without this, one claim would keep all slots from the next commit, whose tasks would then need a claim too, and so on.
- * F3 It ends at its timeout, by its signal, or when a part fails or gets no task because the dispatcher stops. It settles
- *    after its last tasks were delivered.
+ * - Every free slot is in exactly one part. The slots that a part's tasks did not fill are added again.
+ * - The dispatcher takes from an idle part only as many slots as it has tasks for. The others stay idle, as a new part.
+ *   Without this, one claim would keep all slots from the next commit, whose tasks would then need a claim too, and so on.
+ * - It ends at its timeout, by its signal, or when a part fails or gets no task because the dispatcher stops. It settles
+ *   after its last tasks were delivered.
  */
 import { setMaxListeners } from 'node:events';
 import type { LockedTask } from './claim-plan.ts';
@@ -16,9 +16,9 @@ import { startLongTimer } from './long-timer.ts';
 import { END_WAIT, type FetchDemand, type FetchPart } from './open-fetch.ts';
 
 export interface StandingFetchOptions<Demand> {
-  /** `maxTasks` is the slots that are free at first. It must have no limit for a single channel. */
+  /** `maxTasks` is the number of slots that are free at first. The demand must have no limit for a single channel. */
   readonly demand: Demand;
-  /** Must reach the dispatcher before it returns. */
+  /** Starts one part. It must call the dispatcher synchronously. */
   readonly fetch: (demand: Demand, signal: AbortSignal) => Promise<readonly LockedTask[]>;
   readonly deliver: (tasks: readonly LockedTask[]) => Promise<void> | void;
 }
@@ -34,7 +34,7 @@ export class StandingFetch<Demand extends Omit<FetchDemand, 'access'>> {
     setMaxListeners(0, this.#ending.signal);
   }
 
-  /** Call it once. @throws what a part has thrown */
+  /** Runs the standing fetch until it ends. Call it only once. @throws the error of a part that failed */
   async run(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
     const { maxTasks, waitMs } = this.#options.demand;
@@ -50,7 +50,7 @@ export class StandingFetch<Demand extends Omit<FetchDemand, 'access'>> {
     if (this.#failure !== null) throw this.#failure.error;
   }
 
-  /** So many more slots are free. */
+  /** Adds `count` free slots to the fetch. */
   add(count: number): void {
     if (count < 1) return;
     for (const { fetch } of this.#parts.keys()) {

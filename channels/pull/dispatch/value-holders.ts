@@ -1,9 +1,9 @@
 /**
  * Remembers which worker got each instance's large values, so that a hand-off can prefer it for the instance's next task.
  *
- * P1 Nothing waits for that worker. It is preferred only if it has an idle fetch for the task's queue at that moment.
- * P2 It is preferred for one task of the instance in each commit, so parallel tasks still spread over the workers.
- * P3 Only the tasks of the highest priority have a preference, so none takes the last slot from a more urgent one.
+ * - Nothing waits for that worker. It is preferred only if it has an idle fetch for the task's queue at that moment.
+ * - It is preferred for one task of the instance in each commit, so parallel tasks still spread over the workers.
+ * - Only the tasks of the highest priority have a preference, so none takes the last slot from a more urgent one.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { SizedCache } from '../../../base/sized-cache.ts';
@@ -12,15 +12,15 @@ import { roomOn } from './channel-terms.ts';
 import type { LockedTask } from './claim-plan.ts';
 import type { OpenFetch } from './open-fetch.ts';
 
-/** Characters of workers' ids. A guess: some ten thousand instances. */
+/** The size of the cache, in characters of worker ids. It is a guess that holds about ten thousand instances. */
 const MAX_REMEMBERED = 512 * 1024;
 /** An entry takes about the memory of this many characters beside its worker's id. */
 const ENTRY_LENGTH = 20;
 
 export class ValueHolders {
-  /** By instance. */
+  /** Maps an instance's id to the worker that has its large values. */
   readonly #holders = new SizedCache<{ readonly workerId: string; readonly length: number }>(MAX_REMEMBERED);
-  /** By worker: its open fetches that keep values. */
+  /** Maps a worker's id to its open fetches, if that worker caches large values. */
   readonly #fetches = new Map<string, Set<OpenFetch>>();
 
   opened(fetch: OpenFetch): void {

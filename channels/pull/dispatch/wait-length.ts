@@ -1,12 +1,12 @@
 /**
- * The timeout of a long poll. With many waiting fetches, long timeouts are aligned so that they share a timer tick.
- * Otherwise the engine would spend most of its time waking up for each one (`npm run bench:waiting`).
+ * The timeout of a long poll. With many waiting fetches, long timeouts are aligned so that they share a timer tick. Otherwise the
+ * engine would spend most of its time waking up for each one.
  *
  * W1 A wait is never longer than requested, which the operator's ceiling limits. It is shorter by less than `BEAT_MS`.
  * W2 Short waits, and all waits while few fetches are waiting, last exactly as long as requested.
  */
 
-/** Guesses. Of 10,000 waits of a minute, some 40 end together, which takes a few milliseconds. */
+/** These values are guesses. With 10,000 waits of a minute, about 40 end together, which takes a few milliseconds. */
 export const BEAT_MS = 250;
 export const CROWD = 1_000;
 export const LONG_WAIT_MS = 10_000;

@@ -24,25 +24,25 @@ export type FetchState = 'due' | 'claiming' | 'idle' | 'gated' | 'answered';
 export interface WaitingFetch extends FetchTerms {
   /** The order of arrival on this replica. */
   readonly sequence: number;
-  /** The keys of the queues that it may take from, without repetitions. */
+  /** The distinct keys of the queues that the fetch may take from. */
   readonly queues: readonly string[];
-  /** The same for all fetches of the same set of queues under the same terms. */
+  /** The key is equal for fetches with the same queues and the same options. */
   readonly groupKey: string;
   readonly workerId: string;
   readonly state: FetchState;
-  /** An ordinary fetch does not have this. */
+  /** Set only if the fetch is a part of a standing fetch. */
   readonly part?: { split(restCount: number): void } | undefined;
 }
 
-/** For how many tasks these fetches were taken (Q4). */
+/** Counts the tasks that the fetches were taken for: one for an ordinary fetch, and `maxTasks` for a standing one's part. */
 export function countCovered(fetches: readonly WaitingFetch[]): number {
   return fetches.reduce((sum, { part, maxTasks }) => sum + (part === undefined ? 1 : maxTasks), 0);
 }
 
-/** Dead entries that a queue may carry beside as many as it has live ones. */
+/** A list is compacted when its stale entries outnumber its live ones by this many. */
 const DEAD_ENTRY_SLACK = 32;
 
-/** A guess: the channels of a large installation. Any name can be asked for, so they cannot all stay. */
+/** At most this many empty lists are kept, because a client can ask for any name. It is a guess at a large installation. */
 export const SPARE_QUEUES = 4_096;
 
 class WaitList<Fetch extends WaitingFetch> {
@@ -54,7 +54,7 @@ class WaitList<Fetch extends WaitingFetch> {
   insert(fetch: Fetch): void {
     let place = this.#entries.length;
     while (place > this.#head && (this.#entries[place - 1]?.sequence ?? 0) > fetch.sequence) place -= 1;
-    // An empty array would grow by 16 places, and most channels of many have one worker.
+    // A push would grow an empty array by 16 places, and where channels are many, most have one worker.
     if (this.liveCount === 0) this.#entries = [fetch];
     else if (place === this.#entries.length) this.#entries.push(fetch);
     else this.#entries.splice(place, 0, fetch);
@@ -94,9 +94,9 @@ class WaitList<Fetch extends WaitingFetch> {
 
 export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState; maxTasks: number }> {
   readonly #queues = new Map<string, WaitList<Fetch>>();
-  /** With the queues in which it stands; null: it has not been idle yet. */
+  /** Maps each unanswered fetch to the lists that hold it, or to null if it has not been idle yet. */
   readonly #live = new Map<Fetch, readonly WaitList<Fetch>[] | null>();
-  /** By the arrays of `queue-lists.ts`. */
+  /** Caches the wait lists for each list of queues from `queue-lists.ts`. */
   #ofLists = new WeakMap<readonly string[], readonly WaitList<Fetch>[]>();
   #spareCount = 0;
 
@@ -109,7 +109,7 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState; ma
     return this.#queues.size;
   }
 
-  /** All that are not answered, oldest first. */
+  /** Lists the unanswered fetches, oldest first. */
   live(): Iterable<Fetch> {
     return this.#live.keys();
   }
@@ -188,7 +188,7 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState; ma
     return this.#queues.get(key)?.idleCount ?? 0;
   }
 
-  /** Idle fetches of a queue for at most `count` tasks, oldest first, moved to `due`. */
+  /** Moves the oldest idle fetches of a queue to `due`, enough for at most `count` tasks, and returns them. */
   wake(key: string, count: number): Fetch[] {
     return this.#takeIdle(key, count, 'due');
   }
@@ -215,7 +215,7 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState; ma
     const restCount = fetch.maxTasks - count;
     if (fetch.part !== undefined && restCount > 0) {
       fetch.maxTasks = count;
-      // While this part is still idle, so that the new one is idle at once, behind it.
+      // The split happens while this part is still idle, so that the new part is idle at once and queues after it.
       fetch.part.split(restCount);
     }
     this.move(fetch, state);

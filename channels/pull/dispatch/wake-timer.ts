@@ -2,10 +2,10 @@
  * Polls for tasks that become fetchable as time passes: a lock expires, or a retry is due. All waiting fetches of a
  * replica share one timer and one statement.
  *
- * C1 While fetches wait, polls are at most `tickMs` apart. This covers lost notifications.
- * C2 While no fetch waits, there is no timer and no statement.
- * C3 Polls are at least `MIN_SPACING_MS` apart, whatever is due, and only one runs at a time.
- * C4 A failed poll is repeated at the next tick. Only the first of consecutive failures is logged.
+ * - While fetches wait, polls are at most `tickMs` apart. This covers lost notifications.
+ * - While no fetch waits, there is no timer and no statement.
+ * - Polls are at least `MIN_SPACING_MS` apart, whatever is due, and only one runs at a time.
+ * - A failed poll is repeated at the next tick. Only the first of consecutive failures is logged.
  */
 import { performance } from 'node:perf_hooks';
 import { asError } from '../../../base/as-error.ts';
@@ -21,7 +21,7 @@ const MIN_SPACING_MS = 10;
 const TIMER_SLACK_MS = 2;
 
 export interface WakeTimerOptions {
-  /** One look. Answers in how many milliseconds the next task becomes visible, or null. */
+  /** Polls once. Returns the milliseconds until the next task becomes fetchable, or null if none will. */
   readonly look: () => Promise<number | null>;
   readonly hasIdleFetches: () => boolean;
   readonly log: Log;
@@ -45,7 +45,7 @@ export class WakeTimer {
     this.#tickMs = options.tickMs ?? TICK_MS;
   }
 
-  /** Something that a waiting fetch may want becomes visible in `delayMs`, or is to be looked for then. */
+  /** Schedules a poll after `delayMs`, or at the next tick if that is sooner. */
   expect(delayMs: number): void {
     const now = performance.now();
     this.#arm(

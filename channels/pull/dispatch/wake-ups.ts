@@ -15,8 +15,8 @@ import { countCovered, type WaitingFetches } from './waiting-fetches.ts';
 import { WakeTimer } from './wake-timer.ts';
 
 /**
- * The first fetch to go idle on a channel does not know when its next lock or retry comes due. Asked for
- * a little later, because under load most waits have ended by then.
+ * When the first fetch goes idle on a queue, a poll must find out when its next lock or retry is due. That poll is delayed by
+ * this much, because under load most waits have ended by then.
  */
 export const FIRST_LOOK_DELAY_MS = 50;
 
@@ -32,13 +32,13 @@ export interface WakeUpsOptions {
   readonly services: ServiceGates;
   /** Called when wake-ups are pending. */
   readonly work: () => void;
-  /** When to look again for a task that stays visible. */
+  /** Returns the delay before the next poll while a task stays fetchable. */
   readonly retryDelayMs: () => number;
 }
 
 /**
- * A notification of several tasks is of a burst that goes on while it travels. A claim for no more fetches than it says would leave tasks
- * behind, for a second claim. In `npm run bench:waiting` a claim found up to 2.5 times as many.
+ * Raises the counts of a notification. Several tasks indicate a burst, which continues while the notification travels. Claims
+ * have found up to 2.5 times the announced number, and waking too few fetches would cost a second claim.
  */
 function withThoseBehind(counts: ReadonlyMap<string, number>): ReadonlyMap<string, number> {
   return new Map([...counts].map(([key, count]) => [key, count === 1 ? 1 : 2 * count + 8]));
@@ -54,7 +54,7 @@ interface Wakes {
 export class WakeUps {
   readonly timer: WakeTimer;
   readonly #options: WakeUpsOptions;
-  /** By queue. */
+  /** The pending wake-ups, keyed by queue. */
   readonly #wakes = new Map<string, Wakes>();
   readonly #notifier: TaskNotifier;
   #isClosed = false;
@@ -77,7 +77,7 @@ export class WakeUps {
     return this.#notifier.start();
   }
 
-  /** Wakes nobody from now on. */
+  /** Discards the pending wake-ups and ignores later ones. */
   close(): void {
     this.#isClosed = true;
     this.#wakes.clear();
@@ -91,7 +91,7 @@ export class WakeUps {
     return this.#wakes.size > 0;
   }
 
-  /** By the key of the queue. */
+  /** Adds wake-ups for new tasks. `counts` is keyed by queue. */
   add(counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere'): void {
     if (this.#isClosed || counts.size === 0) return;
     for (const [queue, count] of counts) {
@@ -102,8 +102,8 @@ export class WakeUps {
   }
 
   /**
-   * By a queue's key, or by a channel's name alone. If the name has several queues, one poll finds out which of them has the
-   * tasks. Waking a fetch in each would cost a claim for every tenant. The cause may be a lock that has ended.
+   * Adds wake-ups for new tasks or ended locks, keyed by queue or by channel name. If a name has several queues, one poll finds
+   * out which of them has the tasks. Waking a fetch in each would cost a claim for every tenant.
    */
   addNamed(counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere'): void {
     const { live, empty, services } = this.#options;
@@ -125,14 +125,14 @@ export class WakeUps {
     this.add(known, origin);
   }
 
-  /** A claim left tasks behind: wakes twice as many as were served, so that a burst is met in few claims. */
+  /** Wakes twice as many fetches as a claim has served, if it left tasks behind. A burst then needs few claims. */
   addLeftover(leftover: ReadonlyMap<string, number>, servedCount: number): void {
     if (this.#isClosed) return;
     for (const [queue, count] of leftover)
       this.#addWakes(queue, Math.max(count, 2 * servedCount), 'elsewhere');
   }
 
-  /** Moves idle fetches into `due`, until it has `maxCount`. Other replicas are notified of what nobody here waits for. */
+  /** Moves idle fetches into `due`, until it has `maxCount`. Other replicas are notified of the remaining tasks. */
   spend(due: Set<OpenFetch>, maxCount: number): void {
     const { waiting, services } = this.#options;
     for (const [queue, wakes] of this.#wakes) {
@@ -160,7 +160,7 @@ export class WakeUps {
     this.#wakes.set(queue, { total: total + count, here: origin === 'here' ? here + count : here });
   }
 
-  /** One statement for all idle fetches: wakes one on each queue that has a task to fetch. */
+  /** Polls for all idle fetches with one statement, and wakes one fetch on each queue that has a task. */
   async #look(): Promise<number | null> {
     const { database, meter, live, waiting, empty, services, retryDelayMs } = this.#options;
     if (!services.list.isCurrent()) await services.list.catchUp();
@@ -175,8 +175,8 @@ export class WakeUps {
     const visible = [...delays].filter(([, delayMs]) => delayMs === 0).map(([queue]) => queue);
     this.add(new Map(visible.map((queue) => [queue, 1])), 'elsewhere');
     const ahead = [...delays.values()].filter((delayMs) => delayMs > 0);
-    // What is visible hides what comes after it on the same queue: look again soon, but do not spin on a
-    // task that stays visible because somebody holds its row.
+    // A fetchable task hides the later due times of its queue, so another poll follows soon. The delay prevents spinning on a
+    // task whose row another transaction has locked.
     if (visible.length > 0) ahead.push(retryDelayMs());
     return ahead.length === 0 ? null : Math.min(...ahead);
   }

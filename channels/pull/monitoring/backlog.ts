@@ -1,10 +1,10 @@
 /**
  * How many tasks wait on each channel of each module, and whether any worker could take them.
  *
- * B1 Everything is read from the database, so all replicas agree, also straight after a restart.
- * B2 It is read only when somebody asks. A reading is reused for `REUSE_FACTOR` times as long as it took, so a large
- *    backlog makes the figures a few seconds old instead of making the database busy.
- * B3 A scrape neither fails nor hangs because of the database. Without a recent reading the gauges are absent, not zero.
+ * - Everything is read from the database, so all replicas agree, also straight after a restart.
+ * - It is read only when somebody asks. A reading is reused for `REUSE_FACTOR` times as long as it took, so a large
+ *   backlog makes the figures a few seconds old instead of making the database busy.
+ * - A scrape neither fails nor hangs because of the database. Without a recent reading the gauges are absent, not zero.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { within } from '../../../base/within.ts';
@@ -21,11 +21,11 @@ import type { Presence } from './presence.ts';
 /** At most a twentieth of one connection's time goes into counting. */
 const REUSE_FACTOR = 20;
 const MAX_REUSE_MS = 30_000;
-/** Well below Prometheus's default timeout of ten seconds. */
+/** A scrape waits this long for a reading, which is well below Prometheus's default timeout of ten seconds. */
 const SCRAPE_WAIT_MS = 2_000;
 const STALE_MS = 60_000;
 
-/** Pairs of a deployment and a channel. A model that computes job types can make any number of channels. */
+/** The most pairs of deployment and channel that are counted. A model that computes job types can have any number. */
 export const MAX_COUNTED_QUEUES = 10_000;
 
 export const UNSERVED_REASONS = ['no_worker', 'no_supporting_worker'] as const;
@@ -37,7 +37,7 @@ export interface QueueBacklog {
   ready: number;
   locked: number;
   oldestAgeSeconds: number;
-  /** Why no present worker can take some of its ready tasks. Null: one can, or none are ready. */
+  /** The reason why no present worker can take some of the ready tasks. It is null if one can, or no task is ready. */
   unserved: (typeof UNSERVED_REASONS)[number] | null;
 }
 
@@ -88,7 +88,7 @@ export class Backlog {
     return this.#endpoints.filter(({ name }) => name === ANY_JOB_TYPE);
   }
 
-  /** Every channel that is declared or has open tasks. */
+  /** Returns the backlog of every channel that is declared or has open tasks. */
   read(): Promise<readonly QueueBacklog[]> {
     const startedAt = performance.now();
     if (this.#reading !== null && startedAt < this.#reading.reusableUntil) return this.#reading.queues;
@@ -108,7 +108,7 @@ export class Backlog {
     return reading.queues;
   }
 
-  /** Call it before the gauges are read. Never rejects. */
+  /** Refreshes the backlog before the gauges are read. It never rejects. */
   async beforeScrape(): Promise<void> {
     await within(SCRAPE_WAIT_MS, this.read(), null).catch(() => {});
   }

@@ -2,9 +2,9 @@
  * Counts what callers of this replica ask for and use below the ceilings, and who is refused. It adds the counts to the
  * database every few seconds.
  *
- * U1 A call costs a few look-ups in memory and no statement. Without calls there is no timer.
- * U2 Memory is bounded by the tenants and principals, not by what callers send.
- * U3 Only monitoring depends on this. The counts of a failed write, or of a killed replica's last seconds, are lost.
+ * - A call costs a few look-ups in memory and no statement. Without calls there is no timer.
+ * - Memory is bounded by the tenants and principals, not by what callers send.
+ * - Only monitoring depends on this. The counts of a failed write, or of a killed replica's last seconds, are lost.
  */
 import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -21,7 +21,7 @@ import type { Log } from '../../../engine/telemetry/observe.ts';
 import type { FetchDemand } from '../dispatch/open-fetch.ts';
 import { nameViolation } from '../task-limits.ts';
 
-/** How late another replica shows a count. */
+/** Counts are written this often, so other replicas show them up to this much later. */
 const WRITE_INTERVAL_MS = 10_000;
 const FORGET_INTERVAL_MS = 300_000;
 /** The limit is for one tenant between two writes. Further refusals are counted for their principal, without the worker. */
@@ -31,7 +31,7 @@ const LOCK = 'sutra.external-task.max-lock-duration';
 const WAIT = 'sutra.external-task.max-async-response-timeout';
 const RETRY = 'sutra.external-task.max-retry-timeout';
 
-/** The ceilings below which calls are counted. Of the others, only refusals are. */
+/** All calls are counted for these ceilings. For the other ceilings, only refusals are counted. */
 export const MEASURED_CEILINGS: readonly CeilingKey[] = [LOCK, WAIT, RETRY];
 
 export interface Refused {
@@ -44,9 +44,9 @@ export interface Refused {
 interface Place {
   readonly tenant: string;
   readonly module: string;
-  /** By ceiling, kind and step. */
+  /** The counts of calls, keyed by ceiling, kind and histogram step. */
   readonly steps: Map<number, store.CeilingCount>;
-  /** By ceiling and caller. */
+  /** The counts of refusals, keyed by ceiling and caller. */
   readonly refusals: Map<string, store.CeilingCount>;
 }
 
@@ -71,20 +71,20 @@ export class CeilingUse {
     this.lockAsked(scope, demand.lockDurationMs);
     for (const terms of demand.terms?.values() ?? []) this.lockAsked(scope, terms.lockDurationMs);
     this.#count(scope, WAIT, 'asked', demand.waitMs);
-    // A part of a standing fetch is no request.
+    // The wait of a standing fetch's part is not counted, because no worker requested it.
     if (demand.part === undefined) this.#count(scope, WAIT, 'used', Math.min(waitedMs, demand.waitMs));
   }
 
-  /** @param ms null: the worker has left it to the channel */
+  /** Counts a requested lock duration. `ms` is null if the worker has left the duration to the channel. */
   lockAsked(scope: Scope, ms: number | null): void {
     if (ms !== null) this.#count(scope, LOCK, 'asked', ms);
   }
 
-  /** A worker has reported an outcome. @param retryTimeoutMs what a failure has asked for */
+  /** Counts the time that an attempt used. `retryTimeoutMs` is the retry delay that a failure has asked for. */
   ended(scope: Scope, { lockedAt, standing }: TaskFacts, retryTimeoutMs: number | null = null): void {
-    // It repeated an earlier report.
+    // A repeated report has no lock time, and is not counted.
     if (lockedAt === undefined || lockedAt === null) return;
-    // This replica's clock against the database's, which would cost the commit a round trip to read.
+    // This compares the replica's clock with the database's, because reading the latter would cost a round trip.
     this.#count(scope, LOCK, 'used', Math.max(0, Date.now() - lockedAt.getTime()));
     if (retryTimeoutMs !== null) this.#count(scope, RETRY, 'asked', retryTimeoutMs);
     if (standing?.isTerminal === false) this.#count(scope, RETRY, 'used', standing.delayMs);
@@ -107,7 +107,7 @@ export class CeilingUse {
     );
   }
 
-  /** It includes all that this replica has counted. */
+  /** Reads the counts of the last `hours`, after it has written this replica's pending counts. */
   async read(scope: Scope, hours: number): Promise<store.CeilingReading> {
     await this.#write();
     return store.readCeilingUse(this.#database, scope, hours);
@@ -166,7 +166,7 @@ function add(row: store.CeilingCount, amount: number | null): void {
   if (amount !== null) row.most = Math.max(row.most ?? 0, amount);
 }
 
-/** A refusal has its value as the caller wrote it. */
+/** Converts a refused value, which is a number or an ISO 8601 duration, into a count or milliseconds. */
 function amountOf(value: unknown): number | null {
   if (typeof value === 'number') return Math.min(value, Number.MAX_SAFE_INTEGER);
   const parsed = typeof value === 'string' ? parseDuration(value) : null;

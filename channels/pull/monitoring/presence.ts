@@ -1,9 +1,9 @@
 /**
  * Notes which workers fetch on this replica, and writes that to the database every few seconds.
  *
- * P1 A fetch costs one look-up in memory and no statement. Without fetches there is no timer.
- * P2 A fetch that is still waiting counts as a contact at every write, however long it waits.
- * P3 Only monitoring depends on this. A failed write is logged, and the next contact repairs it.
+ * - A fetch costs one look-up in memory and no statement. Without fetches there is no timer.
+ * - A fetch that is still waiting counts as a contact at every write, however long it waits.
+ * - Only monitoring depends on this. A failed write is logged, and the next contact repairs it.
  */
 import { asError } from '../../../base/as-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
@@ -21,10 +21,10 @@ import type { Log } from '../../../engine/telemetry/observe.ts';
 import { DEFAULT_MAX_WAITING } from '../dispatch/dispatcher.ts';
 import type { FetchDemand } from '../dispatch/open-fetch.ts';
 
-/** How late another replica learns of a new worker. */
+/** Contacts are written this often, so other replicas learn of a new worker up to this much later. */
 const WRITE_INTERVAL_MS = 5_000;
 
-/** The limit is for one worker id between two writes. Further lists are not noted, which keeps the look-up short. */
+/** The most channel lists that are noted for one worker id between two writes. The limit keeps the look-up short. */
 const MAX_LISTS = 256;
 
 export interface Contact {
@@ -52,7 +52,7 @@ export class Presence {
     this.#log = log;
   }
 
-  /** The caller passes the result to `left` when the fetch is answered. Null: there are too many to note. */
+  /** Notes a fetch. Pass the result to `left` when the fetch is answered. Returns null if there are too many to note. */
   arrived(demand: FetchDemand): Contact | null {
     if (this.#byWorker.size >= DEFAULT_MAX_WAITING && !this.#byWorker.has(demand.workerId)) return null;
     const contacts = getOrAdd(this.#byWorker, demand.workerId, () => []);
@@ -99,7 +99,7 @@ export class Presence {
     return this.#writing;
   }
 
-  /** Keeps only the contacts whose fetch is still open. */
+  /** Returns the rows to write, and forgets the contacts that have no open fetch. */
   #take(): readonly PollerContact[] {
     const rows = new Map<string, PollerContact>();
     for (const [workerId, contacts] of this.#byWorker) {

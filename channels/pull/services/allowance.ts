@@ -22,13 +22,13 @@ export interface Allowance {
   /** How many tasks may be handed out now; Infinity without a limit. */
   readonly count: number;
   readonly status: GateStatus;
-  /** When time alone opens it. Null: it is open, or only an event can open it. */
+  /** The time at which the gate opens by itself. It is null if the gate is open, or only an event can open it. */
   readonly opensAtMs: number | null;
 }
 
 const WINDOW_MS = 60_000;
 
-/** A transaction's clock stands at its start, so the next claim may be earlier than this one and need what this one does not. */
+/** Hand-outs are kept beyond the window, because a transaction's clock stands still and the next claim's may be earlier. */
 const KEPT_MS = WINDOW_MS + 10_000;
 
 export function allowanceOf(state: GateState): Allowance {
@@ -52,7 +52,7 @@ export function allowanceOf(state: GateState): Allowance {
   return { count: Math.min(rateRoom, slots), status: 'open', opensAtMs: null };
 }
 
-/** In the last minute. */
+/** Counts the tasks that the gate has handed out in the last minute. */
 export function startedCount(state: GateState): number {
   return inWindow(state).reduce((sum, [, count]) => sum + count, 0);
 }

@@ -2,7 +2,7 @@
  * Records how attempts ended, for the circuits of their services. This happens after the attempt's own commit, so no turn
  * waits for a service's row. An outcome that a crash loses only delays the circuit.
  *
- * C1 The outcomes of one service are recorded in the order of their arrival, with one statement for each run of equal ones.
+ * - The outcomes of one service are recorded in the order of their arrival, with one statement for each run of equal ones.
  */
 import { asError } from '../../../base/as-error.ts';
 import type { ServiceGate } from '../../../engine/ports/transport.ts';
@@ -25,14 +25,14 @@ export interface CircuitsOptions {
 
 export class Circuits {
   readonly #options: CircuitsOptions;
-  /** By the service's id. Each run waits for the one before it. */
+  /** The latest run of equal outcomes for each service id. Each run waits for the one before it. */
   readonly #lastRuns = new Map<string, Run>();
 
   constructor(options: CircuitsOptions) {
     this.#options = options;
   }
 
-  /** Never rejects. */
+  /** Records an attempt's outcome for the service's circuit. It never rejects. */
   record(gate: ServiceGate, taskId: string, isFailure: boolean): Promise<void> {
     const last = this.#lastRuns.get(gate.id);
     if (last?.isSent === false && last.isFailure === isFailure) {

@@ -12,7 +12,7 @@ const MAX_RECORDING_WAIT_MS = 250;
 export interface EndedAttempt {
   readonly taskId: string;
   readonly channel: string;
-  /** Absent: the report was a repetition, and ended nothing. */
+  /** The id is absent if the report was a repetition, and so ended no attempt. */
   readonly deploymentId?: string | undefined;
 }
 
@@ -70,7 +70,7 @@ export class ServiceRules {
     await within(MAX_RECORDING_WAIT_MS, recorded, null);
   }
 
-  /** The name of the service whose gate the task must pass; null: there is none. */
+  /** Returns the name of the service whose gate the task must pass, or null if there is none. */
   async gatedBy(taskId: string): Promise<string | null> {
     const { services } = this.#dispatcher;
     if (!services.list.isCurrent()) await services.list.catchUp();

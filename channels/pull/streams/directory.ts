@@ -1,9 +1,9 @@
 /**
  * The streams of this replica that take work, their rows for the other replicas, and the hints that replicas send each other.
  *
- * Y1 Until the first stream or waiting query there is no statement, no timer and no `LISTEN`.
- * Y2 Rows are written by one writer, so a stream's row is never written again after its deletion.
- * Y3 Only sticky routing and queries depend on rows and hints. A failed write is logged, and the next one repairs it.
+ * - Until the first stream or waiting query there is no statement, no timer and no `LISTEN`.
+ * - Rows are written by one writer, so a stream's row is never written again after its deletion.
+ * - Only sticky routing and queries depend on rows and hints. A failed write is logged, and the next one repairs it.
  */
 import { asError } from '../../../base/as-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
@@ -20,7 +20,7 @@ import type { Stream } from './stream.ts';
 
 const NOTIFY_CHANNEL = 'sutra_streams';
 
-/** `sticky`: a task waits for the worker. `query`: one was offered. `answer`: the query has its outcome. */
+/** A hint says that a sticky task waits for a worker, that a query was offered, or that a query has its answer. */
 type HintKind = 'sticky' | 'query' | 'answer';
 
 export class StreamDirectory {
@@ -52,7 +52,7 @@ export class StreamDirectory {
     return this.#byQuery.get(name) ?? [];
   }
 
-  /** This and the next two resolve when the other replicas can read the change, and never reject. */
+  /** Like the other changes of the directory, this resolves when other replicas can read it, and never rejects. */
   async add(stream: Stream): Promise<void> {
     this.#streams.add(stream);
     for (const [index, key] of this.#placesOf(stream))
@@ -79,7 +79,7 @@ export class StreamDirectory {
     this.#listeners.set(kind, listener);
   }
 
-  /** Tells the other replicas. This one may hear it too. */
+  /** Sends a hint to the other replicas. This replica may receive it too. */
   hint(kind: HintKind, subject: string): void {
     if (this.#database.kind === 'embedded') return;
     this.#database.notify(NOTIFY_CHANNEL, `${kind} ${subject}`).catch((error: unknown) => this.warn(error));
@@ -99,7 +99,7 @@ export class StreamDirectory {
     await this.#unlisten;
   }
 
-  /** For a failure that only delays something. */
+  /** Logs a failed statement whose only effect is a delay. */
   warn(error: unknown): void {
     this.#log.warn('streams.statement-failed', { error: asError(error).message });
   }

@@ -9,7 +9,7 @@ import { findEndedLocks } from '../../../engine/store/streams/locks.ts';
 import { explainTasks } from '../../../engine/tasks/known-tasks.ts';
 import type { Stream, StreamLock } from './stream.ts';
 
-/** Together they keep the promise that a handler is aborted within a second. */
+/** The interval and the minimum age together ensure that a handler is aborted within a second. */
 const INTERVAL_MS = 400;
 const MIN_AGE_MS = 200;
 const LOCKS_PER_STATEMENT = 2_000;
@@ -33,7 +33,7 @@ export class LockWatch {
     );
   }
 
-  /** Until it holds no lock. */
+  /** Polls the stream's locks until it holds none. */
   watch(stream: Stream): void {
     this.#streams.add(stream);
     this.#poll.resume();

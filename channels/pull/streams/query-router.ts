@@ -2,9 +2,9 @@
  * Brings a query to a stream that has registered it, and its outcome back. With a free slot on this replica that needs no
  * statement. Otherwise the query is offered in a row, which any replica with a free slot may take, this one included.
  *
- * Q1 A query is sent to one worker at most, and never after its dispatch wait.
- * Q2 It is sent only to a worker whose access covers the instance's whole module, because it carries the variables.
- * Q3 Hints make it fast, and polling alone makes it correct.
+ * - A query is sent to one worker at most, and never after its dispatch wait.
+ * - It is sent only to a worker whose access covers the instance's whole module, because it carries the variables.
+ * - Hints make it fast, and polling alone makes it correct.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import { formatDuration } from '../../../base/iso8601.ts';
@@ -18,14 +18,14 @@ import { streamError } from './codes.ts';
 import type { StreamDirectory } from './directory.ts';
 import type { QueryOutcome, Stream } from './stream.ts';
 
-/** On one replica, without a slot yet or answered by another replica. */
+/** The most queries on one replica that may wait for a slot, or for another replica's answer. */
 export const MAX_WAITING_QUERIES = 1_000;
-/** Characters of their requests together. One query alone always fits. */
+/** The limit on the total length of the waiting queries' requests. A single query always fits. */
 export const MAX_WAITING_CHARACTERS = 32 * 1024 * 1024;
 
 const CALLER_POLL_MS = 250;
 const TAKER_POLL_MS = 1_000;
-/** A worker that is just changing its replica should not make its queries unknown. */
+/** A query is refused as unknown only after this time, because its worker may just be changing replicas. */
 const UNKNOWN_AFTER_MS = 1_000;
 
 export interface QueryRouterOptions {
@@ -79,7 +79,7 @@ export class QueryRouter {
     }
   }
 
-  /** Looks for offered queries now, and again every second while a stream here answers any. */
+  /** Polls for offered queries now, and again every second while a stream of this replica takes queries. */
   look(): void {
     if (this.#isStopped || this.#directory.queryNames.length === 0) return;
     this.#mayBeOffered = true;
@@ -100,7 +100,7 @@ export class QueryRouter {
     return this.#dispatching;
   }
 
-  /** Call it after the streams have closed. */
+  /** Stops the router. The streams must have closed first. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
@@ -207,7 +207,7 @@ export class QueryRouter {
       const waitedMs = performance.now() - offeredAt;
       const { isTaken, outcome } = await store.readQuery(database, query);
       if (outcome !== null) return JSON.parse(outcome) as QueryOutcome;
-      // The replica that took it has died.
+      // After this time, the replica that took the query must have died.
       if (waitedMs > dispatchWaitMs + queryTimeoutMs + UNKNOWN_AFTER_MS) break;
       if (isTaken) continue;
       if (waitedMs >= checkAtMs) {
@@ -222,7 +222,7 @@ export class QueryRouter {
     return { kind: 'lost' };
   }
 
-  /** Without any worker nothing is known about the name, and one may still come. */
+  /** Refuses a query that none of the connected workers knows. If no worker is connected, the query keeps waiting. */
   async #requireKnown(query: store.QueryHead): Promise<void> {
     const all = await readStreamKinds(this.#options.database, query.name);
     const kinds = all.filter(({ access }) => mayAnswer(access, query));

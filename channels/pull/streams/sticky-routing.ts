@@ -1,9 +1,9 @@
 /**
  * Sends the next task of an instance to the stream worker that had its last one. `engine/store/streams/sticky.ts` has the rows.
  *
- * T1 A channel without `task: sticky` costs no statement.
- * T2 The preferred worker passes the checks of a claim: scope, release, its capacity, and the limits of its fetch.
- * T3 The tasks of a service that is paused or limited are never sticky, because only a claim can ask its gate.
+ * - A channel without `task: sticky` costs no statement.
+ * - The preferred worker passes the checks of a claim: scope, release, its capacity, and the limits of its fetch.
+ * - The tasks of a service that is paused or limited are never sticky, because only a claim can ask its gate.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
@@ -49,7 +49,7 @@ export class StickyRouting {
     this.#isInUse = endpoints.some(({ task }) => task?.stickyMs !== undefined);
   }
 
-  /** Returns null if the task is not sticky. */
+  /** Returns how many milliseconds a task waits for its preferred worker, or null if the task is not sticky. */
   waitOf(task: LivePair): number | null {
     const queue = this.#isInUse ? this.#options.dispatcher.queueOf(task) : undefined;
     if (queue === undefined || gateOf(queue) !== undefined) return null;
@@ -58,7 +58,7 @@ export class StickyRouting {
     );
   }
 
-  /** Call it in the commit that parks the sticky `rows`, after their insert. */
+  /** Reserves sticky tasks for their preferred workers. Call it in the commit that parks the rows, after their insert. */
   park(runner: StatementRunner, rows: readonly OutgoingRow[]): Parking {
     const tasks = rows.map((row) => ({ ...row, waitMs: this.waitOf(row) ?? 0 }));
     let preferences: readonly store.Preference[] = [];
@@ -90,7 +90,7 @@ export class StickyRouting {
     const { database, dispatcher, calls, meter } = this.#options;
     const waiting = await store.readStickyTasks(database, demand.workerId);
     const tasks: LockedTask[] = [];
-    // In turn, because the capacity of a registered worker is counted under the lock of its row.
+    // The tasks are locked one by one, because a registered worker's capacity is counted under the lock of its row.
     for (const task of dispatcher.services.list.isCurrent() ? this.#pick(waiting, demand) : []) {
       const locked = await this.#lock(task, demand);
       if (locked === 'refused') break;
@@ -102,7 +102,7 @@ export class StickyRouting {
     return { tasks, hasMore: waiting.length > tasks.length };
   }
 
-  /** The worker has gone, so its tasks wait no longer. */
+  /** Opens the sticky tasks of a disconnected worker to all workers. */
   async free(lockOwner: string): Promise<void> {
     if (!this.#isInUse) return;
     const { database, dispatcher } = this.#options;

@@ -1,12 +1,12 @@
 /**
  * One registered stream: its slots, the locks that it holds, its one open fetch and its running queries. It knows no frames.
  *
- * M1 A task is held from before it is sent until its outcome is taken, its lock ends, or the stream closes.
- * M2 A task that was locked for a stream but not sent is released, and uses no retry.
- * M3 On a stream that answers queries, tasks and queries share the slots. Tasks never get the reserved ones, and a slot that
- *    becomes free is offered to waiting queries first.
- * M4 A standing fetch gets no more tasks than the total that its worker has allowed. It is an ordinary fetch where a second
- *    limit applies: with queries, with a limit for one channel, and for a registered worker, whose capacity is a gate.
+ * - A task is held from before it is sent until its outcome is taken, its lock ends, or the stream closes.
+ * - A task that was locked for a stream but not sent is released, and uses no retry.
+ * - On a stream that answers queries, tasks and queries share the slots. Tasks never get the reserved ones, and a slot that
+ *   becomes free is offered to waiting queries first.
+ * - A standing fetch gets no more tasks than the total that its worker has allowed. It is an ordinary fetch where a second
+ *   limit applies: with queries, with a limit for one channel, and for a registered worker, whose capacity is a gate.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -26,14 +26,14 @@ export interface StreamTerms {
   readonly access: QueueAccess;
   readonly channels: readonly string[];
   readonly queries: readonly string[];
-  /** The reserved ones included. */
+  /** The number of the stream's slots, including those reserved for queries. */
   readonly slots: number;
   readonly reservedSlots: number;
 }
 
 export interface StreamLock extends TaskLock {
   readonly lockToken: string;
-  /** Monotonic milliseconds. */
+  /** The time at which the stream got the lock, in milliseconds of a monotonic clock. */
   readonly heldSince: number;
 }
 
@@ -41,7 +41,7 @@ export type StreamDemand = Omit<FetchDemand, 'access'>;
 
 /** The worker's end of a stream. */
 export interface StreamPeer {
-  /** Fetches as the stream's caller. */
+  /** Fetches tasks on behalf of the caller that opened the stream. */
   fetch(demand: StreamDemand, signal: AbortSignal): Promise<readonly LockedTask[]>;
   cancel(lock: StreamLock, refusal: EngineError): void;
   query(query: Query): void;
@@ -55,11 +55,11 @@ export type QueryOutcome =
 export interface StreamHost {
   /** Resolves when the queries that wait have been offered the free slots. */
   dispatchQueries(): Promise<void>;
-  /** `hasMore`: some are left for a later fetch. */
+  /** Locks the sticky tasks that wait for the worker. `hasMore` says that some are left for a later fetch. */
   claimSticky(
     demand: FetchDemand,
   ): Promise<{ readonly tasks: readonly LockedTask[]; readonly hasMore: boolean }>;
-  /** The tasks are about to be sent. Never rejects. */
+  /** Notes that the tasks are about to be sent on the stream. It never rejects. */
   serving(stream: Stream, tasks: readonly LockedTask[]): Promise<void>;
   release(tasks: readonly LockedTask[]): Promise<void>;
 }
@@ -68,10 +68,10 @@ interface OpenFetch {
   /** Ends the current wait. The fetch then starts another, unless it is no longer the stream's. */
   wait: AbortController;
   room: number;
-  /** How many tasks it may get in all, and how many it has got. */
+  /** The number of tasks that the fetch may get in all. */
   total: number;
   givenCount: number;
-  /** It is null if the fetch ends with its first tasks. */
+  /** Delivers the tasks of a standing fetch. It is null if the fetch ends with its first tasks. */
   readonly push: PushTasks | null;
   /** This standing fetch belongs to the current wait. */
   standing: StandingFetch<StreamDemand> | null;
@@ -83,14 +83,14 @@ export class Stream {
   readonly id = newId();
   readonly terms: StreamTerms;
   readonly peer: StreamPeer;
-  /** Without those that it has declined. */
+  /** The stream's channels, except those that its worker has declined. */
   channels: readonly string[];
   readonly #host: StreamHost;
-  /** By token. */
+  /** The locks that the stream holds, keyed by lock token. */
   readonly #locks = new Map<string, StreamLock>();
   /** The tokens of the tasks whose outcome has not arrived. */
   readonly #working = new Set<string>();
-  /** By the id of the query. Null: the slot is kept for it. */
+  /** Maps a running query's id to the callback for its outcome, or to null while its slot is only reserved. */
   readonly #running = new Map<string, ((outcome: QueryOutcome) => void) | null>();
   #fetch: OpenFetch | null = null;
   #hasStickyTasks = false;
@@ -116,8 +116,8 @@ export class Stream {
   }
 
   /**
-   * Waits for tasks and holds them. It ends the fetch before it.
-   * @param push makes it a standing fetch, and gets the tasks that do not end it
+   * Ends the stream's previous fetch, waits for tasks, and holds their locks.
+   * @param push turns the fetch into a standing one, and receives the tasks that arrive while it stays open
    */
   async fetch(demand: StreamDemand, push: PushTasks | null): Promise<readonly LockedTask[]> {
     this.endFetch();
@@ -165,7 +165,7 @@ export class Stream {
     this.#fetch = null;
   }
 
-  /** A task waits for this worker. */
+  /** Interrupts the current wait, because a sticky task is ready for this worker. */
   noticeStickyTask(): void {
     this.#hasStickyTasks = true;
     this.#interrupt();
@@ -186,7 +186,7 @@ export class Stream {
     this.handled(lockToken);
   }
 
-  /** It is not offered this channel again. */
+  /** Stops offering this channel's tasks to the stream. */
   decline(channel: string): void {
     this.channels = this.channels.filter((name) => name !== channel);
     this.#interrupt();
@@ -217,13 +217,13 @@ export class Stream {
     if (this.#running.delete(id)) this.#slotFreed();
   }
 
-  /** It gets no more work. */
+  /** Stops giving work to the stream. */
   drain(): void {
     if (this.isActive) this.#state = 'draining';
     this.endFetch();
   }
 
-  /** Nothing more may be sent. */
+  /** Ends the stream's fetch and its running queries. Nothing may be sent afterwards. */
   close(): void {
     this.#state = 'closed';
     this.endFetch();
@@ -272,7 +272,7 @@ export class Stream {
     return [];
   }
 
-  /** Without queries the worker alone decides, by what it fetches. */
+  /** Returns the slots that tasks may take. On a stream without queries, only the worker's own fetches limit them. */
   #roomForTasks(): number {
     const { slots, reservedSlots, queries } = this.terms;
     if (queries.length === 0) return slots;

@@ -3,8 +3,8 @@
  *
  *   active ──drain──► draining ──close──► closed
  *
- * R1 When a stream closes, its locks expire at once, so the channel's `lost-lock` and `effect` rules decide what follows.
- * R2 A stream that the engine has asked to move keeps its locks. Its worker names them when it registers again.
+ * - When a stream closes, its locks expire at once, so the channel's `lost-lock` and `effect` rules decide what follows.
+ * - A stream that the engine has asked to move keeps its locks. Its worker names them when it registers again.
  */
 import type { Settings } from '../../../config/settings.ts';
 import { expireLock } from '../../../engine/store/streams/locks.ts';
@@ -68,7 +68,7 @@ export class Streams {
     meter.gauge('sutra_stream_slots', () => this.#slotCount);
   }
 
-  /** Counts its slots. It gets work after `activate`. @throws EngineError SUTRA.STREAM.TOO_MANY_SLOTS, CAPACITY, MOVED */
+  /** Opens a stream, which gets work after `activate`. @throws EngineError SUTRA.STREAM.TOO_MANY_SLOTS, CAPACITY, MOVED */
   open(terms: StreamTerms, peer: StreamPeer): Stream {
     const { slots } = terms;
     const { maxSlotsPerStream, maxSlots } = this.settings;
@@ -88,7 +88,7 @@ export class Streams {
     return stream;
   }
 
-  /** Resolves when every replica can send it work. `announce` runs first, because a query may follow at once. */
+  /** Resolves when every replica can send work to the stream. `announce` runs first, because a query may follow at once. */
   async activate(stream: Stream, announce: () => void): Promise<void> {
     if (!stream.isActive) return;
     this.#notePresence(stream);
@@ -113,7 +113,7 @@ export class Streams {
     void this.#directory.update(stream);
   }
 
-  /** It gets no more work, and no task waits for it. Never rejects. */
+  /** Stops giving work to the stream, and stops sticky tasks from waiting for it. It never rejects. */
   async drain(stream: Stream): Promise<void> {
     if (!stream.isActive) return;
     stream.drain();
@@ -122,7 +122,7 @@ export class Streams {
     await this.sticky.free(stream.terms.lockOwner).catch((error: unknown) => this.#directory.warn(error));
   }
 
-  /** Call it once, when the stream's calls have ended. Never rejects. */
+  /** Removes a stream. Call it once, when the stream's calls have ended. It never rejects. */
   async close(stream: Stream, isMoved: boolean): Promise<void> {
     const { database, dispatcher, meter, log } = this.#options;
     this.#contacts.delete(stream);
@@ -146,7 +146,7 @@ export class Streams {
     log.warn('stream.broken', { streamId: stream.id, tasks: lostCount });
   }
 
-  /** Moves every stream away. */
+  /** Asks every stream's worker to reconnect, and waits until the sockets have closed. */
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;

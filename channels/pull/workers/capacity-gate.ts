@@ -6,7 +6,7 @@ import type { Gate, Stop } from '../dispatch/gates.ts';
 import type { WaitingFetch } from '../dispatch/waiting-fetches.ts';
 import { workerError, workerRevoked } from './codes.ts';
 
-/** About as long as another replica's claim for the same worker takes. A guess. */
+/** The retry delay while another replica has locked the worker's row. It is a guess at the time of one claim. */
 const BUSY_DELAY_MS = 20;
 
 export const capacityGate: Gate = {

@@ -1,10 +1,10 @@
 /**
  * Gives the holder of a lock the secret of a slot.
  *
- * C1 Four permissions are needed at once: the caller's grant, the release's opt-in, the slot in the channel's contract, and
- *    the operator's handle. A worker names only a slot, and a package only a handle, so neither can choose a secret.
- * C2 The lock is checked before the secret is read, and again before it is returned.
- * C3 The secret is in no log and no error.
+ * - Four permissions are needed at once: the caller's grant, the release's opt-in, the slot in the channel's contract, and
+ *   the operator's handle. A worker names only a slot, and a package only a handle, so neither can choose a secret.
+ * - The lock is checked before the secret is read, and again before it is returned.
+ * - The secret is in no log and no error.
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import { referenceOf, type CredentialHandle } from '../../../config/credential-handles.ts';
@@ -29,7 +29,7 @@ export interface CredentialRequest {
   readonly lock: LockProof;
   readonly slot: string;
   readonly caller: WorkerCaller;
-  /** It is null if the worker is not registered. */
+  /** The caller's registration, or null if the worker is not registered. */
   readonly worker: Registration | null;
 }
 

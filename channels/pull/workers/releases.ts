@@ -12,14 +12,14 @@ import {
 } from '../../../engine/store/workers/releases.ts';
 import { workerError } from './codes.ts';
 
-/** Null in a field means any. */
+/** A tenant and a module. Null in either field matches any. */
 export type Area = Pick<ScopeEntry, 'tenant' | 'module'>;
 
 export function describeArea({ tenant, module }: Area): string {
   return `${tenant === null ? 'every tenant' : `tenant ${tenant}`} and ${module === null ? 'every module' : `module ${module}`}`;
 }
 
-/** The same request again gives the existing release. @throws EngineError FORBIDDEN, CONFLICT */
+/** Admits a release. A repeated request returns the existing release. @throws EngineError FORBIDDEN, CONFLICT */
 export async function admitRelease(
   database: Database,
   request: NewRelease,
@@ -47,7 +47,7 @@ export async function admitRelease(
   return { release: earlier, isNew: false };
 }
 
-/** A release that the scope covers whole. @throws EngineError NOT_FOUND */
+/** Returns the release if the scope covers all of it. @throws EngineError NOT_FOUND */
 export async function readRelease(database: Database, id: string, scope: Scope): Promise<Release> {
   const [release] = await findReleases(database, id);
   if (release !== undefined && covers(scope, { ...release, channels: null })) return release;

@@ -1,10 +1,10 @@
 /**
  * Releases and registered workers: who may use a worker id, and for what.
  *
- * G1 A registration belongs to the principal that made it. Another caller cannot use its id, and neither can that
- *    principal once its grant no longer covers the registration.
- * G2 A replica trusts a registration that it has read for `TRUST_MS`. Locks do not depend on that: the capacity gate reads the
- *    worker's row, and a revocation ends the locks itself.
+ * - A registration belongs to the principal that made it. Another caller cannot use its id, and neither can that
+ *   principal once its grant no longer covers the registration.
+ * - A replica trusts a registration that it has read for `TRUST_MS`. Locks do not depend on that: the capacity gate reads the
+ *   worker's row, and a revocation ends the locks itself.
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import { covers, theOnly, type Scope } from '../../../engine/ports/scope.ts';
@@ -32,18 +32,18 @@ import {
   type Area,
 } from './releases.ts';
 
-/** Half of the two seconds in which a revocation must reach every replica. */
+/** A registration is cached for half of the two seconds in which a revocation must reach every replica. */
 const TRUST_MS = 1_000;
 
 export interface WorkerCaller {
-  /** It is null if authentication is off. */
+  /** The id is null if authentication is off. */
   readonly principalId: string | null;
   readonly scope: Scope;
 }
 
-/** A null tenant or module is that of the release, else the only one of the caller's grant, else any. */
+/** A null tenant or module defaults to the release's, then to the only one in the caller's grant, and then to any. */
 export interface RegistrationRequest extends Area {
-  /** An id or a digest. */
+  /** The id or the digest of the worker's release. */
   readonly release: string;
   readonly channels: readonly string[];
   readonly capacity: number;
@@ -58,7 +58,7 @@ export interface WorkerRegistryOptions {
 
 export class WorkerRegistry {
   readonly #options: WorkerRegistryOptions;
-  /** Emptied every `TRUST_MS`, which also bounds its size. */
+  /** The cache of registrations. It is emptied every `TRUST_MS`, which also bounds its size. */
   readonly #trusted = new Map<string, Promise<Registration | null>>();
   #trustedSince = 0;
 
@@ -70,7 +70,7 @@ export class WorkerRegistry {
     return admitRelease(this.#options.database, request, scope);
   }
 
-  /** Revokes the workers of the release too. Can be repeated. @throws EngineError SUTRA.RELEASE.NOT_FOUND */
+  /** Withdraws a release and revokes its workers. It is idempotent. @throws EngineError SUTRA.RELEASE.NOT_FOUND */
   async withdraw(id: string, scope: Scope): Promise<Release> {
     const { database } = this.#options;
     await readRelease(database, id, scope);
@@ -116,14 +116,14 @@ export class WorkerRegistry {
     throw workerError('SUTRA.WORKER.NOT_FOUND', `There is no registered worker ${id}.`);
   }
 
-  /** An operator's revocation. Can be repeated. @throws EngineError SUTRA.WORKER.NOT_FOUND */
+  /** Revokes a worker for an operator. It is idempotent. @throws EngineError SUTRA.WORKER.NOT_FOUND */
   async revoke(id: string, scope: Scope): Promise<WorkerSummary> {
     await this.read(id, scope);
     await this.#revoke([id]);
     return this.read(id, null);
   }
 
-  /** A worker's own revocation, when it stops. @throws EngineError SUTRA.WORKER.NOT_FOUND, FORBIDDEN */
+  /** Revokes a worker at its own request, when it stops. @throws EngineError SUTRA.WORKER.NOT_FOUND, FORBIDDEN */
   async deregister(id: string, caller: WorkerCaller): Promise<WorkerSummary> {
     const worker = await this.read(id, null);
     if (worker.principalId !== caller.principalId) await this.read(id, caller.scope);
