@@ -23,8 +23,8 @@ import type { LiveDeployment } from './routing.ts';
 type BoundCall = Call & { readonly binding: Pin };
 
 /**
- * The newest deployments that are searched for a tag, and that are kept for a version or tag which an expression gives.
- * Each costs a compiled model in every replica. A guess.
+ * Only this many of the newest deployments are searched for a tag, or kept live for a computed version or tag. Each costs a
+ * compiled model in every replica. The number is a guess.
  */
 export const MAX_SEARCHED_VERSIONS = 100;
 
@@ -40,7 +40,7 @@ export class BoundVersions {
     this.#load = load;
   }
 
-  /** Takes note of a new set of live deployments. Gives it back with version numbers, if any call is bound. */
+  /** Records which deployments the bound calls can reach. Returns `live`, with version numbers if any call is bound. */
   async follow(live: readonly LiveDeployment[]): Promise<readonly LiveDeployment[]> {
     const callers = live.filter(({ model }) => this.#callsIn(model).length > 0);
     const versions = callers.length === 0 ? [] : await listVersions(this.#database);
@@ -63,7 +63,7 @@ export class BoundVersions {
     if (targets.size === 0) return { keptIds: [], hasRevived: false };
     const busy = await listBusyDeployments(this.#database, [...targets.keys()]);
     const kept = new Set(busy.flatMap((id) => targets.get(id) ?? []));
-    // A set's iterator also comes to what is added meanwhile.
+    // A set's iterator also visits the entries that the loop adds.
     for (const id of kept) for (const target of targets.get(id) ?? []) kept.add(target);
     const keptIds = [...kept];
     return { keptIds, hasRevived: (await reviveDeployments(this.#database, keptIds)).length > 0 };
@@ -75,7 +75,7 @@ export class BoundVersions {
     return calls;
   }
 
-  /** @param versions of all modules, the newest first */
+  /** Lists the deployments that a bound call can reach. `versions` covers all modules, the newest first. */
   async #reachedBy(
     { kind, id, binding }: BoundCall,
     { identity: { tenant } }: PackageModel,
@@ -85,7 +85,7 @@ export class BoundVersions {
     const { value } = binding;
     const ofTenant = versions.filter((row) => row.tenant === tenant);
     if (binding.kind === 'deployment') return idsOf(ofTenant.filter((row) => row.id === value));
-    // A file that was uploaded alone has a module that is named for its id, even if it is in another one now.
+    // A file that was uploaded alone got a module named after its id, so its earlier versions may be in that module.
     const having = live.filter(({ model }) => id === null || tagIn(model, kind, id) !== null);
     const modules = new Set([id, ...having.map(({ model }) => model.identity.module)]);
     const candidates = ofTenant.filter(({ module }) => id === null || modules.has(module));

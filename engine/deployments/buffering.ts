@@ -1,4 +1,4 @@
-/** Which channels can hold buffered messages. A commit writes checks for those alone, so other channels cost nothing. */
+/** Finds the channels that can hold buffered messages. A commit schedules buffer checks only for these channels. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { startPointsOf } from '../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
@@ -23,7 +23,7 @@ export type Buffering = ReadonlyMap<string, TenantBuffering>;
 
 const known = new WeakMap<readonly LiveDeployment[], Buffering>();
 
-/** Computed once for each set of live deployments. */
+/** The result is cached for each set of live deployments. */
 export function bufferingOf(deployments: readonly LiveDeployment[]): Buffering {
   const found = known.get(deployments);
   if (found !== undefined) return found;

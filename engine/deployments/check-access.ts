@@ -22,7 +22,7 @@ export function checkAccess({ identity, channels }: PackageModel, access: Packag
       const found = access.secret(identity, reference);
       if (!found.ok && found.isForbidden) refuse('SUTRA.DEPLOYMENT.SECRET_FORBIDDEN', found.message);
     }
-    // A host that is computed is checked when it is known.
+    // A computed host is checked at run time, when its value is known.
     if (channel.connector?.isOfModel === true && channel.connector.isAnyHost) continue;
     const isElsewhere = transportKindOf(channel)?.isRemote === true && channel.unresolved === undefined;
     for (const url of isElsewhere ? [channel.bind, channel.auth?.client?.tokenUrl ?? ''] : []) {

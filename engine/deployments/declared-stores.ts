@@ -1,4 +1,4 @@
-/** Brings the stores of a package's `datastores.yaml` into being. A deployment keeps the tables that it found first. */
+/** Creates the stores of a package's `datastores.yaml`. A deployment keeps the tables that it found first. */
 import { EngineError } from '../../base/engine-error.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { DeclaredStore, StoreTable } from '../../definitions/model/data-store.ts';
@@ -19,7 +19,7 @@ export async function prepareStores(
   const tables = new Map<string, StoreTable>();
   if (stores.length === 0) return tables;
   const labels = { tenant_id: identity.tenant, module_id: identity.module, module_version: identity.version };
-  // All secrets first: a package with a forbidden one runs no migration.
+  // All secrets are resolved first, so that a package with a forbidden secret runs no migration.
   const setups = stores.map((store) => {
     const secretOf = (reference: string): string => {
       const found = access.secret(identity, reference);

@@ -1,10 +1,10 @@
 /**
- * Deploying: check the whole package, store it, make it the one that starts instances.
+ * Checks a whole package, stores it, and makes it the deployment that starts instances.
  *
- * Y1 A package with any fault deploys nothing.
- * Y2 The same bytes have the same id: deploying them again changes nothing but which deployment is
- *    active. They keep the edition under which they were first stored.
- * Y3 At most one deployment of a (tenant, module) is active; the others drain.
+ * Y1 A package with any error deploys nothing.
+ * Y2 The same bytes have the same id, so deploying them again changes only which deployment is active. They keep the edition
+ * under which they were first stored.
+ * Y3 At most one deployment of a module is active, and the others drain.
  */
 import { asError } from '../../base/as-error.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
@@ -48,7 +48,7 @@ import { seedServices } from './service-catalog.ts';
 import { startTriggersOf } from './start-points.ts';
 import { editionsToTry } from './stored-edition.ts';
 
-/** Notified when the set of live deployments changed. */
+/** Replicas are notified on this PostgreSQL channel when the set of live deployments changes. */
 export const DEPLOYMENTS_CHANGED = 'sutra_deployments';
 
 export interface DeployerOptions {
@@ -152,7 +152,7 @@ export class Deployer {
     await this.published();
   }
 
-  /** By the first edition that reads the package as the last one does. */
+  /** Compiles the package under the earliest edition that gives it the same meaning as the latest edition. */
   async #compile(
     files: readonly PackageFile[],
     folderName: string | null,
@@ -176,13 +176,13 @@ export class Deployer {
     return { edition: last, model, findings: model === null ? findings : [...findings, ...changed] };
   }
 
-  /** Files that were once stored without being renamed stay that deployment (Y2). */
+  /** Tells whether these files were once stored under their own file names. They then keep that deployment id (Y2). */
   async #isStoredAsSaved(files: readonly PackageFile[], folderName: string | null): Promise<boolean> {
     const id = withStandardPaths(files) === files ? null : packageIdOf(files, folderName ?? '');
     return id !== null && (await isDeploymentKnown(this.#options.database, id));
   }
 
-  /** Has this replica, and soon the others, serve what was just stored. */
+  /** Loads the new deployment on this replica, and notifies the other replicas. */
   async published(): Promise<void> {
     await afterCommit(this.#options.registry.sync());
     try {

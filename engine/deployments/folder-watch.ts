@@ -1,15 +1,14 @@
 /**
- * A folder of packages, watched: each sub-folder is a package, unless the folder itself is one.
+ * Watches a folder and deploys its packages. Each sub-folder is a package, unless the folder itself is one.
  *
- * F1 A package is deployed when this replica first sees it and its id is not known yet, and whenever it
- *    changes afterwards. A restart, or a file that is only touched, never turns an older version active again.
- * F2 Files that are being copied are left alone until two looks in a row see them the same.
- * F3 A package with faults is reported once for each state of its files; the others go on, also when one
- *    cannot even be read.
- * F4 What fails through no fault of the package ends the look, so that no newer version overtakes it, and is tried again by the
- *    next: while the database is away, and otherwise `MAX_TRIES` times. Then it is reported as in F3.
- * F5 While older replicas forbid a new package, the look ends too, but without failing: a rolling upgrade needs this
- *    replica to start.
+ * F1 A package is deployed when this replica first sees it with an unknown id, and whenever it changes afterwards. A restart, or
+ * a file that is only touched, never makes an older version active again.
+ * F2 Files that are being copied are left alone until two polls in a row see them unchanged.
+ * F3 An invalid or unreadable package is reported once for each state of its files. The other packages are still deployed.
+ * F4 A failure that the package did not cause ends the poll, so that no newer version overtakes it. Later polls retry it as long
+ * as the database is unavailable, and otherwise `MAX_TRIES` times. Then it is reported as in F3.
+ * F5 While older replicas forbid a new package, the poll ends without an error, because a rolling upgrade needs this replica to
+ * start.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -37,17 +36,17 @@ export interface FolderWatchOptions {
 
 interface SeenPackage {
   signature: string;
-  /** The signature that was last acted upon, deployed or reported. */
+  /** The signature of the files when they were last deployed or reported. */
   handled: string | null;
   /** This deployment was last made from the package's files, or already existed when they were first seen. */
   deploymentId: string | null;
-  /** Nothing has been made of its files yet: they may be those of before a restart. */
+  /** This replica has not handled the package yet, so its files may have been deployed before a restart. */
   isFirstSight: boolean;
-  /** Tries in a row that F4 counts. */
+  /** The number of consecutive failures that the package itself did not cause (F4). */
   failedCount: number;
 }
 
-/** A guess. */
+/** A deployment that fails for an outside reason is tried this many times. The number is a guess. */
 export const MAX_TRIES = 5;
 
 export class FolderWatch implements Service {
@@ -66,7 +65,7 @@ export class FolderWatch implements Service {
     );
   }
 
-  /** Deploys what is there, before anything is served. @throws EngineError SUTRA.DEPLOYMENT.DIR_UNREADABLE */
+  /** Deploys the existing packages before the engine serves requests. @throws EngineError SUTRA.DEPLOYMENT.DIR_UNREADABLE */
   async start(): Promise<void> {
     await this.#look(true);
     this.#poll.resume();
@@ -100,7 +99,7 @@ export class FolderWatch implements Service {
       if (isStable && seen.handled !== signature) due.push(name);
     }
     for (const name of this.#seen.keys()) if (!names.includes(name)) this.#seen.delete(name);
-    // Older versions first, so that the newest is deployed last and stays the active one.
+    // Older versions go first, so that the newest is deployed last and stays active.
     for (const name of due.sort(compareVersions)) if (!(await this.#handle(name))) return;
   }
 

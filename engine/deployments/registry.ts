@@ -1,14 +1,14 @@
 /**
- * The live deployments as this replica knows them: compiled models and the routing table.
+ * Holds this replica's copy of the live deployments: their compiled models and the routing table.
  *
- * G1 The database is the truth; a replica follows by polling, and sooner by a notification.
+ * G1 The database is the source of truth. A replica follows it by polling, and sooner after a notification.
  * G2 Listeners get the whole new set after each change, never a part of it.
- * G3 A turn of an instance whose deployment is not known here yet loads it on demand.
- * G4 A replica that has not heard yet that a deployment drains may start an instance on it. So a deployment is
- *    retired only when it has drained for `retireGraceMs`; and whoever learns that one was retired looks for a
- *    while whether something of it is there all the same, and has it drain again.
- * G5 A deployment of an unknown edition is not served. Its turns, and the messages and starts that may be meant for it,
- *    are refused, so that no other version takes them in its place.
+ * G3 A turn loads its instance's deployment on demand if this replica does not know it yet.
+ * G4 A replica may start an instance on a deployment before it hears that the deployment is draining. So a deployment retires
+ * only after draining for `retireGraceMs`. Replicas then check for such late starts for a while, and make the deployment drain
+ * again if they find one.
+ * G5 A deployment of an unknown edition is not served. Its turns, and the messages and starts that may be meant for it, are
+ * refused, so that no other version takes them in its place.
  */
 import { performance } from 'node:perf_hooks';
 import { asError } from '../../base/as-error.ts';
@@ -53,16 +53,16 @@ export interface RegistryOptions {
   readonly readVariable?: ReadVariable | undefined;
   /** Runs before a changed set is published. If it throws, the next poll tries again. */
   readonly prepare?: (deployments: readonly LiveDeployment[]) => Promise<void>;
-  /** Also called when the settings of a service have changed. */
+  /** This is called when the live deployments or the settings of a service have changed. */
   readonly changed: (deployments: readonly LiveDeployment[], services: ServiceCatalog) => void;
   /**
-   * How long a deployment drains at least. Longer than any replica's poll, which is assumed to be as this one's.
-   * Default: three polls and a second. Shorter: late starts are likelier, and reopen what was retired.
+   * A deployment drains for at least this long, which must exceed every replica's poll interval. With a shorter time, late starts
+   * reopen retired deployments more often. Default: three of this replica's polls and a second.
    */
   readonly retireGraceMs?: number;
 }
 
-/** Models of deployments that are no longer live, for their instances' late turns. */
+/** At most this many models of retired deployments stay cached, for late turns of their instances. */
 const maxRetiredModels = 64;
 
 /**
@@ -72,7 +72,7 @@ const maxRetiredModels = 64;
  */
 const lateStartsMs = 60_000;
 
-/** One lost poll, one slow one, and clocks and statements that take their time. */
+/** The grace period allows for one lost poll, one slow poll, and slow timers and statements. */
 function defaultGraceMs(pollIntervalMs: number): number {
   return 3 * pollIntervalMs + 1_000;
 }
@@ -90,7 +90,7 @@ export class DeploymentRegistry implements Service {
   #table: RoutingTable = new Map();
   #signature = '';
   #liveIds: ReadonlySet<string> = new Set();
-  /** Monotonic; until then late starts are looked for. */
+  /** Polls check for instances that started on a retired deployment until this time of `performance.now()`. */
   #lateStartsUntil = -Infinity;
   readonly #polling: Poll;
   #syncing: Promise<void> | null = null;
@@ -125,7 +125,10 @@ export class DeploymentRegistry implements Service {
     return routeOf(this.#table, tenant, module, channel);
   }
 
-  /** G5. Null: of any tenant, or module. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN */
+  /**
+   * Refuses if the module has a live deployment of a newer release (G5). A null tenant or module matches any.
+   * @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN
+   */
   refuseNewer(tenant: string | null, module: string | null, scope: Scope = null): void {
     const row = this.#liveNewer.find(
       (each) =>
@@ -203,12 +206,12 @@ export class DeploymentRegistry implements Service {
     return here;
   }
 
-  /** The model with the values that its channels have on this replica. */
+  /** Fills this replica's environment variables into the model's channels. */
   withEnvironment(model: PackageModel): ReturnType<typeof withEnvironment> {
     return withEnvironment(model, this.#options.readVariable);
   }
 
-  /** A model that was compiled here and is stored now: it need not be read and compiled again. */
+  /** Caches a model that this replica has compiled, so that it need not be read and compiled again. */
   keep(model: PackageModel): void {
     const { deploymentId, channels } = model;
     if (this.#models.has(deploymentId)) return;
@@ -218,7 +221,7 @@ export class DeploymentRegistry implements Service {
         this.#options.log.error('channel-unresolved', { deploymentId, channel, reason });
   }
 
-  /** Reads the live set and publishes it when it changed. Calls while one runs cause one more. */
+  /** Reads the live deployments, and publishes them if they changed. Calls during a sync cause one further sync. */
   async sync(): Promise<void> {
     if (this.#syncing !== null) {
       this.#isSyncWanted = true;
@@ -236,7 +239,7 @@ export class DeploymentRegistry implements Service {
     if (liveIds.some((id) => !routed.has(id) && !this.#broken.has(id))) await this.sync();
   }
 
-  /** The notification: another replica changed the set. */
+  /** Handles the notification that another replica has changed the live deployments. */
   notify(): void {
     if (!this.#isStopped) this.sync().catch((error: unknown) => this.#logFailure(error));
   }
@@ -288,7 +291,7 @@ export class DeploymentRegistry implements Service {
 
   #noticeRetired(liveIds: ReadonlySet<string>): void {
     const isOneGone = [...this.#liveIds].some((id) => !liveIds.has(id));
-    // The poll that follows is always within the time, however seldom they are.
+    // The period includes one poll interval, so that at least one poll checks for late starts.
     if (isOneGone) this.#lateStartsUntil = performance.now() + this.#options.pollIntervalMs + lateStartsMs;
     this.#liveIds = liveIds;
   }
@@ -340,7 +343,7 @@ function isDraining({ state, generatedFor = null }: LiveDeployment): boolean {
   return state === 'draining' && generatedFor === null;
 }
 
-/** Active before draining, newer before older. */
+/** Sorts active deployments before draining ones, and newer before older. */
 function byPreference(left: LiveDeployment, right: LiveDeployment): number {
   if (left.state !== right.state) return left.state === 'active' ? -1 : 1;
   return right.deployedAt.getTime() - left.deployedAt.getTime();

@@ -1,8 +1,8 @@
 /**
- * Where messages of each channel go: computed once whenever the set of live deployments changes.
+ * Computes where the messages of each channel go, once for each set of live deployments.
  *
- * R1 Only active deployments start instances; active and draining ones resume theirs.
- * R2 Routes are immutable; a change of deployments publishes a new table.
+ * R1 Only active deployments start instances. Active and draining deployments both resume theirs.
+ * R2 Routes are immutable, so a change of deployments publishes a new table.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import {
@@ -33,22 +33,22 @@ export interface LiveDeployment {
 export interface StartRoute {
   readonly deploymentId: string;
   readonly processId: string;
-  /** A start event, a receive task that instantiates, or what stands behind a gateway that does. */
+  /** The id of a start event, an instantiating receive task, or an event after an instantiating gateway. */
   readonly startEventId: string;
   readonly trigger: number;
   readonly source: SourceDefinition;
   readonly aliases: readonly AliasDefinition[];
   /**
-   * Behind a parallel event-based gateway: an instance that another of its messages has started may wait for
-   * this one, and is looked for first. BPMN 2.0.2 §10.6.6.
+   * The message first looks for a waiting instance. After a parallel event-based gateway, another of the gateway's messages may
+   * have started one. Source: BPMN 2.0.2 §10.6.6.
    */
   readonly resumesFirst: boolean;
 }
 
-/** An alias that a wait on the channel may be found by. Equal ones of several waits are one. */
+/** An alias by which a message on the channel finds a waiting instance. Waits with equal aliases share one entry. */
 export interface AliasRoute {
   readonly alias: AliasDefinition;
-  /** The name under which the expression finds the payload, beside `payload`: the wait's own variable. */
+  /** The alias expression can read the message under this name, the wait's own variable, as well as under `payload`. */
   readonly variable: string;
 }
 
@@ -57,15 +57,15 @@ export interface ChannelRoute {
   readonly module: string;
   /** The channel as its active deployment declares it, or else the newest draining one. */
   readonly channel: ChannelDefinition;
-  /** The deployment whose declaration this is. */
+  /** The deployment that declares `channel`. */
   readonly deploymentId: string;
   readonly starts: readonly StartRoute[];
   readonly aliases: readonly AliasRoute[];
   /** Does any live deployment have a wait (a catch, a receive, a call's answer) on this channel? */
   readonly hasWaits: boolean;
-  /** Does any of these waits take more than the answer to its own call? */
+  /** Some wait on the channel accepts messages other than the answer to its own call. */
   readonly hasMessageWaits: boolean;
-  /** Is any of these waits that of a call? */
+  /** Some call waits for its answer on the channel. */
   readonly hasCallWaits: boolean;
 }
 
@@ -73,7 +73,7 @@ export interface ChannelRoute {
 export type RoutingTable = ReadonlyMap<string, ReadonlyMap<string, ReadonlyMap<string, ChannelRoute>>>;
 
 function routeKey(tenant: string, module: string, channel: string): string {
-  // No name of a deployment has a NUL.
+  // NUL is a safe separator, because no tenant, module or channel contains it.
   return `${tenant}\0${module}\0${channel}`;
 }
 
@@ -87,7 +87,7 @@ interface RouteDraft {
   hasCallWaits: boolean;
 }
 
-/** `deployments` in order of preference: active before draining, newer before older. */
+/** `deployments` must be in order of preference: active before draining, and newer before older. */
 export function buildRoutingTable(deployments: readonly LiveDeployment[]): RoutingTable {
   const drafts = new Map<string, RouteDraft>();
   for (const deployment of deployments) {
@@ -121,14 +121,14 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
   return table;
 }
 
-/** A computed name may be that of a channel which the module has. */
+/** Adds the waits with computed message names to a channel's route, because such a name may turn out to be the channel's. */
 function addComputedWaits(draft: RouteDraft, computed: RouteDraft | undefined): void {
   if (computed === undefined) return;
   draft.hasWaits = true;
   for (const [key, alias] of computed.aliases) draft.aliases.set(key, alias);
 }
 
-/** The route of a channel, or of a name that only a computed one can be. */
+/** Returns a channel's route. An undeclared name can only reach the waits whose message names are computed. */
 export function routeOf(
   table: RoutingTable,
   tenant: string,

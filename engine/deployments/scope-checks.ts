@@ -1,4 +1,4 @@
-/** Refusals of requests that name a tenant or a channel. They depend on the caller's grants alone, so they reveal nothing. */
+/** Refuses requests for a tenant or channel outside the caller's grants. A refusal does not reveal whether either exists. */
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { covers, hasChannel, isInScope, type Place, type Scope } from '../ports/scope.ts';

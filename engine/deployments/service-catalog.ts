@@ -25,9 +25,9 @@ export class ServiceCatalog {
   readonly #database: Database;
   readonly #changed: () => void;
   #rows: ReadonlyMap<string, ServiceRow> = new Map();
-  /** The sum of the rows' revisions. */
+  /** The sum of the revisions of all service rows. It changes when any service does. */
   #revision = 0;
-  /** Monotonic: the list was right at this time. */
+  /** The list of services was last known to be current at this time of `performance.now()`. */
   #rightAt = -Infinity;
   #reading: Promise<unknown> = Promise.resolve();
 
@@ -52,7 +52,7 @@ export class ServiceCatalog {
     return this.#database.kind === 'embedded' || performance.now() - this.#rightAt < MAX_LIST_AGE_MS;
   }
 
-  /** Resolves when `isCurrent` held. */
+  /** Reads the services again if the list is too old. */
   catchUp(): Promise<void> {
     return this.#inTurn(() => !this.isCurrent());
   }
@@ -62,13 +62,13 @@ export class ServiceCatalog {
     return this.#inTurn(() => true);
   }
 
-  /** A poll that began at `askedAt` found this sum of revisions. */
+  /** Takes the sum of revisions from a poll that began at `askedAt`, and reads the services again if it has changed. */
   async polled(revision: number, askedAt: number): Promise<void> {
     if (revision === this.#revision) this.#rightAt = Math.max(this.#rightAt, askedAt);
     else await this.refresh();
   }
 
-  /** One read at a time, so that an older answer never replaces a newer one. */
+  /** Runs one read at a time, so that an older answer never replaces a newer one. */
   #inTurn(isNeeded: () => boolean): Promise<void> {
     const reading = this.#reading.then(() => (isNeeded() ? this.#read() : undefined));
     this.#reading = reading.catch(() => undefined);
@@ -108,7 +108,7 @@ export async function seedServices(
       return null;
     });
   }
-  // The limits of keys are counted under the lock of the service's row, so every replica must know of one.
+  // Limits for each key are counted under the lock of the service's row, so that row must exist.
   for (const channel of model.channels.values()) {
     if (channel.task?.keyLimit === undefined) continue;
     await changeService(transaction, { tenant, module, name: serviceOf(channel) }, () => ({}));

@@ -65,7 +65,7 @@ function isOf<Kind extends CatchDefinition['kind']>(
   return event.kind === kind;
 }
 
-/** Where one process of an active deployment can be started. */
+/** Identifies a process of an active deployment. */
 export interface ProcessAddress {
   readonly tenant: string;
   readonly module: string;
@@ -104,7 +104,7 @@ export interface StartOfTrigger extends Omit<ProcessAddress, 'deploymentId'> {
   readonly signalName: string | null;
 }
 
-/** The same start in the active deployment of its module, whatever deployment it was of; null: there is none. */
+/** Finds the same start event in the module's active deployment. Returns null if that deployment has none. */
 export function sameStart(
   deployments: readonly LiveDeployment[],
   { tenant, module, processId, startEventId, trigger, signalName }: StartOfTrigger,
@@ -128,12 +128,12 @@ export interface ProcessRequest {
   /** A null tenant or module matches any, provided that only one matches. */
   readonly tenant: string | null;
   readonly module: string | null;
-  /** Absent: it begins at its start event. */
+  /** The elements at which the instance begins. Without a position it begins at its start event. */
   readonly position?: Position;
 }
 
 /**
- * The process of that id in an active deployment.
+ * Finds the requested process in an active deployment.
  * @throws EngineError SUTRA.PROCESS.NOT_FOUND, SUTRA.PROCESS.AMBIGUOUS, SUTRA.PROCESS.NO_START
  */
 export function processToStart(
@@ -175,7 +175,7 @@ export function processToStart(
 }
 
 /**
- * The tenant that a request means: the one it names, else the only one there is; null: nothing is deployed.
+ * Returns the named tenant, or else the only tenant that has deployments, or null if nothing is deployed.
  * @throws EngineError SUTRA.TENANT.AMBIGUOUS
  */
 export function tenantOf(deployments: readonly LiveDeployment[], named: string | null): string | null {

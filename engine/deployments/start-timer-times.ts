@@ -1,9 +1,9 @@
 /**
- * When a timer start event fires: first, counted from the activation of its deployment, and again. Pure.
+ * Computes when a timer start event fires. Its first time counts from the activation of its deployment.
  *
- * T1 A time that is written in the model was checked when it was compiled; only an expression can be wrong here.
- * T2 A row stores the next time and the interval after it. The later times of a calendar cycle are worked out again
- *    from the model and the time of the activation, which give the same schedule each time.
+ * T1 A literal time was checked when the model was compiled, so only an expression can be wrong here.
+ * T2 A row stores the next time and the interval after it. The later times of a calendar cycle are computed again from the model
+ * and the time of the activation, which give the same schedule each time.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { Temporal, type Value } from '../../definitions/data/values/value.ts';
@@ -23,7 +23,7 @@ import { kindOf } from '../core/data/evaluate.ts';
 import type { StartTimerTimes } from '../store/triggers/start-timers.ts';
 
 /**
- * The first time, and how it goes on. A date that has passed fires at once. Null: all times of the cycle have passed.
+ * Returns the timer's first due time and its repetitions, or null if its cycle is over. A date in the past fires at once.
  * @throws EngineError SUTRA.DEPLOYMENT.START_TIMER_INVALID
  */
 export function firstTimes(timer: TimerDefinition, nowMs: number): StartTimerTimes | null {
@@ -38,7 +38,7 @@ export function firstTimes(timer: TimerDefinition, nowMs: number): StartTimerTim
   return rowOf(times);
 }
 
-/** The times after one that fires at `nowMs`, or null: it was the last. */
+/** Returns the timer's next due time and repetitions after it fires at `nowMs`, or null if that was its last time. */
 export function timesAfter(
   { dueAtMs, remaining, intervalMs }: StartTimerTimes,
   nowMs: number,
@@ -57,7 +57,7 @@ export function startSchedule(timer: TimerDefinition, activatedAtMs: number): Sc
     const time = timeOf(timer, activatedAtMs);
     return time.kind === 'cycle' && 'kind' in time.cycle ? scheduleOf(time.cycle, activatedAtMs) : null;
   } catch (error) {
-    // An earlier release may have armed it with an expression that gives no time today. Its row has the interval.
+    // An earlier release may have armed the timer with an expression that is invalid today. The row's interval then applies.
     if (error instanceof EngineError) return null;
     throw error;
   }

@@ -1,6 +1,6 @@
 /**
- * Orders version texts as people read them: `1.2.0` before `1.10.0`, `2.0.0-rc1` after `2.0.0`'s prefix
- * by plain comparison. Works on whole folder names too (`tenant--module--version`).
+ * Orders versions numerically, so `1.2.0` comes before `1.10.0`. Unlike in semver, `2.0.0-rc1` comes after `2.0.0`. It also
+ * orders whole folder names (`tenant--module--version`).
  */
 const collator = new Intl.Collator('en', { numeric: true, sensitivity: 'variant' });
 

@@ -1,14 +1,14 @@
-/** The entry by which the history says that somebody asked for a turn. */
+/** Builds the history entry that records who gave a command. */
 import type { TurnRequest } from '../turns/turn.ts';
 
-/** The principal that asked. Null: authentication is off. */
+/** The principal that gave a command, or null if authentication is off. */
 export type Actor = { readonly id: string; readonly name: string } | null;
 
 export function commandCause(
   command: Readonly<Record<string, string | null>>,
   actor: Actor,
 ): NonNullable<TurnRequest['cause']> {
-  // The id as well, because a principal can be renamed.
+  // The id is stored beside the name, because a principal can be renamed.
   const detail = actor === null ? command : { ...command, actor: actor.name, actorId: actor.id };
   return { event: 'commandReceived', elementId: null, detail };
 }

@@ -1,4 +1,4 @@
-/** Says how many dead letters are kept, and, at most once a minute, that there is no room for more. */
+/** Reports how many dead letters were stored, and warns at most once a minute when their limit is reached. */
 import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 
@@ -8,7 +8,7 @@ export interface DeadLetterReportOptions {
   readonly maxCount: number;
   readonly meter: Meter;
   readonly log: Log;
-  /** Milliseconds from any origin. Default: this process's own. */
+  /** A clock in milliseconds with any origin. Default: this process's clock. */
   readonly now?: () => number;
 }
 

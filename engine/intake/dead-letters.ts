@@ -1,10 +1,9 @@
 /**
- * Keeps what the inbound path refuses for good, and takes it in again when a person says so.
+ * Stores permanently refused messages as dead letters, and replays them at an operator's request.
  *
- * K1 A message is kept after its refusal: the sender gets the refusal either way, and one that gets no answer at all
- *    sends again.
- * K2 A letter goes in the commit of the turn that it became; two replays of it at once are one turn and one `NOT_FOUND`.
- * K3 A replay that is refused for good leaves the letter with that reason; one that may succeed later changes nothing.
+ * K1 A message is stored after its refusal. The sender gets the refusal either way, and sends again if it gets no answer.
+ * K2 The commit of the replayed turn deletes the letter. Of two concurrent replays, one gets `NOT_FOUND`.
+ * K3 A permanent refusal of a replay is recorded in the letter. A temporary refusal changes nothing.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
@@ -57,18 +56,18 @@ export interface LetterCorrection {
 
 export interface ReplayedLetter {
   readonly instanceId: string;
-  /** The message had been taken before: nothing was done. */
+  /** The message had already been accepted earlier, so the replay did nothing. */
   readonly isDuplicate: boolean;
 }
 
 export type SentJob = Pick<SentRow, 'id' | 'tenant' | 'module' | 'channel' | 'body'>;
 
-/** Safe to repeat. Its `instanceId` is that of the job's run. @throws EngineError of the refusal. */
+/** Adds a job idempotently. The result's `instanceId` is the id of the job's run. @throws EngineError if the job is refused */
 export type AddJob = (job: SentJob) => Promise<ReplayedLetter>;
 
 type Replaced = 'kept' | 'busy' | 'full';
 
-/** How often a letter is read again that has changed under its replay. */
+/** A replay reads its letter at most this often if the letter keeps changing. */
 const MAX_READS = 3;
 
 export class DeadLetters {
@@ -85,7 +84,7 @@ export class DeadLetters {
     this.#report.counted(counts);
   }
 
-  /** Answers the error to be thrown: the refusal itself, with the letter's id when there is one. Never throws. */
+  /** Stores a dead letter if the channel keeps them. Returns the refusal to throw, with the letter's id if one was stored. */
   async keep(route: ChannelRoute, delivery: InboundDelivery, refusal: unknown): Promise<unknown> {
     const { channel } = route;
     if (!channel.keepsDeadLetters || !(refusal instanceof EngineError) || !isMessageForGood(refusal)) {
@@ -122,8 +121,8 @@ export class DeadLetters {
   }
 
   /**
-   * Replaces a row of the send queue with a letter of the same id. It has no key, so that it takes the place of no other: its
-   * sender cannot send it again. `busy`: the row is locked elsewhere, or gone.
+   * Replaces a row of the send queue with a dead letter of the same id. The letter gets no key, so it overwrites no other letter,
+   * because its sender cannot send it again. Returns `busy` if the row is locked or gone.
    */
   keepSent(row: SentRow, refusal: EngineError): Promise<Replaced> {
     const { id, kind } = row;
@@ -156,9 +155,9 @@ export class DeadLetters {
   }
 
   /**
-   * Takes it in as if it came now. Only messages and jobs can be corrected.
-   * @throws EngineError SUTRA.DEAD_LETTER.NOT_FOUND, SUTRA.DEAD_LETTER.NOT_A_MESSAGE, SUTRA.DEAD_LETTER.START_GONE, or
-   *   with the code of the refusal.
+   * Processes a dead letter as if it had just arrived. Only messages and jobs can be corrected.
+   * @throws EngineError SUTRA.DEAD_LETTER.NOT_FOUND, SUTRA.DEAD_LETTER.NOT_A_MESSAGE, SUTRA.DEAD_LETTER.START_GONE, or the
+   * refusal of the message
    */
   async replay(
     id: string,
@@ -232,7 +231,7 @@ export class DeadLetters {
     }
   }
 
-  /** The job's key stands in for K2: the letter goes after the job was added. */
+  /** Adds the job first and deletes the letter afterwards. The job's idempotency key makes a second replay harmless. */
   async #replayJob(
     letter: DeadLetterRow,
     correction: LetterCorrection | null,
@@ -323,7 +322,7 @@ function labelOf(error: unknown): string {
   return 'code' in error ? `${error.name} ${String(error.code)}` : error.name;
 }
 
-/** The same refusal, which names the letter. */
+/** Returns a copy of the refusal with the dead letter's id among its attributes. */
 function refusalOf(deadLetterId: string, refusal: EngineError): EngineError {
   const { code, message, attributes, place } = refusal;
   return new EngineError(code, message, {

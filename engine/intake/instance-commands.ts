@@ -1,6 +1,7 @@
 /**
- * Commands to one instance, each a turn. `Stimulus` says what each does. All resolve once committed, with what the instance became.
- * @throws EngineError SUTRA.INSTANCE.NOT_FOUND, SUTRA.INTAKE.INSTANCE_BUSY, or the core's refusal, from each.
+ * Runs operators' commands on one instance, each as a turn. Every method resolves after the commit, with the instance's new
+ * state.
+ * @throws EngineError SUTRA.INSTANCE.NOT_FOUND, SUTRA.INTAKE.INSTANCE_BUSY, or the core's refusal
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
@@ -27,12 +28,12 @@ export class InstanceCommands {
     this.#actor = actor;
   }
 
-  /** The same commands, with this actor in the history. */
+  /** Returns a copy whose commands are recorded in the history under this actor. */
   by(actor: Actor): InstanceCommands {
     return new InstanceCommands(this.#submit, actor);
   }
 
-  /** @param reason why, for the history */
+  /** The history records `reason` with the command. */
   async run(
     instanceId: string,
     stimulus: CommandStimulus,
@@ -63,12 +64,12 @@ export class InstanceCommands {
     return answer.kind === 'gone' ? null : settledItem(item, appliedTo(instanceId, answer));
   }
 
-  /** The core writes the history of these, with the user's name. */
+  /** Runs an action on a user task. It adds no history entry, because the core writes one with the user's name. */
   async onUserTask(instanceId: string, stimulus: UserTaskStimulus): Promise<InstanceAfterTurn> {
     return appliedTo(instanceId, await this.#turn(instanceId, stimulus, {}));
   }
 
-  /** The snapshot with the settings that user tasks of release 0.1.0 lack. Nothing is written. */
+  /** Returns the snapshot with the settings that user tasks of release 0.1.0 lack. It writes nothing. */
   async withUserTasksDescribed(instanceId: string): Promise<Snapshot> {
     return (await this.#dryTurn(instanceId, { kind: 'describeUserTasks' })).after;
   }

@@ -95,7 +95,7 @@ export class InstanceWatch {
     );
   }
 
-  /** This is called right after each commit with what its instances became. */
+  /** Answers the waiting requests from the instances' states right after a commit. */
   committed(instances: readonly InstanceAfterTurn[]): void {
     if (this.#watchers.size === 0) return;
     for (const instance of instances) {
@@ -190,7 +190,7 @@ function isAnswer({ status, reply }: State): boolean {
   return reply !== null || status !== 'running';
 }
 
-/** An instance that replied before it failed or ended has replied. */
+/** A reply takes precedence over the instance's later failure or end. */
 function outcomeOf({ status, failure, reply }: State): InstanceOutcome {
   if (reply !== null) return replied(reply);
   if (failure !== null) return { kind: 'failed', ...failure };

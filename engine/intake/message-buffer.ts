@@ -46,7 +46,7 @@ const passingCodes: ReadonlySet<string> = new Set([
   'SUTRA.INBOUND.CHANNEL_UNKNOWN',
 ]);
 
-/** Rows that one sweep handles. Guesses. */
+/** One sweep expires and rechecks at most this many rows. Both numbers are guesses. */
 const EXPIRY_BATCH = 200;
 const RECHECK_BATCH = 200;
 
@@ -66,7 +66,7 @@ export class MessageBuffer implements BufferPort {
     if (!isDuplicate) this.#count('kept', 1);
   }
 
-  /** Stops after the first message that leaves, because the next one of its queue may be older than the other heads. */
+  /** Tries the oldest message of each buffer queue. It stops once one leaves, because its successor may be older than the rest. */
   async check(check: BufferCheck): Promise<SettledTurn> {
     const { database } = this.#options;
     let hasLeft = false;
@@ -110,7 +110,7 @@ export class MessageBuffer implements BufferPort {
     this.#options.log.info('buffer.discarded', { messageId: id });
   }
 
-  /** `left`: it was delivered or given up. `busy`: it or an instance is locked, or it has changed since it was listed. */
+  /** Returns `left` if the message was delivered or given up, and `busy` if it has changed or it or an instance is locked. */
   async #deliver(id: string): Promise<'left' | 'stays' | 'busy'> {
     const { database, requestOf, submit } = this.#options;
     const message = await readBufferedMessage(database, id);

@@ -1,6 +1,6 @@
 /**
- * Starts that no message of a channel brings, each a turn: by a process's id, by conditions, by a due start timer,
- * and by a signal, which is also delivered here to those who wait. BPMN 2.0.2 §13.2.
+ * Starts instances without a channel's message: by process id, by conditions, by a start timer or by a signal. It also delivers
+ * signals to waiting instances. Source: BPMN 2.0.2 §13.2.
  */
 import { createHash } from 'node:crypto';
 import { newId } from '../../base/new-id.ts';
@@ -21,7 +21,7 @@ import { previewOf, type TurnPreview } from '../turns/turn-preview.ts';
 import { turnFor, type StartTarget, type SubmitTurn, type Target, type TurnAnswer } from '../turns/turn.ts';
 import { commandCause, type Actor } from './command-cause.ts';
 
-/** Refusals of a signal that say that the instance does not wait for it any more. */
+/** These refusals mean that the instance no longer waits for the signal. */
 const notWaitingCodes: ReadonlySet<string> = new Set([
   'SUTRA.CORE.SIGNAL_UNHEARD',
   'SUTRA.CORE.INSTANCE_ENDED',
@@ -30,21 +30,21 @@ const notWaitingCodes: ReadonlySet<string> = new Set([
 
 export interface StartedProcess {
   readonly instanceId: string;
-  /** The idempotency key had been used: this is the instance of that time. */
+  /** The idempotency key was used before, and `instanceId` is the instance that was started then. */
   readonly isDuplicate: boolean;
 }
 
 export interface ImportRequest {
   readonly variables: Context;
   readonly position: Position;
-  /** Names the instance among the imports of its process. Null: the same request again starts another. */
+  /** The idempotency key of the import within its process. If it is null, a repeated request starts another instance. */
   readonly importId: string | null;
   readonly isDry: boolean;
 }
 
 export interface StartedByConditions {
   readonly started: readonly StartedByCondition[];
-  /** Conditions that have no answer over these variables; what they guard was not started. */
+  /** The conditions that could not be evaluated. Their processes were not started. */
   readonly failed: readonly FailedCondition[];
   readonly isDuplicate: boolean;
 }
@@ -84,7 +84,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     position?: Position,
   ): Promise<StartedProcess> {
     const { tenant, module, processId } = process;
-    // A path, which no channel can have as its name: the key is of this door alone.
+    // The route's path stands in for the channel. No channel can have that name, so the key collides with no message's.
     const channel = `/sutra/processes/${processId}/start`;
     const dedup = idempotencyKey === null ? null : { tenant, module, channel, dedupKey: idempotencyKey };
     const stimulus = startOf(null, { variables, ...(trace && { trace }), ...(position && { position }) });
@@ -96,7 +96,8 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
   }
 
   /**
-   * Starts an instance at a position. The inbox knows its `importId` for its retention, and an alias for as long as it runs.
+   * Starts an instance at a position. A repeated `importId` is recognised during the inbox's retention, and while the instance
+   * runs.
    * @throws EngineError SUTRA.CORE.POSITION_INVALID and other refusals
    */
   async importInstance(
@@ -106,7 +107,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
   ): Promise<StartedProcess | { readonly preview: TurnPreview }> {
     const { tenant, module, processId } = process;
     const name = `import:${processId}`;
-    // The id may be a business key, which may name a person.
+    // The id is hashed, because it may be a business key that names a person.
     const value = importId === null ? null : createHash('sha256').update(importId).digest('base64url');
     const keyed = value === null ? null : { startKey: { name, value } };
     const target = startTarget(
@@ -138,7 +139,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     trace: TraceContext | null = null,
   ): Promise<StartedByConditions> {
     const failed: FailedCondition[] = [];
-    // Only a condition that calls now() reads this; the turn itself has the database's time.
+    // The local clock serves only conditions that call now(). The turn itself uses the database's time.
     const nowMs = Date.now();
     const holding = starts.filter((start) => {
       const verdict = judge(start, variables, new TurnBudget(nowMs, this.#costLimits));
@@ -239,7 +240,7 @@ function judge({ condition }: ConditionalStart, variables: Context, budget: Turn
   }
 }
 
-/** A start event, or none of them, and what comes with it. */
+/** Builds the stimulus that starts an instance. `startEventId` is null if the caller names no start event. */
 export function startOf(
   startEventId: string | null,
   {

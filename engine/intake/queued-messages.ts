@@ -62,7 +62,7 @@ export class QueuedMessages implements QueuePort {
   readonly #writes: Batcher<WaitingWrite>;
   /** Stored messages are decoded one at a time, so that a small one does not overtake a large one. */
   readonly #decoding = new MemoryGate(0);
-  /** Both by `channelText`. */
+  /** The waiting messages of each channel, keyed by `channelText`. */
   #counts = new Map<string, WaitingCount>();
   /** This replica has stored these messages since the last count began. */
   #added = new Map<string, WaitingCount>();
@@ -76,7 +76,7 @@ export class QueuedMessages implements QueuePort {
     const { database, meter } = options;
     this.#options = options;
     this.#writes = new Batcher({
-      // An earlier release would never take them.
+      // Waiting messages need format 3, because an earlier release would never deliver them.
       write: (rows) =>
         withFormat(database, 3, 'Storing a waiting message', (runner) => insertWaiting(runner, rows)),
       maxItems: 32,
@@ -90,7 +90,7 @@ export class QueuedMessages implements QueuePort {
       },
       count: async () => {
         await this.#count();
-        // Another replica may have stored them for a deployment that this one has not heard of.
+        // Another replica may have stored messages for a deployment that this replica does not know yet.
         if (this.#counts.size > 0) await options.deployments.sync();
         return [...this.#counts.values()];
       },

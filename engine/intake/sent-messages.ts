@@ -34,7 +34,7 @@ export class SentMessages implements SentPort {
     const outcomes = await takeWithinRate(this.#options.rate, rows[0]?.tenant ?? '', requests, (admitted) =>
       Promise.all(admitted.map((request) => this.#submit(request))),
     );
-    // A message that was refused behind others may have needed their commit.
+    // A message that was refused after an accepted one is tried again, because it may depend on that one's commit.
     const firstTaken = outcomes.findIndex((outcome) => typeof outcome === 'string');
     return outcomes.map((outcome, index) =>
       typeof outcome !== 'string' && firstTaken !== -1 && index > firstTaken ? 'busy' : outcome,
@@ -111,7 +111,10 @@ export async function takeWithinRate<Row>(
   return outcomes;
 }
 
-/** A batch does not see the aliases that it registers, so a message that goes by one must not share it with a start. */
+/**
+ * A batch cannot see the aliases that it registers itself, so a message that correlates by alias must not share a batch with a
+ * start.
+ */
 function groupOf({ id, channel }: SentRow, { targets }: TurnRequest): string {
   if (!targets.some(({ kind }) => kind === 'alias')) return 'without alias';
   return targets.some(({ kind }) => kind === 'start') ? id : `on ${channel}`;

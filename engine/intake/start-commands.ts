@@ -1,7 +1,6 @@
 /**
- * Starts that no channel brings, and signals: what the request means among all that is deployed, then the work itself.
- * Without an `idempotencyKey` the same again is done again. A null tenant is the only one in scope.
- * @throws SUTRA.TENANT.AMBIGUOUS, SUTRA.PROCESS.*, refusals.
+ * Resolves a request to start a process or throw a signal against the live deployments, and runs it. Without an `idempotencyKey`,
+ * a repeated request runs again. A null tenant means the caller's only tenant. @throws SUTRA.TENANT.AMBIGUOUS, SUTRA.PROCESS.*
  */
 import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
@@ -31,7 +30,7 @@ export interface StartCommandOptions {
   readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer'>;
   readonly starts: Pick<ProcessStarts, 'startProcess' | 'importInstance' | 'startByConditions'>;
   readonly rate: MessageRate | null;
-  /** Called after a commit that put signals on their way. */
+  /** This is called after a commit has queued signal deliveries. */
   readonly wakeSignals: () => void;
 }
 

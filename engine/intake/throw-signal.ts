@@ -1,9 +1,8 @@
 /**
- * Throws a signal from outside: to everyone of the tenant who waits for it now, and to its start events, as an
- * instance's own throw does. BPMN 2.0.2 §10.5.5, signal.
+ * Throws a signal from the API to the tenant's waiting instances and start events. Source: BPMN 2.0.2 §10.5.5.
  *
- * T1 The deliveries, the idempotency key and the answer are one commit: a repetition is answered the same, and
- *    throws nothing.
+ * T1 The deliveries, the idempotency key and the answer are one commit. A repeated request gets the same answer and throws no
+ * second signal.
  */
 import { randomUUID } from 'node:crypto';
 import type { TraceContext } from '../../base/trace-context.ts';
@@ -24,19 +23,19 @@ export interface SignalFromOutside {
 }
 
 export interface ThrownFromOutside extends SignalReach {
-  /** The key had been used: these are the numbers of that time. */
+  /** The idempotency key was used before, and the counts are those of the first request. */
   readonly isDuplicate: boolean;
 }
 
-/** Resolves when it is on its way for certain; the signal loop must be woken then. */
+/** Resolves when the signal's deliveries are committed. The caller must then wake the signal loop. */
 export function throwSignal(database: Database, signal: SignalFromOutside): Promise<ThrownFromOutside> {
   const { tenant, name, payload, idempotencyKey, trace } = signal;
   const thrown = [{ tenant, name, payload: encodeValue(payload), throwerId: null, trace }];
   return database.transaction(async (runner) => {
     if (idempotencyKey === null) return { ...(await throwSignals(runner, thrown)), isDuplicate: false };
-    // No module and no channel has such a name: the key is of this door alone.
+    // No module or channel can have these names, so the key collides with no message's.
     const key = { tenant, module: '', channel: `/sutra/signals/${name}`, dedupKey: idempotencyKey };
-    // Waits for another commit that records the same key. The id is that of no instance.
+    // The insert waits for a concurrent commit of the same key. The instance id is only a placeholder.
     const recorded = await insertInboxRows(runner, [{ ...key, instanceId: randomUUID(), reply: null }]);
     if (recorded === 0) return { ...(await earlierReach(runner, key)), isDuplicate: true };
     const reach = await throwSignals(runner, thrown);

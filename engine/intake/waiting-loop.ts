@@ -32,20 +32,20 @@ import { settledTurn } from '../turns/turn-answers.ts';
 import type { BufferedAnswer, SubmitTurn, TurnRequest } from '../turns/turn.ts';
 import type { DeadLetters } from './dead-letters.ts';
 
-/** Guesses: how many rows of a channel one pass tries, and how many it looks through to find them. */
+/** One pass tries at most `PAGE_ROWS` rows of a channel, and scans at most `SCAN_ROWS` to find them. Both are guesses. */
 const PAGE_ROWS = 100;
 const SCAN_ROWS = 1_000;
 /** The loop pauses only so long while it looks through the rows that wait behind a blocked one. This is a guess. */
 const SCAN_PAUSE_MS = 100;
 const BACKOFF = { baseDelayMs: 10, maxDelayMs: 1_000, jitter: true } as const;
-/** How soon the rows of a replica that has died are noticed. */
+/** An idle loop polls at this interval, to find the rows of a replica that has died. */
 const IDLE_MS = 5_000;
 /** Counting reads every row, so it may take only this share of the time. */
 const COUNT_SHARE = 0.05;
 
 export interface WaitingLoopOptions {
   readonly database: Database;
-  /** The channels that have rows. */
+  /** Counts the waiting messages of each channel that has any. */
   readonly count: () => Promise<readonly WaitingCount[]>;
   /** @throws EngineError of the refusal */
   readonly requestOf: (delivery: InboundDelivery) => Promise<TurnRequest>;
@@ -56,14 +56,14 @@ export interface WaitingLoopOptions {
   readonly log: Log;
 }
 
-/** `full`: it needs a place. */
+/** A waiting message has `left` the table, needs room for a new instance (`full`), or `stays` for another reason. */
 type Outcome = 'left' | 'full' | 'stays';
 
 export function channelText({ tenant, module, channel }: ChannelName): string {
   return `${tenant}/${module}/${channel}`;
 }
 
-/** Such a refusal holds for every start of the channel. Whether the buffer is needed depends on the message. */
+/** Tells whether the refusal would hit every start on the channel. A full buffer does not, because only some messages need it. */
 export function needsPlace(error: unknown): boolean {
   return ROOM_CODES.has(errorLabel(error)) && errorLabel(error) !== 'SUTRA.INBOUND.BUFFER_FULL';
 }
@@ -74,7 +74,7 @@ export class WaitingLoop implements Service {
   readonly #bodies = new MemoryGate(heapLimits.requestBytes);
   /** This holds for each `channelText` how many starts to try, and how far the scan of its other rows has got. */
   readonly #progress = new Map<string, { startCount: number; position: number }>();
-  /** Keys whose first row may have become free. */
+  /** The order keys whose first waiting message may no longer have a predecessor. */
   readonly #freed = new Set<string>();
   /** This counts the failed attempts of each row. */
   readonly #failures = new Map<string, number>();
@@ -111,7 +111,10 @@ export class WaitingLoop implements Service {
     this.#loop.wakeIn(IDLE_MS);
   }
 
-  /** @param keys of a row that waits behind another, which may have gone since */
+  /**
+   * Schedules a pass for a newly stored message. `keys` are its order keys if it waits for a predecessor, which may have left
+   * since.
+   */
   stored(keys: readonly string[]): void {
     for (const key of keys) this.#freed.add(key);
     this.#loop.wakeIn(10 * BACKOFF.baseDelayMs);
@@ -233,7 +236,7 @@ export class WaitingLoop implements Service {
   }
 }
 
-/** The cipher has logged it. The row must not hold up the others. */
+/** A row that cannot be decrypted stays without holding up the others. The cipher has already logged it. */
 function unlessDamaged(error: unknown): Outcome {
   if (isDamage(error)) return 'stays';
   throw error;

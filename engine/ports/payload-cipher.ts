@@ -11,23 +11,23 @@ export type Payload = string | Uint8Array | null;
  * Seal with the cipher of the runner that runs the statement, and await nothing in between.
  */
 export interface PayloadCipher {
-  /** Tells the database which keys the session has. Null: none. */
+  /** The labels by which the database learns which encryption keys this session has, or null if it has none. */
   readonly keyLabels: string | null;
   seal(value: Payload, owner: string): Payload;
   /** Seals JSON text into other JSON text, for a jsonb column that holds objects. */
   sealJson(json: string | null, owner: string): string | null;
   /**
-   * Returns a value that was stored without encryption as it is.
+   * Decrypts a value. An unencrypted value is returned unchanged.
    * @throws SUTRA.PERSISTENCE_UNAVAILABLE for a key that this replica lacks, SUTRA.ENCRYPTION.DATA_DAMAGED
    */
   open<Stored extends Payload>(stored: Stored, owner: string): Stored;
-  /** @param stored as the driver has parsed it */
+  /** Decrypts a jsonb value that the driver has already parsed. */
   openJson<Stored>(stored: Stored, owner: string): Stored;
-  /** The size in bytes that a stored value has when it is open, from the first `HEAD_LENGTH` of it and its stored size. */
+  /** Computes a value's decrypted size in bytes from its stored size and its first `HEAD_LENGTH` bytes or characters. */
   openSize(head: string | Uint8Array, storedBytes: number): number;
   /** The forms in which a hash of content may be stored as a row's key. The first is the one to write. */
   keyedHashes(hash: string, owner: string): readonly [string, ...string[]];
 }
 
-/** So many bytes or characters say whether a value is encrypted, and with which key. */
+/** The first bytes or characters of a value, up to this length, show whether it is encrypted and with which key. */
 export const HEAD_LENGTH = 28;

@@ -7,10 +7,10 @@ export interface ScopeEntry {
   readonly channels: readonly string[] | null;
 }
 
-/** Null is everything: authentication is off, or the grant has no limits. An empty list is nothing. */
+/** A null scope covers everything, because authentication is off or the grant has no limits. An empty list covers nothing. */
 export type Scope = readonly ScopeEntry[] | null;
 
-/** Where something belongs. A task or a message has a channel; an instance or a deployment has none. */
+/** The tenant and module that own something. A task or message also has a channel, but an instance or deployment has none. */
 export interface Place {
   readonly tenant: string;
   readonly module: string;
@@ -48,12 +48,12 @@ export function covers(scope: Scope, inner: ScopeEntry): boolean {
   );
 }
 
-/** All of each tenant in which the scope covers anything. */
+/** Widens a scope to all modules and channels of its tenants. */
 export function wholeTenants(scope: Scope): Scope {
   return scope?.map(({ tenant }) => ({ tenant, module: null, channels: null })) ?? null;
 }
 
-/** The one tenant or module that a scope is limited to. Null: it has several, or any. */
+/** Returns the one tenant or module to which a scope is limited, or null if it covers several. */
 export function theOnly(scope: Scope, field: 'tenant' | 'module'): string | null {
   const value = scope?.[0]?.[field] ?? null;
   return scope?.every((entry) => entry[field] === value) === true ? value : null;

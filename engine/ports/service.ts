@@ -1,4 +1,4 @@
-/** Long-lived parts. `stop` is idempotent, legal before `start`, and leaves nothing running. */
+/** A long-lived component. `stop` is idempotent, may be called before `start`, and leaves nothing running. */
 export interface Service {
   start(): Promise<void>;
   stop(): Promise<void>;

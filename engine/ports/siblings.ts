@@ -12,8 +12,11 @@ export interface ProcessReports {
 export type Question = keyof ProcessReports;
 
 export interface Siblings {
-  /** Sets how this process answers. */
+  /** Registers the function by which this process answers a sibling's question. */
   answer<Asked extends Question>(question: Asked, report: () => Promise<ProcessReports[Asked]>): void;
-  /** An answer for each process, this one included, in the order of their numbers. Null: it is down, or did not answer in time. */
+  /**
+   * Returns the answer of each process, including this one, by process number. An entry is null if that process did not answer in
+   * time.
+   */
   ask<Asked extends Question>(question: Asked): Promise<readonly (ProcessReports[Asked] | null)[]>;
 }

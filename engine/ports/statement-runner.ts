@@ -1,6 +1,6 @@
 import type { PayloadCipher } from './payload-cipher.ts';
 
-/** A named prepared statement, as `engine/store` runs it. */
+/** Runs SQL statements, on the pool or inside a transaction. */
 export interface StatementRunner {
   /** The cipher seals the payloads among a statement's values, and opens those in its rows. */
   readonly cipher: PayloadCipher;

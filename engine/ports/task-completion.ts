@@ -31,12 +31,12 @@ export interface TaskCompletion extends TaskReport {
   readonly result: TaskResult | null;
 }
 
-/** The work has ended in what the model calls an error: the call throws it. */
+/** A worker's report of a BPMN error, which the call then throws in the process. */
 export interface TaskBpmnError extends TaskReport {
   readonly code: string;
   /** This is null if the worker gave only a code. */
   readonly message: string | null;
-  /** A JSON object in UTF-8: written as variables before the error is thrown. Null: none. */
+  /** A JSON object in UTF-8, whose fields are set as variables before the error is thrown. */
   readonly variables: Uint8Array | null;
 }
 
@@ -44,19 +44,19 @@ export interface TaskBpmnError extends TaskReport {
 export const FAILURE_KINDS = ['not_started', 'failed', 'unknown'] as const;
 export type FailureKind = (typeof FAILURE_KINDS)[number];
 
-/** A worker's failure. Its texts may be any strings. */
+/** A worker's report of a failure. Its strings are not yet cut or redacted. */
 export interface Failed {
   readonly kind: 'failed';
   readonly code: string | null;
   readonly message: string;
   readonly details: string | null;
-  /** Null counts as `unknown`. */
+  /** This says whether the failed attempt had an effect. Null counts as `unknown`. */
   readonly outcome: FailureKind | null;
-  /** The retries left from now on. Null: one less than before. */
+  /** The retries that are left after this failure. Null means one fewer than before. */
   readonly retries: number | null;
-  /** Replaces the channel's delay; a minimum where the channel has a backoff. */
+  /** This delay before the retry replaces the channel's. If the channel has a backoff, it is only a minimum. */
   readonly retryTimeoutMs: number | null;
-  /** The least delay. */
+  /** The retry waits at least this long. */
   readonly retryAfterMs: number | null;
 }
 
@@ -101,7 +101,7 @@ export interface TaskReceipt {
   readonly completionId: string | null;
   readonly acceptedAt: Date;
   readonly status: ReceiptStatus;
-  /** SHA-256 of the report, in hex. Null: it was rejected, or the receipt is unavailable. */
+  /** The SHA-256 of the report in hex, or null if the report was rejected or the receipt is unavailable. */
   readonly outputHash: string | null;
   /** Why the output was rejected, or why an invalid result failed the task. */
   readonly reasonCode?: string;
@@ -109,15 +109,15 @@ export interface TaskReceipt {
   readonly isUnavailable?: true;
 }
 
-/** A task after an attempt without a result. */
+/** The state of a task after an attempt that gave no result. */
 export interface TaskStanding {
   readonly retries: number;
   readonly isTerminal: boolean;
-  /** How long until it can be fetched again; meaningless when terminal. */
+  /** The time until the task can be fetched again. It has no meaning for a terminal task. */
   readonly delayMs: number;
 }
 
-/** The outcome that a person found at the target of a terminal task. */
+/** An operator's statement of how a terminal task really ended, after checking the external system. */
 export interface TaskResolution {
   readonly taskId: string;
   readonly outcome: Outcome;
@@ -132,7 +132,7 @@ export type TaskUpgrade = Pick<OutgoingRow, 'channel' | 'deploymentId' | 'versio
 export interface TaskReplay {
   /** The actor is null if authentication is off. */
   readonly actor: string | null;
-  /** The replay is refused if the task is on another one. */
+  /** The replay is refused if the task is on a different channel. */
   readonly expectedChannel: string;
   readonly upgrade: TaskUpgrade | null;
 }
@@ -141,20 +141,20 @@ export interface TaskFacts {
   readonly taskId: string;
   readonly channel: string;
   readonly instanceId: string;
-  /** Absent: the call repeated an earlier one, or the task had gone. */
+  /** The deployment is absent if the call repeated an earlier one, or the task no longer existed. */
   readonly deploymentId?: string;
-  /** When the lock began that the call has ended. Absent as `deploymentId` is. */
+  /** The start of the lock that the call has ended. It is absent whenever `deploymentId` is. */
   readonly lockedAt?: Date | null;
   /** Only a task under a contract has a receipt. The instance has received the outcome only if its status is `completed`. */
   readonly receipt?: TaskReceipt;
-  /** This is set only for a lost lock. */
+  /** This says whether the task has a contract, and is set only for a lost lock. */
   readonly hasContract?: boolean;
   /** This is set if the call has left the task in place without a lock. */
   readonly standing?: TaskStanding;
 }
 
 export interface TaskAnswer extends TaskFacts {
-  /** `DUPLICATE`: the same outcome was recorded before, under another completion id or through another door. */
+  /** `DUPLICATE` means that the same outcome was recorded before, under another completion id or through another API. */
   readonly outcome: 'ACCEPTED' | 'DUPLICATE';
 }
 
@@ -164,7 +164,6 @@ export interface HandedTask
   readonly generation: number;
   readonly tokenHash: Uint8Array;
   readonly lockExpiresAt: Date;
-  /** How long the lock lasts. */
   readonly lockMs: number;
   readonly createdAt: Date;
   /** The terms are null if the task's channel has no contract. */
@@ -172,15 +171,15 @@ export interface HandedTask
 }
 
 export interface TaskCallPort {
-  /** A hint: these are likely to end soon. Nothing but speed depends on it. */
+  /** Announces tasks that a worker has just received, so that they can be cached for its reports. Only speed depends on this. */
   handedOut(workerId: string, tasks: readonly HandedTask[]): void;
   /**
    * The task's change, its receipt and the effect on its instance or run are one commit.
    * @throws EngineError SUTRA.EXTERNAL_TASK.*, SUTRA.INTAKE.*
    */
   call(call: TaskCall): Promise<TaskAnswer>;
-  /** Each task once, in this order and in few commits. One that is refused fails no other. */
+  /** Runs one call for each task, in order and in few commits. A refused call fails no other. */
   callMany(calls: readonly TaskCall[]): Promise<readonly PromiseSettledResult<TaskAnswer>[]>;
-  /** Ends attempts whose locks have expired. `gone`: there is no such attempt now. */
+  /** Ends the attempts whose locks have expired. The result is `gone` for a task that no longer has an expired lock. */
   settleLostLocks(taskIds: readonly string[]): Promise<TaskAnswer | 'gone' | 'busy'>[];
 }

@@ -1,11 +1,10 @@
 /**
- * The one interface that a channel's transport implements. `engine` knows no transport by name:
- * the composition root hands it a list of these.
+ * The interface that a channel's transport implements. `engine` knows no transport by name, and gets a list of them at start.
  *
- * T1 A *transactional* sink takes rows inside the commit of the turn that sends them, or moves outbox rows
- *    inside the relay's own transaction: a delivery is never in both places nor in neither.
- * T2 A *network* sink is dialled outside any transaction, under a visibility timeout on the row; it may
- *    see the same delivery again, with the same idempotency key.
+ * T1 A *transactional* sink takes rows inside the commit of the turn that sends them, or moves outbox rows inside the relay's own
+ * transaction. A delivery is thus always in exactly one place.
+ * T2 A *network* sink is called outside any transaction, under a visibility timeout on the row. It may see the same delivery
+ * again, with the same idempotency key.
  */
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { ChannelAuth } from '../../base/http/channel-auth.ts';
@@ -36,14 +35,14 @@ export interface SentContent {
 
 /** A large value of an instance, and where its JSON is in the body of a task. */
 export interface BodyValue {
-  /** The SHA-256 of that JSON, as base64url. */
+  /** The SHA-256 of the value's JSON, as base64url. */
   readonly id: string;
-  /** The keys that lead to it. Empty: it is the body. */
+  /** The keys that lead from the body to the value. The path is empty if the value is the whole body. */
   readonly path: readonly string[];
   /** The offset and the length are in bytes. */
   readonly offset: number;
   readonly length: number;
-  /** The stored value within whose JSON it stands, and where. Undefined: it is stored itself. */
+  /** If the value is stored only as part of a larger value, this is that value's id and the offset in its JSON. */
   readonly partOf?: { readonly id: string; readonly offset: number } | undefined;
 }
 
@@ -63,9 +62,9 @@ export interface PeerAnswer {
 }
 
 export type DeliveryResult =
-  /** Delivered: the row goes. */
+  /** The delivery succeeded, and its outbox row is deleted. */
   | { readonly kind: 'delivered' }
-  /** Delivered, and the answer came with it: it re-enters under the delivery's own key. */
+  /** The delivery succeeded with a response, which enters the engine under the delivery's idempotency key. */
   | ({ readonly kind: 'answered' } & PeerAnswer)
   /** The delivery failed and is retried after a backoff. `retryAfterMs` is the delay that the remote service asked for. */
   | ({ readonly kind: 'retry'; readonly retryAfterMs: number | null } & FailedDelivery)
@@ -84,7 +83,7 @@ export interface NetworkSink {
   readonly keepsOrder?: boolean | undefined;
   /** Sends the delivery until `signal` aborts. A failure of the remote service is returned, never thrown. */
   deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult>;
-  /** How long the delivery's channel lets one attempt take. Undefined: it does not say. */
+  /** Returns the channel's timeout for one attempt, or undefined if it sets none. */
   timeoutMsOf?(delivery: Delivery): number | undefined;
 }
 
@@ -99,26 +98,23 @@ export interface OutgoingRow extends Sent, SentContent {
   readonly deadlineMs: number | null;
 }
 
-/** Rows on their way into a commit. */
+/** The pending write of new tasks inside a transaction. */
 export interface Parking {
   readonly written: Promise<void>;
-  /** Called once, when the commit is durable or will never be. */
+  /** This is called once, when the transaction has committed or failed. */
   settled(isCommitted: boolean): void;
 }
 
 export interface TransactionalSink {
   readonly kind: 'transactional';
   /**
-   * Writes what turns send where it is kept, in the turns' own commit: such a row is never in the outbox. Rows of
-   * `failedInstances` are held until the repair, by the same commit.
+   * Writes sent rows directly into the sink's table, in the commit of their turns, so they never enter the outbox. Rows of
+   * `failedInstances` are held until those instances are repaired.
    */
   park(runner: StatementRunner, rows: readonly OutgoingRow[], failedInstances: ReadonlySet<string>): Parking;
-  /**
-   * Moves at most `limit` due outbox rows of this transport, in one statement of `runner`.
-   * Answers how many were moved, per channel, for the wake after the commit.
-   */
+  /** Moves at most `limit` due outbox rows of this transport in one statement, and returns how many it moved for each channel. */
   move(runner: StatementRunner, limit: number): Promise<ReadonlyMap<string, number>>;
-  /** Called after the commit with what `move` answered. */
+  /** This is called after the commit with the counts that `move` returned. */
   moved(counts: ReadonlyMap<string, number>): void;
 }
 
@@ -135,7 +131,7 @@ export interface ServiceGate {
   readonly tenant: string;
   readonly module: string;
   readonly name: string;
-  /** On the number of locks, of the service or of each key. */
+  /** The service limits how many tasks are locked at once, in total or for each key. */
   readonly hasLimit: boolean;
   readonly hasCircuit: boolean;
 }
@@ -158,12 +154,12 @@ export interface ChannelEndpoint {
   readonly timeoutMs?: number | undefined;
   /** These are the TLS settings of an HTTP channel. A broker's are in `broker`. */
   readonly tls?: BrokerAddress['tls'] | undefined;
-  /** Why the channel must not be used: its addresses are not known on this replica. */
+  /** The reason why this replica cannot resolve the channel's addresses. If it is set, the channel must not be used. */
   readonly unresolved?: string | undefined;
   readonly gate?: ServiceGate;
   /** The channel's tasks have a fairness key. */
   readonly isFair?: true;
-  /** Each of those keys has these limits, and the channel has a `gate`. Channels with one `scope` share their keys. */
+  /** The limits that apply to each fairness key. Such a channel has a `gate`, and channels with the same `scope` share their keys. */
   readonly keyLimit?: {
     readonly scope: string;
     readonly maxConcurrent: number | null;
@@ -171,12 +167,12 @@ export interface ChannelEndpoint {
   };
   /** A channel with a `task:` block has these terms, which decide which workers may serve it. */
   readonly task?: {
-    /** The digest of the only release that may. Null: any worker may. */
+    /** The digest of the only worker release that may fetch the channel's tasks, or null if any worker may. */
     readonly release: string | null;
     readonly effect: string | null;
-    /** How long a task waits for the worker that had its instance's last one. */
+    /** A task waits this long for the worker that ran the previous task of its instance. */
     readonly stickyMs?: number;
-    /** The operator's handle for each slot. */
+    /** This maps each credential slot of the task to the operator's handle for that credential. */
     readonly credentials: ReadonlyMap<string, string>;
   };
   readonly broker?: BrokerAddress;
@@ -197,7 +193,7 @@ export interface ChannelName {
 
 /** A message as it came in, before decoding. */
 export interface InboundDelivery extends ChannelName {
-  /** Names in lower case. */
+  /** The header names are in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string | null;
   readonly body: Uint8Array;
@@ -206,7 +202,7 @@ export interface InboundDelivery extends ChannelName {
 /** This describes a message that an instance has taken. A refusal is an `EngineError` thrown by `deliver`. */
 export interface InboundOutcome {
   readonly instanceId: string;
-  /** The called instance in it that has received the message. */
+  /** This identifies the called process, inside the instance, that received the message. */
   readonly callId?: number | undefined;
   readonly isDuplicate: boolean;
   /** The start event's own `ack`, else the channel's. */
@@ -235,11 +231,11 @@ export type InstanceOutcome =
   /** The status is absent if the instance has gone without a record of how it ended, as after an erasure. */
   | { readonly kind: 'ended'; readonly status?: 'completed' | 'terminated' }
   | { readonly kind: 'failed'; readonly code: string; readonly message: string }
-  /** Still under way when the hold ended. */
+  /** The instance was still running when the wait ended. */
   | { readonly kind: 'running' };
 
 export interface InboundPort {
-  /** @throws EngineError with the code of the refusal; nothing was kept then. */
+  /** @throws EngineError if the message is refused */
   deliver(delivery: InboundDelivery): Promise<InboundOutcome | BufferedOutcome>;
 }
 
@@ -253,7 +249,7 @@ export interface Obstacle {
 export interface QueuedMessage {
   /** The message must be delivered after the earlier messages that have one of these keys. */
   readonly keys: readonly string[];
-  /** @throws EngineError with the code of the refusal; nothing was kept then. */
+  /** @throws EngineError if the message is refused */
   deliver(sequence?: PlaceInSequence): Promise<InboundOutcome | BufferedOutcome | Obstacle>;
 }
 
@@ -268,21 +264,27 @@ export interface PlaceInSequence {
 
 /** This port takes the messages of brokers and folders, which come in an order and have no sender to receive a refusal. */
 export interface QueuePort {
-  /** Whether the channel's models give its messages keys. */
+  /** Tells whether the channel's processes derive keys from its messages, by which they must stay in order. */
   hasKeys(channel: ChannelName): boolean;
-  /** Decodes the message, and never rejects. A large one takes longer than those after it. @param orderKey a key that the broker gives it */
+  /**
+   * Decodes the message, and never rejects. A large message may resolve after later ones. `orderKey` is the broker's ordering
+   * key.
+   */
   open(delivery: InboundDelivery, isOrdered: boolean, orderKey?: string): Promise<QueuedMessage>;
-  /** Stores the message, and delivers it when it can. False: the channel has as many such messages as it may. */
+  /** Stores the message for later delivery. Returns false if the channel has reached its limit of waiting messages. */
   store(delivery: InboundDelivery, keys: readonly string[], obstacle: Obstacle): Promise<boolean>;
-  /** Stores a refused message as a dead letter. False: that is not possible now. */
+  /** Stores a refused message as a dead letter. Returns false if that is not possible now. */
   keepRefused(delivery: InboundDelivery, error: unknown): Promise<boolean>;
   /** From now on, the messages that other replicas store are counted and delivered too. */
   watch(): void;
-  /** The stored messages, as last counted. Null: there is none. */
+  /** Returns the last count of the channel's waiting messages, or null if it has none. */
   waitingOn(channel: ChannelName): { readonly count: number; readonly oldestAgeMs: number } | null;
-  /** Whether one more could be stored. To be asked before each subscription. @throws when the database takes no writes */
+  /**
+   * Tells whether the channel can store another waiting message. Call it before subscribing. @throws if the database takes no
+   * writes
+   */
   hasRoom(channel: ChannelName): Promise<boolean>;
-  /** The code of the error, if the database has taken no writes within the last second. */
+  /** Returns an error code if the database refused a write probe within the last second, or else null. */
   outage(): Promise<string | null>;
 }
 
@@ -292,10 +294,10 @@ export interface AddressedInboundPort extends InboundPort {
   /** Refuses a message that no instance waits for, even if its channel has a buffer. */
   deliverNow(delivery: InboundDelivery): Promise<InboundOutcome>;
   /**
-   * A message for one instance of the module, whatever keys it has: the oldest wait for a message on the channel takes
-   * it. It starts nothing and has no dedup key.
-   * @param callId only the waits of this called instance count; 0: only those of the root
-   * @throws EngineError as `deliver`; SUTRA.INBOUND.NOT_CORRELATED when the instance does not wait there.
+   * Delivers a message to one instance regardless of keys, where the oldest wait on the channel takes it. It starts nothing and
+   * is not deduplicated.
+   * @param callId restricts the waits to those of one called process, or of the root if it is 0
+   * @throws EngineError as `deliver`; SUTRA.INBOUND.NOT_CORRELATED if the instance does not wait on the channel
    */
   deliverTo(instanceId: string, delivery: InboundDelivery, callId?: number): Promise<InboundOutcome>;
   /** Waits until the instance ends or fails, whatever it replies meanwhile. */
@@ -325,18 +327,18 @@ export interface Source {
 }
 
 export interface AdmittingInboundPort extends InboundPort {
-  /** Asked before a body is read. @throws EngineError when a message would not be taken now */
+  /** Checks that the engine has room, before a body is read. @throws EngineError if a message would be refused now */
   admit(tenant: string): void;
 }
 
-/** Started before the intake and the relay, and stopped after them. */
+/** A transport starts before the intake and the relay, and stops after them. */
 export interface Transport extends Service {
   readonly name: string;
   /** The sink is null if the transport sends nothing. */
   readonly sink: Sink | null;
   /** The source is null if the transport receives nothing from outside. */
   readonly source: Source | null;
-  /** The wanted state: all its endpoints of live deployments, whenever that set changes. May come before `start`. */
+  /** Gives the transport all its channels of live deployments, whenever they change. It may be called before `start`. */
   bind(endpoints: readonly ChannelEndpoint[]): void;
   /** A replica with a transport that is down is not ready. `detail` says why, without secrets. */
   health(): { readonly isUp: boolean; readonly detail: string | null };
@@ -344,7 +346,7 @@ export interface Transport extends Service {
   connections?(): readonly ConnectionStatus[];
   /** Returns the package that must be installed before a channel can use this transport, or null. */
   missingClient?(): Promise<string | null>;
-  /** The connections of a module that was just deployed which the deployment should warn of. */
+  /** Lists the connections of a newly deployed module that are down, so that the deployment can warn of them. */
   downAtFirst?(owner: Pick<ConnectionStatus, 'tenant' | 'module'>): Promise<readonly ConnectionStatus[]>;
 }
 
@@ -357,11 +359,11 @@ export interface ConnectionStatus {
   readonly bind: string;
   /** `paused`: connected, and holding messages that the engine cannot take now. `standby`: another replica is connected. */
   readonly state: 'connecting' | 'up' | 'paused' | 'standby' | 'down';
-  /** Why it is not up, or else how the broker differs from the channel. Without secrets. */
+  /** This says why the connection is not up, or how the broker's settings differ from the channel's. It contains no secrets. */
   readonly detail: string | null;
-  /** When it last connected or lost its connection. */
+  /** The time at which the connection was last made or lost. */
   readonly since: Date;
-  /** The channel's stored messages that wait for room, of all replicas. Absent: there is none. */
+  /** The channel's stored messages that wait for room, across all replicas. It is absent if there are none. */
   readonly waiting?: { readonly count: number; readonly oldestAt: Date };
 }
 

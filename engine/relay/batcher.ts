@@ -37,7 +37,7 @@ export class Batcher<Item> {
     });
   }
 
-  /** Never rejects: every error goes to whoever submitted. */
+  /** This never rejects, because each error goes to the caller that submitted the item. */
   async #writeAll(): Promise<void> {
     this.#isWriting = true;
     while (this.#waiting.length > 0) {

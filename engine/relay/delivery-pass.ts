@@ -4,23 +4,23 @@ import type { Settlement, SettlementOptions } from './settlement.ts';
 
 export interface DeliveryPass {
   /**
-   * Takes everything that is due. Answers after how many milliseconds there is known work again, or null.
-   * @throws when the database or the engine failed: the rows are still there, and the caller backs off.
+   * Delivers all due rows. Returns the milliseconds until more work is known to be due, or null.
+   * @throws if the database or the engine failed. The rows then remain, and the caller backs off.
    */
   run(): Promise<number | null>;
-  /** Called after the last `run`: resolves, within a bounded time, when nothing that it began is left. */
+  /** This is called after the last `run`, and resolves within a bounded time when no delivery is in flight. */
   drain?(): Promise<void>;
 }
 
 export interface DeliveryPassOptions extends SettlementOptions {
   readonly settlement: Settlement;
-  /** True once the relay is stopping: begin no other batch. */
+  /** Returns true once the relay is stopping. The pass must then begin no further batch. */
   readonly isStopping: () => boolean;
   /** Asks for another pass at once. */
   readonly wake: () => void;
 }
 
-/** Written by the engine onto deliveries that are parked; nothing outside ever sees them. */
+/** The engine uses these headers internally on tasks, and never sends them. */
 const RESERVED_HEADERS: ReadonlySet<string> = new Set(['sutra-park-deployment', 'sutra-park-instance']);
 
 export function withoutReservedHeaders(delivery: Delivery): Delivery {

@@ -36,15 +36,15 @@ import { withoutReservedHeaders } from './delivery-pass.ts';
 import { sendRequest } from './send-request.ts';
 import { storeResult } from './store-result.ts';
 
-/** All are guesses; the bodies of `maxRequests` rows are in memory at once. */
+/** The limits on outgoing requests are all guesses. The bodies of `maxRequests` rows are in memory at once. */
 export interface RequestLimits {
   readonly maxRequests: number;
   readonly maxRequestsPerChannel: number;
-  /** Rows in one claim, at most `maxRequestsPerChannel`. */
+  /** One claim takes this many rows, which must not exceed `maxRequestsPerChannel`. */
   readonly claimSize: number;
-  /** Unless the channel has its own. */
+  /** This timeout applies to a channel that has none of its own. */
   readonly requestTimeoutMs: number;
-  /** Longer than `requestTimeoutMs` by what settling may take. */
+  /** A claimed row is hidden for this long, which covers `requestTimeoutMs` and the time to store the result. */
   readonly visibilityMs: number;
   /** `drain` lets requests run for this long before it aborts them. */
   readonly drainMs: number;
@@ -121,7 +121,7 @@ export class NetworkPass implements DeliveryPass {
     await Promise.all(this.#running);
   }
 
-  /** Channels of which `limit` more rows could be too many (N2). */
+  /** Lists the channels that would exceed their limit of requests if they got `limit` more rows (N2). */
   #fullChannels(limit: number): readonly string[] {
     const most = this.#limits.maxRequestsPerChannel - limit;
     return [...this.#requestsPerChannel].filter(([, count]) => count > most).map(([key]) => key);

@@ -28,7 +28,7 @@ import type { RequestLimits } from './network-pass.ts';
 import { passOf } from './pass-of.ts';
 import { tracedSink } from './traced-sink.ts';
 
-/** When rows are due but a pass found none: others hold them. The cap is reached after a few looks. */
+/** The relay backs off like this while due rows are locked by others. */
 const HELD_ROWS_BACKOFF = { baseDelayMs: 50, maxDelayMs: 1_000, jitter: true } as const;
 
 export interface RelayOptions {
@@ -39,7 +39,7 @@ export interface RelayOptions {
   readonly tracer?: Tracer | null;
   readonly meter: Meter;
   readonly log: Log;
-  /** Spreads delays. Default: `Math.random`. */
+  /** The source of jitter for delays. Default: `Math.random`. */
   readonly random?: () => number;
   /** Default: `defaultRequestLimits`. */
   readonly requestLimits?: RequestLimits;
@@ -49,7 +49,7 @@ export interface RelayOptions {
 interface Outlet {
   readonly loop: WakeLoop;
   readonly pass: DeliveryPass;
-  /** How often in a row rows were due that could not be taken. */
+  /** The number of consecutive polls that found due rows which could not be taken. */
   lockedPollCount: number;
 }
 
@@ -84,12 +84,12 @@ export class Relay implements Service {
     return this.#stopping;
   }
 
-  /** Right after a commit that wrote outbox rows: the transports that they are for. */
+  /** Wakes the transports for which a commit has just written outbox rows. */
   wake(transportNames: ReadonlySet<string>): void {
     for (const name of transportNames) this.#outlets.get(name)?.loop.wake();
   }
 
-  /** Another replica says that it wrote outbox rows. */
+  /** Handles another replica's notification that it has written outbox rows. */
   notify(): void {
     this.#tick.wake();
   }
@@ -143,7 +143,7 @@ export class Relay implements Service {
     return dueInMs ?? null;
   }
 
-  /** The tick's pass: one statement, then only the loops that have something to do. */
+  /** Reads the next due time of all transports in one statement, and wakes only the loops that have work. */
   async #lookAtAll(): Promise<number> {
     const dueInMs = await nextOutboxDue(this.#options.database, [...this.#outlets.keys()]);
     for (const [transport, delayMs] of dueInMs) {

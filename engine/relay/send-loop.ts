@@ -27,7 +27,7 @@ import {
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { SentOutcome, SentPort } from '../turns/ports.ts';
 
-/** Guesses: a page fills a batch of turns, and bounds the bodies in memory. */
+/** A page should fill a batch of turns, and bound the bodies in memory. Both numbers are guesses. */
 const PAGE_ROWS = 100;
 const PAGE_BYTES = 4 * 2 ** 20;
 
@@ -38,13 +38,13 @@ const COOLDOWN = { baseDelayMs: 10, maxDelayMs: 1_000, jitter: true } as const;
 /** At most this many modules and channels cool down at once. Each needs a grant, so senders cannot add to them. */
 const MAX_COOLING = 100_000;
 
-/** The reasons of about 10,000 channels fit. */
+/** The cache of reasons for holding a channel has this size, which is enough for about 10,000 channels. */
 const MAX_HELD_CHARACTERS = 300_000;
 
 export interface SendLoopOptions {
   readonly database: Database;
   readonly takers: Readonly<Record<SentRow['kind'], SentPort>>;
-  /** Replaces the row with a dead letter. `full`: there is no room for one. */
+  /** Replaces the row with a dead letter. Returns `full` if the limit of dead letters is reached. */
   readonly giveUp: (row: SentRow, refusal: EngineError) => Promise<'kept' | 'busy' | 'full'>;
   readonly meter: Meter;
   readonly log: Log;
@@ -92,7 +92,7 @@ export class SendLoop implements Service {
     if (!this.#isInUse) {
       this.#isInUse = (await readSendUse(database)).isInUse;
       if (!this.#isInUse) return POLL_MS.unused;
-      // To learn whether notifications arrive.
+      // The loop notifies itself, to learn whether notifications work on this connection.
       if (!this.#isNotified) await database.notify(SENT_NOTIFICATION, '');
     }
     while (!this.#loop.isStopping) {
@@ -109,7 +109,7 @@ export class SendLoop implements Service {
     );
   }
 
-  /** Ends at the first row that has to wait. */
+  /** Takes the rows in order, and stops at the first row that has to wait. */
   async #takeInOrder(rows: SentRow[]): Promise<void> {
     while (rows[0] !== undefined && !this.#loop.isStopping) {
       const first = rows[0];

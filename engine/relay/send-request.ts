@@ -35,7 +35,7 @@ export function sendRequest(
   });
 }
 
-/** A sink that throws before its first await rejects like any other. */
+/** This wrapper turns a sink's synchronous exception into a rejection. */
 async function deliver(sink: NetworkSink, delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
   return await sink.deliver(delivery, signal);
 }

@@ -28,7 +28,7 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
 import { Batcher } from './batcher.ts';
 
-/** Rows in one settlement statement. A guess: far more than are sent at once. */
+/** One statement settles at most this many rows. It is a guess, far above the number of requests in flight. */
 const MAX_BATCH = 500;
 
 export interface SettlementOptions {
@@ -84,7 +84,7 @@ export class Settlement {
     wakeIn(delayMs);
   }
 
-  /** No attempt can help: the row is kept for a person, with an incident under `code`, unless a call takes over (E3). */
+  /** Gives a delivery up and raises an incident under `code`, unless its call's own retry policy takes over (E3). */
   async poisoned(delivery: Delivery, code: string, error: string): Promise<void> {
     const { id, attempt, expectsAnswer } = delivery;
     if (expectsAnswer) {

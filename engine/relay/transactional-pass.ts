@@ -10,7 +10,7 @@ import { errorLabel, isOutage } from '../scheduler/refusal.ts';
 import { peekDeliveries } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 
-/** Rows in one move. A guess: large enough to share a commit, small enough to hold no lock for long. */
+/** One statement moves this many rows. It is a guess: large enough to share a commit, and small enough to hold no lock for long. */
 const BATCH_SIZE = 500;
 
 export class TransactionalPass implements DeliveryPass {
@@ -54,8 +54,8 @@ export class TransactionalPass implements DeliveryPass {
   }
 
   /**
-   * Puts off the first due row, which is the one that `move` tried. Should another replica have taken that
-   * one in between, the next one is merely delivered a little later.
+   * Reschedules the first due row, which is the one that `move` tried. If another replica has taken that row meanwhile, the next
+   * one is merely delivered a little later.
    */
   async #rescheduleFirst(error: unknown): Promise<void> {
     const { runner, transport, settlement, log } = this.#options;

@@ -152,7 +152,7 @@ export class Replays {
       const notJson = inputSchemaName === null ? null : 'The stored input is not JSON.';
       const inputError = input.ok ? inputViolation(model, channel.name, input.value as Value) : notJson;
       const make = task.terms?.isStep === true ? stepTask : taskOn;
-      // Claims find the tasks of a channel with limits by key. A task that has none gets its own.
+      // On a channel with limits for each key, claims find tasks by their key. A task without one uses its own id.
       const key = channel.task?.keyLimit && { fairnessKey: task.id };
       const wishes = {
         input: null,

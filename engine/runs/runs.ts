@@ -36,13 +36,13 @@ import { StepWriter, type AddedStep, type StepWriterOptions } from './step-write
 
 const MAX_REMEMBERED_RUNS = 10_000;
 
-/** A turn holds a task for milliseconds. */
+/** A cancellation retries this often while tasks are locked. A turn holds a task only for milliseconds. */
 const CANCEL_TRIES = 100;
 const CANCEL_PAUSE_MS = 50;
 
 export interface NewRun extends Pick<RunHead, 'tenant' | 'module' | 'name'> {
   readonly idempotencyKey: string | null;
-  /** The header's key counts if the body has none. It names one run for each name. */
+  /** The key of the `Idempotency-Key` header applies if the body has none. Runs with different names may share it. */
   readonly headerKey?: string | null;
 }
 
@@ -111,7 +111,7 @@ export class Runs {
     }
   }
 
-  /** The head may be that of a run that was since deleted, which a later write finds out. @throws EngineError SUTRA.RUN.NOT_FOUND */
+  /** Reads a run's fixed fields through a cache, so the run may have been deleted since. @throws EngineError SUTRA.RUN.NOT_FOUND */
   async head(id: string): Promise<RunHead> {
     const head = this.#heads.get(id) ?? (await readRunHead(this.#options.database, id));
     if (head === null) throw runNotFound(id);
@@ -127,7 +127,8 @@ export class Runs {
     const address = { tenant: run.tenant, module: run.module, channel };
     const { served, warnings } = await this.#options.channels.forNewJob(address, reach);
     const order = this.check(served, input, request.priority);
-    // A derived key would take a change back to an earlier input for a repetition, and keep the input in between.
+    // A debounced job gets a random key. With a key derived from the input, the last job of the inputs A, B, A would count as a
+    // duplicate.
     const ownKey = debounce === null ? null : newId();
     const key = stepKeyOf(run, { ...request, headerKey: request.headerKey ?? ownKey });
     const task = stepTask(this.#options, served, run, { ...request, ...order, idempotencyKey: key.given });
@@ -146,7 +147,7 @@ export class Runs {
     return { warnings: [...warnings, { code: 'SUTRA.RUN.INPUT_DIFFERS', message }], ...added };
   }
 
-  /** Returns the place that such a step would have in its queue. @throws EngineError SUTRA.RUN.INPUT_INVALID */
+  /** Validates a step's input, and returns its priority and fairness key. @throws EngineError SUTRA.RUN.INPUT_INVALID */
   check({ model, channel }: ServedChannel, input: StepRequest['input'], priority: number | null): StepOrder {
     const violation = inputViolation(model, channel.name, input);
     if (violation === null) return stepOrder(channel, input, priority, this.#options.newBudget);
@@ -208,7 +209,7 @@ function hashOf(...parts: readonly string[]): string {
   return sha256(JSON.stringify(parts)).toString('hex');
 }
 
-/** Cancels the steps whose rows no turn has. */
+/** Cancels the steps whose rows are not locked by a turn. */
 async function cancelUnlocked(
   transaction: Transaction,
   runId: string,

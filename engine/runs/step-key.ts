@@ -23,7 +23,7 @@ export interface KeyedRequest extends Pick<TaskWishes, 'input' | 'delayMs' | 'ru
 
 export interface StepKey extends Pick<KnownStep, 'channel' | 'keyChannel' | 'inputHash'> {
   readonly given: string;
-  /** The step is stored under this key if a different step has `given`. */
+  /** The step is stored under this fallback key if a different step already has the key `given`. */
   readonly apart: string;
   /** Release 0.2.0 ignored the header, and stored the step under this derived key. */
   readonly legacy: string | null;

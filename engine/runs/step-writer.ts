@@ -30,7 +30,7 @@ import { runNotFound, stepNotFound } from './refusals.ts';
 import { findRepeated, hasOtherInput, storedForms, type StepKey } from './step-key.ts';
 import type { StepTask } from './step-task.ts';
 
-/** Cancelling and deleting a run are one transaction each. */
+/** A run's steps are limited, because cancelling or deleting it is a single transaction. */
 export const MAX_STEPS = 10_000;
 
 /** These limits are guesses, like those for a batch of turns. */
@@ -72,7 +72,7 @@ interface Ledger {
 export interface StepWriterOptions {
   readonly database: Database;
   readonly sink: TransactionalSink;
-  /** A task of the channel will be fetchable after that time. */
+  /** Announces that a task of the channel becomes fetchable after `delayMs`. */
   readonly deferred: (channel: string, delayMs: number) => void;
 }
 

@@ -24,7 +24,7 @@ export type Backfill = (pass: BackfillPass) => Promise<FilledBatch>;
 /** The loop pauses between batches to leave the database to other work. The length is a guess. */
 const PAUSE_MS = 20;
 
-/** @param backfills by the names of their rows in the table `backfill` */
+/** The keys of `backfills` are the names of their rows in the table `backfill`. */
 export function createBackfillLoop(
   database: Database,
   backfills: ReadonlyMap<string, Backfill>,

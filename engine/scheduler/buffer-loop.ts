@@ -35,7 +35,7 @@ export class BufferLoop extends DueLoop<BufferCheck> {
   }
 }
 
-/** The sweep is part of taking, because under load a pass of the loop does not end. */
+/** Returns the reader of due buffer checks. It also sweeps the buffer, because under load a pass of the loop never ends. */
 function checksOf({ database, buffer, isInUse, log }: BufferLoopOptions) {
   let swept: BufferSweep = 'more';
   let sweptAtMs = 0;

@@ -22,7 +22,7 @@ interface Entry {
   readonly key: string;
   readonly times: number;
   readonly until: number;
-  /** False once `keys` has let it back: it counts as tried, and is kept only for its `times`. */
+  /** This becomes false when the key is released for a retry. The entry then only remembers how often it was set aside. */
   isAway: boolean;
 }
 
@@ -32,7 +32,7 @@ export class Cooldown {
   readonly #random: () => number;
   readonly #now: () => number;
   readonly #entries = new Map<string, Entry>();
-  /** These keys returned last, and have not been put back. */
+  /** These keys were last released for a retry, and have not been set aside again. */
   readonly #returned = new Set<string>();
   #allowance = 0;
   #refillAt = -Infinity;

@@ -22,7 +22,7 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import { BUSY_BACKOFF, DueRows, type RowSource } from './due-rows.ts';
 import { errorLabel } from './refusal.ts';
 
-/** How late at most a row is noticed whose replica died after writing it; one statement in that time. */
+/** The loop sleeps at most this long, so that it finds rows whose replica died after writing them. */
 const MAX_SLEEP_MS = 5_000;
 
 export interface DueWork<Row> extends RowSource<Row> {
@@ -35,9 +35,9 @@ export interface DueLoopOptions {
   readonly database: StatementRunner;
   readonly meter: Meter;
   readonly log: Log;
-  /** Spreads delays. Default: `Math.random`. */
+  /** The source of jitter for delays. Default: `Math.random`. */
   readonly random?: (() => number) | undefined;
-  /** Default: 5 seconds. Longer: a dead replica's rows are late. Shorter: more statements when idle. */
+  /** A longer sleep delays the rows of a dead replica, and a shorter one costs more statements when idle. Default: 5 seconds. */
   readonly maxSleepMs?: number | undefined;
 }
 
@@ -89,7 +89,7 @@ export class DueLoop<Row> implements Service {
       return;
     }
     const elapsedMs = performance.now() - this.#anchor.localMs;
-    // The anchor is late by the answer's way back, so this never wakes before the row is due.
+    // The estimate of the database's clock lags by the network delay, so the loop never wakes before the row is due.
     this.#loop.wakeIn(dueAtMs - (this.#anchor.databaseMs + elapsedMs));
   }
 

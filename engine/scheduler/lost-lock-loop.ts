@@ -12,12 +12,12 @@ export interface LostLockLoopOptions extends DueLoopOptions {
   readonly settle: (taskId: string) => Promise<SettledTurn>;
 }
 
-/** Nobody tells the loop of a lock. One that is shorter than this, or was revoked, is settled up to this much late. */
+/** The loop is not notified of new locks. So a very short or revoked lock is settled up to this much late. */
 const MAX_SLEEP_MS = 500;
 
 export function createLostLockLoop(options: LostLockLoopOptions): DueLoop<{ readonly id: string }> {
   const { database, settle, log } = options;
-  // While no such lock is held, a pass is one look into an empty index.
+  // While no task with a contract is locked, a pass only reads an empty index.
   let hasLocks = false;
   return new DueLoop<{ readonly id: string }>(
     {

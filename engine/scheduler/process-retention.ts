@@ -17,9 +17,9 @@ import {
 } from '../store/maintenance/purge.ts';
 import type { Sweep, SweptRows } from './sweep.ts';
 
-/** Far longer than a turn's transaction lasts. */
+/** The saved position stays this far behind the clock, which is much longer than a turn's transaction lasts. */
 const LAG_MS = 10 * 60_000;
-/** Rows that one step reads. A guess: some milliseconds. */
+/** One step of the walk reads this many rows. It is a guess at a few milliseconds of work. */
 const WINDOW_ROWS = 2_000;
 
 type Position = Pick<EndedInstance, 'endedAt' | 'id'>;
@@ -39,7 +39,7 @@ export class ProcessRetention {
     this.#settings = settings;
   }
 
-  /** Call it before each sweep. False: no process has a retention of its own. */
+  /** Loads the processes' own retentions before a sweep, and returns false if there are none. */
   async load(): Promise<boolean> {
     const { maxRetentionMs } = this.#settings.instance;
     const rows = await listOwnRetentions(this.#runner);

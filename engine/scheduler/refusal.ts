@@ -22,14 +22,14 @@ const pressedCodes: ReadonlySet<string> = new Set<keyof typeof intakeCodes>([
   'SUTRA.TENANT.RATE_EXCEEDED',
 ]);
 
-/** A limit has no room for the message. It passes when other work ends, so a message that has no sender to ask waits. */
+/** These refusals mean that a limit is reached. They end when other work does, so a message from a broker or the send queue waits. */
 export const ROOM_CODES: ReadonlySet<string> = new Set([
   'SUTRA.INBOUND.CHANNEL_FULL',
   'SUTRA.INBOUND.BUFFER_FULL',
   'SUTRA.TENANT.INSTANCES_FULL',
 ]);
 
-/** Documented as safe to repeat, whoever throws them. */
+/** The error codes that are documented as safe to retry. */
 const safeCodes: ReadonlySet<string> = new Set(
   [...Object.entries(intakeCodes), ...Object.entries(storeCodes)]
     .filter(([, row]) => row.retry === 'safe')
@@ -53,7 +53,7 @@ export function isEngineFull(error: unknown): boolean {
   return code === 'SUTRA.INTAKE.CAPACITY' || code === 'SUTRA.INTAKE.STOPPING';
 }
 
-/** A message that has no sender to ask gets so many attempts. This is a guess. */
+/** A message from a broker or the send queue gets this many attempts before it becomes a dead letter. This is a guess. */
 export const MAX_MESSAGE_ATTEMPTS = 5;
 
 /** These refusals say nothing against the message itself. They pass when other work ends, or with an upgrade. */
@@ -75,7 +75,7 @@ export function afterRefusal(error: unknown, countFailure: () => number): 'retry
   return kind === 'retryable' && countFailure() < MAX_MESSAGE_ATTEMPTS ? 'retry' : 'give-up';
 }
 
-/** The refusal says nothing about the message itself, which has to come again. */
+/** Tells whether the engine refused for lack of capacity or of a database, so that the same message should be sent again. */
 export function isLackOfRoom(error: unknown): boolean {
   const kind = refusalKind(error);
   return kind === 'outage' || kind === 'pressed' || ROOM_CODES.has(errorLabel(error));

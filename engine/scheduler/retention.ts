@@ -46,7 +46,10 @@ export interface RetentionOptions {
   readonly random?: () => number;
 }
 
-/** An instance brings along what else is its own, a dead letter its body. Guesses: some ten milliseconds a batch. */
+/**
+ * Instances and dead letters are purged in smaller batches, because they take more data along. Both sizes are guesses at tens of
+ * milliseconds.
+ */
 const INSTANCE_BATCH = 200;
 const ROW_BATCH = 1_000;
 
@@ -62,7 +65,7 @@ const REPLY_NOTE_RETENTION_MS = 5 * 60_000;
 /** A sweep searches its failed batches for a tenth of its interval, but for at least so long. This is a guess. */
 const MIN_RETRY_MS = 5_000;
 
-/** The first sweep does not wait for a whole interval, nor compete with a start. */
+/** The first sweep runs at a random time within this period, so that it neither waits a whole interval nor slows the start. */
 const FIRST_SWEEP_MAX_MS = 60_000;
 
 export class Retention implements Service {
@@ -95,7 +98,7 @@ export class Retention implements Service {
     await this.#loop.stop();
   }
 
-  /** One sweep, to its end or to `stop`. Returns how many rows of each kind it deleted. */
+  /** Runs one sweep until it ends or the engine stops. Returns how many rows of each kind it deleted. */
   async sweep(): Promise<Readonly<Record<string, number>>> {
     const { database, settings, log } = this.#options;
     const sweep = new Sweep(database, log, this.#stopping.signal);
@@ -119,7 +122,7 @@ export class Retention implements Service {
     }
     const swept = await this.sweep();
     if (Object.values(swept).some((count) => count > 0)) this.#options.log.info('retention.swept', swept);
-    // A tenth of the interval as jitter: replicas that were started together drift apart.
+    // Jitter of a tenth of the interval lets replicas that started together drift apart.
     return intervalMs * (0.9 + this.#random() / 10);
   }
 

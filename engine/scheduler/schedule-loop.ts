@@ -5,7 +5,10 @@ import { DueLoop, type DueLoopOptions } from './due-loop.ts';
 import { pageOf } from './due-rows.ts';
 import { errorLabel } from './refusal.ts';
 
-/** Each is a transaction of its own, and many schedules are due at the same full hour. A guess: less than a pool. */
+/**
+ * This many schedules fire at once, each in its own transaction. Many are due on the hour, so the guess stays below the pool's
+ * size.
+ */
 const MAX_TOGETHER = 4;
 
 type Due = { readonly id: string };
@@ -16,7 +19,7 @@ export function createScheduleLoop(
 ): ScheduleLoop {
   const { database, fire, log } = options;
   const keyOf = ({ id }: Due): string => id;
-  // While there is no schedule, a pass is one look into an empty index.
+  // While there is no schedule, a pass only reads an empty index.
   let hasSchedules = false;
   return new DueLoop<Due>(
     {

@@ -15,7 +15,7 @@ import type { SignalPort } from '../turns/ports.ts';
 import { DueLoop, type DueLoopOptions } from './due-loop.ts';
 import { errorLabel } from './refusal.ts';
 
-/** Payloads in memory at once; a single larger one is taken alone. A guess. */
+/** One page holds at most this many bytes of payloads, but always at least one signal. The size is a guess. */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
 export interface SignalLoopOptions extends DueLoopOptions {
@@ -29,7 +29,7 @@ export class SignalLoop extends DueLoop<DueSignal> {
       {
         take: async (setAside, count) => {
           const rows = await dueSignalDeliveries(database, setAside, count, MAX_BATCH_BYTES);
-          // Fewer may have come for their size alone; then the next look finds none.
+          // A page may be short because of its size in bytes, so only an empty page ends the pass.
           return { rows, hasMore: rows.length > 0 };
         },
         next: async () => ({ nowMs: 0, isOneDue: await isSignalDue(database), nextDueAtMs: null }),

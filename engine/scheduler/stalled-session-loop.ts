@@ -6,7 +6,7 @@ import { endStalledSessions } from '../store/maintenance/stalled-sessions.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel, isOutage } from './refusal.ts';
 
-/** Such locks last up to this much longer than the timeout. A guess. */
+/** The loop checks at this interval, so a frozen replica's locks outlast the timeout by at most this much. It is a guess. */
 const INTERVAL_MS = 2_000;
 
 export function createStalledSessionLoop(database: Database, log: Log): Service {

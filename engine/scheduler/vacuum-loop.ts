@@ -32,8 +32,8 @@ export interface VacuumLoopOptions {
   readonly database: Database;
   readonly log: Log;
   /**
-   * Default: a minute when embedded, as a server's; two seconds on a server. Longer: tables and their scans grow.
-   * Shorter: the embedded session, or a connection, is held oftener.
+   * With a longer interval, tables and their scans grow. With a shorter one, a connection is held more often. Default: one minute
+   * on the embedded database, and two seconds on a server.
    */
   readonly intervalMs?: number;
   /** Tests replace the clock, which counts milliseconds. Default: the monotonic clock. */
@@ -49,17 +49,17 @@ interface Care {
 }
 
 const cares = {
-  // Over a second: the engine stood still so long that somebody may ask why.
+  // A vacuum blocks the embedded engine, so one that takes over a second is logged.
   embedded: { intervalMs: 60_000, slowMs: 1_000, readUpkeep: readTablesUpkeep, vacuum: vacuumTable },
-  // In two seconds 2,700 orders a second leave 11,000 dead entries; behind 40,000 a claim took 19 ms instead of 1 to 5.
-  // Over ten seconds: nothing stood still, but a third of the time after which the server cancels it has gone.
+  // At 2,700 orders a second, two seconds leave 11,000 dead entries. With 40,000, a claim took 19 ms instead of 1 to 5.
+  // A vacuum that takes over ten seconds is logged, because it has used a third of its timeout.
   postgresql: { intervalMs: 2_000, slowMs: 10_000, readUpkeep: readQueuesUpkeep, vacuum: vacuumQueue },
 } satisfies Record<Database['kind'], Care>;
 
-/** Checkpoints are looked for this many times as often as vacuums: a minute of large messages is a gigabyte of log. */
+/** The need for a checkpoint is checked this often in each interval, because a minute of large messages writes a gigabyte of WAL. */
 const CHECKPOINT_CHECKS_PER_INTERVAL = 12;
 
-/** So that vacuums of a table take at most a tenth of a replica's time. A guess. */
+/** A table rests this many times as long as its last vacuum took, which limits the time spent on it. The factor is a guess. */
 const REST_FACTOR = 10;
 
 /** Returns null on a server with a pool of one connection, where a vacuum would hold up every turn. Autovacuum does the work there. */
@@ -94,7 +94,10 @@ export class VacuumLoop implements Service {
       options.database.kind === 'embedded' ? loopOf('checkpoint.failed', () => this.#checkpoint()) : null;
   }
 
-  /** The first look comes at a random time in the second interval: replicas that start together look apart. */
+  /**
+   * The first check comes at a random time in the second interval, so that replicas which start together check at different
+   * times.
+   */
   async start(): Promise<void> {
     await this.#loop.start();
     this.#loop.wakeIn(this.#intervalMs * (1 + Math.random()));

@@ -12,10 +12,7 @@ export interface EngineLog extends Log {
 
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/**
- * Field names whose values are never written, whoever passes them: the last guard, not the first. In lower
- * case, without separators.
- */
+/** The values of these fields are never logged, as a last safeguard. The names are in lower case, without separators. */
 const SECRET_FIELDS: ReadonlySet<string> = new Set([
   'apikey',
   'authorization',
@@ -32,7 +29,7 @@ const SECRET_FIELDS: ReadonlySet<string> = new Set([
 
 const MAX_CAUSES = 5;
 
-/** `stream`: where lines go. Default: standard error, synchronously, so that a crash loses none. */
+/** Writes to `stream`, or else synchronously to standard error, so that a crash loses no line. */
 export function createLog(stream?: Writable): EngineLog {
   const destination = stream ?? pino.destination({ dest: 2, sync: true });
   const logger = pino(
@@ -74,7 +71,7 @@ export function withLevel(log: Log, level: keyof Log | 'silent' = 'info'): Log {
   };
 }
 
-/** The fields as they are written: errors as data, secrets hidden. One level: fields are flat by contract. */
+/** Converts errors to data and hides secrets. It looks only at the top level, because log fields are flat. */
 export function presentable(fields: LogFields): Record<string, unknown> {
   const shown: [string, unknown][] = Object.entries(fields).map(([name, value]) => {
     if (SECRET_FIELDS.has(name.toLowerCase().replaceAll(/[-_]/g, ''))) return [name, '[hidden]'];
@@ -83,7 +80,7 @@ export function presentable(fields: LogFields): Record<string, unknown> {
   return Object.fromEntries(shown);
 }
 
-/** Code, message and stack of an error and of what caused it. A stack of an `EngineError` says nothing more. */
+/** Describes an error and its causes by code, message and stack. An `EngineError` gets no stack, which would add nothing. */
 function describeError(error: Error, causesLeft: number): Record<string, unknown> {
   const described: Record<string, unknown> = { name: error.name, message: error.message };
   if ('code' in error && typeof error.code === 'string') described['code'] = error.code;

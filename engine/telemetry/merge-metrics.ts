@@ -7,9 +7,9 @@ import type { MetricName } from './metric-table.ts';
 
 const UP: MetricName = 'sutra_process_up';
 
-/** @param texts by process, from number 1; null for one that has not answered */
+/** `texts` has the metrics of each process, from number 1. An entry is null if that process did not answer. */
 export function mergeMetrics(texts: readonly (string | null)[]): string {
-  // The format wants all lines of one metric together, behind its comments.
+  // Prometheus requires all lines of one metric to stand together, after its comments.
   const metrics = new Map<string, { comments: Set<string>; samples: string[] }>();
   const linesOf = (name: string) =>
     getOrAdd(metrics, name, () => ({ comments: new Set<string>(), samples: [] }));

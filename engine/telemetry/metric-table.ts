@@ -2,7 +2,7 @@
 
 export type MetricRow = { readonly help: string; readonly labels?: readonly string[] } & (
   | { readonly kind: 'counter' | 'gauge' }
-  /** `buckets`: upper bounds, ascending. */
+  /** `buckets` lists the upper bounds in ascending order. */
   | { readonly kind: 'histogram'; readonly buckets: readonly number[] }
 );
 

@@ -1,8 +1,8 @@
 /**
- * Metrics: one table of all names, and the `Meter` that the engine's parts write to.
+ * Implements the `Meter` to which the engine's parts write their metrics.
  *
- * M1 A name or label that the table does not hold is a fault of ours: it throws when `isStrict`, and is
- *    logged once and dropped otherwise, because a metric must not fail the work it counts.
+ * M1 A name or label that the metric table lacks is a bug. It throws under `isStrict`, and is otherwise logged once and dropped,
+ * because a metric must not fail the work that it counts.
  * M2 Each server has its own registry, so that several engines in one process do not mix.
  */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
@@ -14,15 +14,15 @@ export const METRICS_CONTENT_TYPE: string = Registry.PROMETHEUS_CONTENT_TYPE;
 
 export interface Metrics {
   readonly meter: Meter;
-  /** The Prometheus text format. */
+  /** Renders all metrics in the Prometheus text format. */
   render(): Promise<{ readonly contentType: string; readonly text: string }>;
 }
 
 export interface MetricsOptions {
   readonly log: Log;
-  /** Default: false. Tests set it. */
+  /** Tests set this, so that an unknown metric or label throws. Default: false. */
   readonly isStrict?: boolean;
-  /** CPU, memory, event loop and garbage collection of the process. Default: true. */
+  /** This adds the process's CPU, memory, event loop and garbage collection. Default: true. */
   readonly hasProcessMetrics?: boolean;
 }
 
@@ -40,15 +40,15 @@ export function createMetrics(options: MetricsOptions): Metrics {
 }
 
 /**
- * A metric and its children, one for each combination of label values: the library hashes and checks the labels of
- * every write, which costs a request more than all else that is counted for it.
+ * Caches a metric's series for each combination of label values. Without it, the library would hash and check the labels on every
+ * write, which is the largest cost of counting a request.
  */
 class Family<Child> {
   readonly #make: (labels: Labels) => Child;
   readonly #labelNames: readonly string[];
   /** There is one child for each combination of labels, and the table of metrics keeps those few. */
   readonly #children = new Map<string, Child>();
-  /** Frozen labels are somebody's constants, and found by themselves. */
+  /** A frozen object of labels is a constant, so its series can be looked up by identity. */
   readonly #ofConstants = new WeakMap<Labels, Child>();
 
   constructor(make: (labels: Labels) => Child, labelNames: readonly string[]) {
@@ -102,7 +102,7 @@ class Tally {
   }
 }
 
-/** A guess: enough that the library's code stays in the processor's caches, which for a single value it never is. */
+/** This many observations are passed to the library at once, so that its code stays in the CPU's caches. The number is a guess. */
 const MAX_OBSERVATIONS = 256;
 
 /** This collects observations, and passes them to the library when there are many or when the metrics are read. */

@@ -1,13 +1,10 @@
-/**
- * How the engine's parts say what they do: counters, distributions and log lines. Imports nothing;
- * the server implements both with a metrics and a logging library.
- */
+/** The interfaces through which the engine writes metrics and log lines. The server implements them with libraries. */
 
-/** Metric names are rows of `engine/telemetry/metrics.ts`; labels have few values (never an id). */
+/** Metric names are rows of `engine/telemetry/metric-table.ts`. A label must have few values, so it is never an id. */
 export interface Meter {
   add(name: string, amount: number, labels?: Readonly<Record<string, string>>): void;
   record(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
-  /** Read at each scrape. A later registration under the same name replaces the earlier one. */
+  /** `read` is called at each scrape. A later registration under the same name replaces the earlier one. */
   gauge(name: string, read: () => number | readonly GaugeValue[]): void;
 }
 
@@ -17,7 +14,7 @@ export interface GaugeValue {
   readonly value: number;
 }
 
-/** Never given a payload, a header value, a lock token or a secret. */
+/** Never pass a payload, a header value, a lock token or a secret to the log. */
 export interface Log {
   info(event: string, fields?: Readonly<Record<string, unknown>>): void;
   warn(event: string, fields?: Readonly<Record<string, unknown>>): void;

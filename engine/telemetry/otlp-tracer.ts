@@ -57,7 +57,7 @@ export function otlpTracer(protocol: 'http/protobuf' | 'http/json', log: Log): T
         },
       };
     },
-    // `reporting` has logged a failure.
+    // The error is ignored, because the `reporting` exporter has already logged it.
     stop: () => provider.shutdown().catch(() => {}),
   };
 }

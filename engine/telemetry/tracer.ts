@@ -1,7 +1,7 @@
-/** How the engine's parts record spans. They get null instead of a tracer while no exporter is configured. */
+/** The interface through which the engine records spans. Components get null instead of a tracer if no exporter is configured. */
 import type { TraceContext } from '../../base/trace-context.ts';
 
-/** Ids, names and codes. Never a payload, a header value or an error message. */
+/** Attributes hold ids, names and codes, and never a payload, a header value or an error message. */
 export type SpanAttributes = Readonly<Record<string, string | number | undefined>>;
 
 export interface SpanStart {
@@ -12,14 +12,14 @@ export interface SpanStart {
   /** A span of another trace that has caused this one. */
   readonly link?: TraceContext | undefined;
   readonly attributes: SpanAttributes;
-  /** Since the epoch. Default: now. */
+  /** The start time in milliseconds since the epoch. Default: now. */
   readonly startedAtMs?: number | undefined;
 }
 
 export interface Span {
   /** A child span takes this context as its parent. */
   readonly context: TraceContext;
-  /** A span that is never ended is never exported. @param error a code; null: it succeeded */
+  /** Ends the span with an error code, or with null on success. A span that is never ended is never exported. */
   end(error: string | null): void;
 }
 

@@ -35,14 +35,14 @@ import { columnText, unlessRefused } from './stored-message.ts';
 export interface AddresseeOptions {
   readonly database: Database;
   readonly deployments: Pick<DeploymentRegistry, 'route' | 'live' | 'model'>;
-  /** Gives the budget for the aliases of one message. */
+  /** Creates the cost budget for evaluating the alias expressions of one message. */
   readonly budget: () => TurnBudget;
 }
 
 /** The erased instances of one process. */
 interface Group {
   readonly routes: RoutingTable;
-  /** The `keyData` of their aliases. */
+  /** The aliases of the erased instances, encoded by `keyData`. */
   readonly keys: Set<string>;
 }
 
@@ -83,7 +83,10 @@ export class Addressees {
     return [...this.#prints.values()].filter(({ hash, length }) => length > 0 && !known.has(hash));
   }
 
-  /** Returns `shared` if the message is addressed to them, but another instance has or had one of its keys too. */
+  /**
+   * Returns `theirs` if the message is addressed only to the erased instances, and `shared` if another instance has or had one of
+   * its keys.
+   */
   async claimOn(row: SearchedRow, delivery: InboundDelivery): Promise<'theirs' | 'shared' | null> {
     const { tenant, channel, headers } = delivery;
     const echoedIds = ['correlation-id', 'idempotency-key'].flatMap(

@@ -55,7 +55,7 @@ export interface Erased {
   readonly rowCounts: RowCounts;
   readonly messages: readonly RowName[];
   readonly kept: readonly Kept[];
-  /** Each names a place that was not searched. */
+  /** Each warning names a place that was not searched. */
   readonly warnings: readonly string[];
 }
 
@@ -66,7 +66,7 @@ export class Erasure {
     this.#options = options;
   }
 
-  /** It also erases what is left of an instance whose retention has passed. @throws EngineError SUTRA.INSTANCE.NOT_FOUND */
+  /** Erases an instance, or the rows that outlive it after its retention. @throws EngineError SUTRA.INSTANCE.NOT_FOUND */
   async ofInstance(instanceId: string, request: ErasureRequest): Promise<Erased> {
     const rowCounts = await this.#count([instanceId]);
     if (Object.keys(rowCounts).length === 0 || 'run' in rowCounts) {

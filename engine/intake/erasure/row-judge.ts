@@ -46,7 +46,7 @@ export class RowJudge {
     ];
   }
 
-  /** Returns `erase`, or else the columns that have one of the values. */
+  /** Returns `erase` if the row must be deleted, or else the columns that mention one of the searched values. */
   async judge(row: SearchedRow): Promise<'erase' | readonly string[]> {
     if (row.table.searched?.isInput !== true) return columnsWith(row, this.#elsewhere);
     const columns = columnsWith(row, this.#inInputs);
@@ -56,7 +56,7 @@ export class RowJudge {
     const json = payloadJson(delivery, route?.channel);
     const claim = await this.#addressees.claimOn(row, delivery);
     const fields = this.#fields(json);
-    // A message whose fields also name other people, such as a list of payments, is theirs too.
+    // A message that also names other people, such as a list of payments, is not erased.
     if (fields === 'all' || (claim === 'theirs' && fields === 'none')) return 'erase';
     const isInBody = claim !== null || this.#inInputs.some((finds) => finds(json));
     return isInBody ? [...columns, 'body'] : columns;

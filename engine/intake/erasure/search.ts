@@ -17,9 +17,9 @@ export interface SearchRequest {
   readonly maxRows: number;
 }
 
-/** Something that has one of the values and stays, because it may be somebody else's. */
+/** A row that mentions a searched value but is not erased, because it may belong to somebody else. */
 export interface Kept extends Pick<SearchedRow, 'kind' | 'id' | 'module' | 'isErasable'> {
-  /** Each is written as `table.column`. */
+  /** The columns with a mention, each written as `table.column`. */
   readonly columns: Set<string>;
 }
 
@@ -56,7 +56,7 @@ export async function searchTables(
         record(result, row, await judge.judge(row), result.kept.size - keptBefore);
     }
   }
-  // The incident of a dead letter and the items of an operation go with it.
+  // A dead letter's incident and an operation's items are deleted with their owner, so they are not reported as kept.
   const erasedIds = new Set(result.toErase.map(({ id }) => id));
   for (const [name, { id }] of result.kept) if (erasedIds.has(id)) result.kept.delete(name);
   return result;

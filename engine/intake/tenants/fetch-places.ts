@@ -15,8 +15,8 @@ export class FetchPlaces {
   }
 
   /**
-   * Returns the function that frees the place. A worker for several tenants takes none: one of them could shut it out for all.
-   * @throws EngineError SUTRA.TENANT.FETCHES_FULL
+   * Counts a waiting fetch, and returns the function that releases it. A worker for several tenants is not counted, because one
+   * full tenant would block it for all. @throws EngineError SUTRA.TENANT.FETCHES_FULL
    */
   take(scope: Scope): () => void {
     const tenant = theOnly(scope, 'tenant');

@@ -13,18 +13,18 @@ import { countTenantInstances } from '../../store/tenant-use.ts';
 import { isQueued, type SubmitTurn, type TurnAnswer, type TurnRequest } from '../../turns/turn.ts';
 import type { LimitDeps } from './message-rate.ts';
 
-/** A count is used for ten times as long as it took, so that counting takes a tenth of one connection. */
+/** A count of instances is reused for ten times as long as it took, so that counting takes a tenth of one connection. */
 const REUSE_FACTOR = 10;
 const MAX_REUSE_MS = 5_000;
-/** Far from the limit it is used for longer: a millisecond for each free place, up to this. A guess. */
+/** Far from the limit, a count is reused for one millisecond for each free place, up to this time. It is a guess. */
 const MAX_ROOMY_REUSE_MS = 1_000;
 
 interface Tally {
   /** This is the last count, plus the instances that this replica has started since. */
   liveCount: number;
-  /** This count is never reset. */
+  /** The number of instances that this replica has ever started for the tenant. */
   startedCount: number;
-  /** Starts that have a place, and no answer yet. */
+  /** The number of admitted starts that have not been answered yet. */
   reservedCount: number;
   countedAt: number;
   reuseMs: number;
@@ -42,7 +42,7 @@ export class LiveInstances {
     this.#deps = deps;
   }
 
-  /** Passes the turn on to `submit`. What settles a row, such as a timer, was accepted earlier and is not refused. */
+  /** Checks the limit and submits the turn. A turn for a stored row, such as a timer, was accepted earlier and is never refused. */
   submit(request: TurnRequest, submit: SubmitTurn): Promise<TurnAnswer> {
     const isNew = request.settles === null || isQueued(request.settles);
     const starts = isNew ? request.targets.filter((target) => target.kind === 'start') : [];
@@ -63,7 +63,7 @@ export class LiveInstances {
     const tally = getOrAdd(this.#tallies, tenant, newTally);
     const room = (): number => limit - tally.liveCount - tally.reservedCount;
     const reuseMs = Math.max(tally.reuseMs, Math.min(room(), MAX_ROOMY_REUSE_MS));
-    // Also behind a count that is under way, so that the starts keep their order.
+    // A start also waits for a count that is already running, so that starts keep their order.
     if (performance.now() - tally.countedAt > reuseMs || tally.counting !== null)
       await (tally.counting ??= this.#count(tenant, tally).finally(() => (tally.counting = null)));
     if (room() < wantedCount) return this.#submitWithoutRoom(tenant, limit, request, submit);
@@ -103,7 +103,7 @@ export class LiveInstances {
   async #count(tenant: string, tally: Tally): Promise<void> {
     const [beganAt, startedBefore] = [performance.now(), tally.startedCount];
     const { count } = await countTenantInstances(this.#deps.database, tenant);
-    // A start that was answered meanwhile may be in the count or not.
+    // The count may have missed the starts that were answered while it ran, so they are added.
     tally.liveCount = count + tally.startedCount - startedBefore;
     tally.countedAt = performance.now();
     tally.reuseMs = Math.min(REUSE_FACTOR * (tally.countedAt - beganAt), MAX_REUSE_MS);

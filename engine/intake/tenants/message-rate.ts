@@ -16,9 +16,9 @@ import type { Database } from '../../store/driver/database.ts';
 import { spendAllowances } from '../../store/tenant-use.ts';
 import type { Log, Meter } from '../../telemetry/observe.ts';
 
-/** A guess: short against the second's worth that a bucket holds. */
+/** A replica writes its usage to the database within this time. It is a guess, well below the one second that a bucket holds. */
 const SHARE_MS = 200;
-/** A guess: what an application sends in one go, and what a commit takes without delaying others much. */
+/** A tenant may send this many messages at once, unless its limit is lower. It is a guess at a batch that barely delays others. */
 const MIN_BURST = 100;
 
 export interface LimitDeps {
@@ -29,11 +29,11 @@ export interface LimitDeps {
 
 interface Bucket {
   readonly limit: number;
-  /** One message's share of a minute. */
+  /** Each message uses this much of the bucket: one minute divided by the limit. */
   readonly costMs: number;
-  /** This time is by the process's monotonic clock. */
+  /** The bucket is full again at this time of `performance.now()`. */
   fullAt: number;
-  /** Messages that the tenant's row does not have yet. */
+  /** The number of admitted messages that are not yet recorded in the database for other replicas. */
   unsharedCount: number;
 }
 
@@ -63,12 +63,12 @@ export class MessageRate implements Service {
     return this.#loop.stop();
   }
 
-  /** Whether a message would be admitted now. @throws EngineError SUTRA.TENANT.RATE_EXCEEDED */
+  /** Refuses if the tenant has used up its rate, without counting a message. @throws EngineError SUTRA.TENANT.RATE_EXCEEDED */
   check(tenant: string): void {
     const bucket = this.#buckets.get(tenant);
     if (bucket === undefined) return;
     const { limit, costMs, fullAt } = bucket;
-    // At least a second's worth, so that a sender who obeys Retry-After gets the whole rate.
+    // The burst covers at least one second of messages, so that a sender who obeys Retry-After gets the whole rate.
     const burst = Math.min(limit, Math.max(MIN_BURST, Math.ceil(limit / 60)));
     const retryAfterMs = Math.round(fullAt - performance.now() - (burst - 1) * costMs);
     if (retryAfterMs <= 0) return;
@@ -92,7 +92,7 @@ export class MessageRate implements Service {
     this.#spend(tenant, -1);
   }
 
-  /** Counts one message, and has `deliver` take it in (M3). */
+  /** Counts one message and runs `deliver`. The message is refunded if the engine has no room (M3). */
   async around<Result>(tenant: string, deliver: () => Promise<Result>): Promise<Result> {
     this.take(tenant);
     try {
@@ -107,7 +107,7 @@ export class MessageRate implements Service {
     let bucket = this.#buckets.get(tenant);
     if (bucket === undefined) {
       const limit = limitOf(this.#limit, tenant);
-      // A request can name a tenant that cannot exist.
+      // An invalid tenant name gets no bucket.
       if (limit === null || !LABEL.test(tenant)) return;
       bucket = { limit, costMs: 60_000 / limit, fullAt: 0, unsharedCount: 0 };
       this.#buckets.set(tenant, bucket);
