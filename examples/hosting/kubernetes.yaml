@@ -1,0 +1,46 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: sutra }
+spec:
+  replicas: 2
+  selector: { matchLabels: { app: sutra } }
+  template:
+    metadata: { labels: { app: sutra } }
+    spec:
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 45
+      securityContext: { runAsNonRoot: true }
+      initContainers:
+        - name: migrate
+          image: registry.example.com/sutra:1
+          args: [db, migrate]
+          env:
+            - { name: SUTRA_DATASOURCE_SCHEMA, value: sutra }
+            - { name: SUTRA_DATASOURCE_URL, valueFrom: { secretKeyRef: { name: sutra, key: owner-url } } }
+      containers:
+        - name: sutra
+          image: registry.example.com/sutra:1
+          ports: [{ name: http, containerPort: 8080 }]
+          env:
+            - { name: SUTRA_DATASOURCE_SCHEMA, value: sutra }
+            - { name: SUTRA_DATASOURCE_URL, valueFrom: { secretKeyRef: { name: sutra, key: app-url } } }
+            - { name: SUTRA_ADMIN_API_KEY, value: 'env:ADMIN_KEY' }
+            - { name: ADMIN_KEY, valueFrom: { secretKeyRef: { name: sutra, key: admin-key } } }
+          resources:
+            requests: { cpu: '1', memory: 512Mi }
+            limits: { memory: 1Gi }
+          securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false }
+          startupProbe:
+            { httpGet: { path: /sutra/health/live, port: http }, periodSeconds: 2, failureThreshold: 60 }
+          livenessProbe: { httpGet: { path: /sutra/health/live, port: http }, timeoutSeconds: 5 }
+          readinessProbe:
+            { httpGet: { path: /sutra/health/ready, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
+          # Endpoints need a moment to drop the pod.
+          lifecycle: { preStop: { exec: { command: [sleep, '5'] } } }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: sutra }
+spec:
+  selector: { app: sutra }
+  ports: [{ name: http, port: 8080, targetPort: http }]
