@@ -25,6 +25,7 @@ import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { LockProof } from '../engine/ports/task-completion.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
+import { RESULT_AFTER_STOP, STOPPED_WITHOUT_RESULT } from '../worker/attempt/outcome.ts';
 import { codeRegistry } from './api/errors/code-registry.ts';
 import { jsonResult } from './api/json-result.ts';
 import { encodeTask } from './api/rest/tasks/task-json.ts';
@@ -174,10 +175,16 @@ export class RegisteredWorker implements Service {
         ...(JSON.parse(encodeTask(task)) as RegisteredTask & { body: unknown }),
         taskId: task.id,
       };
+      const usage = { hasTakenSignal: false };
+      const takeSignal = (): AbortSignal => {
+        usage.hasTakenSignal = true;
+        return work.signal;
+      };
       // The signal is not enumerable, so that a function can still copy or serialise its task.
-      const given = Object.defineProperty(seen, 'signal', { value: work.signal });
+      const given = Object.defineProperty(seen, 'signal', { get: takeSignal });
       try {
         const result = await registered(seen.body, given);
+        if (usage.hasTakenSignal) this.#checkReturn(task, result, work.signal);
         requireWhole(result, 'the result', this.#options.log);
         return { result };
       } catch (thrown) {
@@ -187,6 +194,14 @@ export class RegisteredWorker implements Service {
       }
     };
     return { work, outcome: run().catch((thrown: unknown) => ({ thrown })) };
+  }
+
+  /** Applies the SDK's rule of `afterSeenInterruption`. @throws Error if the outcome of the function's work is unknown */
+  #checkReturn({ id: taskId, policy }: LockedTask, result: unknown, signal: AbortSignal): void {
+    const reason = signal.reason as { readonly why: string } | undefined;
+    if (policy.isUndoable !== true || reason?.why !== 'cancelled') return;
+    if (result === undefined || result === null) throw new Error(STOPPED_WITHOUT_RESULT);
+    this.#options.log.warn('registered-result-after-stop', { taskId, notice: RESULT_AFTER_STOP });
   }
 
   /** @returns what ends it */
@@ -226,14 +241,15 @@ export class RegisteredWorker implements Service {
     const failure = { code: codeOf(fault), message: messageOf(fault) };
     // A function that fails after its abort may have sent its request already, which compensation must know.
     const isCutShort = task.policy.isUndoable === true && signal.aborted;
+    const isUnusable = isUnusableResult(fault);
     const refusal = await this.#settle(lock, () =>
-      !isCutShort && hasRetry(deployments.loadedModel(task.deploymentId), task)
+      !isCutShort && !isUnusable && hasRetry(deployments.loadedModel(task.deploymentId), task)
         ? tasks.failCall(lock, failure)
         : tasks.fail({
             ...lock,
             message: failure.message,
             details: null,
-            retries: isUnusableResult(fault) ? 0 : null,
+            retries: isUnusable ? 0 : null,
             retryTimeoutMs: null,
             ...(isCutShort && { outcome: 'unknown' }),
           }),

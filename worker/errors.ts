@@ -107,7 +107,7 @@ export class LockLostError extends Error {
   }
 }
 
-/** Nobody waits for the task any more: its instance ended, timed out, was cancelled or moved on. Undo what you can. */
+/** Nobody waits for the task any more: its instance ended, timed out, was cancelled or moved on. Undo what you can, and then throw. */
 export class WithdrawnError extends Error {
   override readonly name = 'WithdrawnError';
   readonly why?: WhyGone;

@@ -7,6 +7,7 @@
 3. Unlocking says that the work has not begun. So a task with `effect: once` fails with the outcome `unknown` instead.
 """
 
+import inspect
 import threading
 from asyncio import CancelledError
 from collections.abc import Callable
@@ -28,18 +29,37 @@ from .errors import (
 )
 from .task import Event, Handler, Task
 
+_STOPPED_WITHOUT_RESULT = (
+    "the handler was told to stop and returned no result, so it may have skipped or undone its work"
+)
+_RESULT_AFTER_STOP = (
+    "the handler was told to stop and returned a result, so compensation may undo its work; "
+    "a handler that has skipped or undone its work must raise"
+)
+
 
 class Run:
     """It is also the handler's `Context`."""
 
     def __init__(self, task: Task, lock: Lock, on_end: Callable[[Event], None], sends_stacks: bool) -> None:
         self.task = task
-        self.aborted = Signal()
-        self.reason: AbortedError | None = None
+        self.stop_work = Signal()
+        self._reason: AbortedError | None = None
         self._lock, self._on_end, self._sends_stacks = lock, on_end, sends_stacks
         self._stop_keeping, self._stop_reporting = Signal(), Signal()
         self._state, self._giving_back = threading.Lock(), threading.Lock()
         self._has_ended = self._is_reporting = False
+        self._can_see_abort = False
+
+    @property
+    def aborted(self) -> Signal:
+        self._can_see_abort = True
+        return self.stop_work
+
+    @property
+    def reason(self) -> AbortedError | None:
+        self._can_see_abort = True
+        return self._reason
 
     def cancelled(self, refusal: CallError) -> None:
         """For a run that reports, the reply decides: its own outcome may be what ended the lock."""
@@ -47,8 +67,9 @@ class Run:
             self._abort_if_lost(refusal)
 
     def raise_if_aborted(self) -> None:
-        if self.reason is not None:
-            raise self.reason
+        if self._reason is not None:
+            self._can_see_abort = True
+            raise self._reason
 
     def extend(self, duration: Duration) -> None:
         seconds = seconds_of(duration, "duration", 0.001)
@@ -70,7 +91,7 @@ class Run:
 
     def credential(self, slot: str) -> str:
         try:
-            return str(self._lock.repeat("credentials", self._lock.encode({"slot": slot}), self.aborted)["value"])
+            return str(self._lock.repeat("credentials", self._lock.encode({"slot": slot}), self.stop_work)["value"])
         except CallError as error:
             self._abort_if_lost(error)
             raise
@@ -78,14 +99,16 @@ class Run:
     def abort(self, reason: AbortedError) -> None:
         """The first reason stands, but the engine's word counts more than our own clock."""
         with self._state:
-            if self.reason is None or (self.reason.code is None and reason.code is not None):
-                self.reason = reason
-        self.aborted.set()
+            if self._reason is None or (self._reason.code is None and reason.code is not None):
+                self._reason = reason
+        self.stop_work.set()
 
     def work(self, handler: Handler, classify: Classify | None) -> None:
+        # An async handler is cancelled, and may catch that.
+        self._can_see_abort = inspect.iscoroutinefunction(handler)
         try:
             spawn("lock", lambda: self._lock.keep(self._stop_keeping, self.abort))
-            report = report_of(handler, self.task, self, self.aborted, classify, self._sends_stacks)
+            report = report_of(handler, self.task, self, self.stop_work, classify, self._sends_stacks)
             if self.task.effect is None:
                 self._stop_keeping.set()
             if not self._has_ended:
@@ -103,7 +126,7 @@ class Run:
         self.abort(reason)
         self._stop_keeping.set()
         self._stop_reporting.set()
-        loss = self.reason or reason
+        loss = self._reason or reason
         if not self._lose(loss) or loss.code is not None or self._is_interrupted():
             return
         with suppress(CallError):
@@ -114,14 +137,16 @@ class Run:
                 self._lock.call("failure", self._lock.encode(failure_report(self.task, failure, failure).fields))
 
     def _is_interrupted(self) -> bool:
-        return self.task.undoable and isinstance(self.reason, (WithdrawnError, DeadlineError))
+        return self.task.undoable and isinstance(self._reason, (WithdrawnError, DeadlineError))
 
     def _finish(self, report: Report) -> None:
-        loss = self.reason
+        loss = self._reason
         if loss is None or (isinstance(loss, DrainError) and report.call != "failure"):
             self._report(report, True)
         elif isinstance(loss, DrainError):
             self.give_back(loss)
+        elif self._is_interrupted() and self._can_see_abort and report.call == "complete":
+            self._report(self._after_seen_interruption(report), True)
         elif self._is_interrupted():
             # A handler that the abort has cut short may have had its effect already.
             is_cut_short = report.call == "failure" and isinstance(report.error, (AbortedError, CancelledError))
@@ -135,6 +160,13 @@ class Run:
         else:
             self._lose(loss)
 
+    def _after_seen_interruption(self, report: Report) -> Report:
+        """Up to release 0.3.0 a return after a cancellation was ignored, so a handler may undo its work and return."""
+        has_result = "result" in report.fields or "resultBase64" in report.fields
+        log.warning("task %s: %s", self.task.id, _RESULT_AFTER_STOP if has_result else _STOPPED_WITHOUT_RESULT)
+        failure = RetryableError(_STOPPED_WITHOUT_RESULT, outcome="unknown")
+        return report if has_result else failure_report(self.task, failure, failure)
+
     def _report(self, report: Report, is_held: bool) -> None:
         self._is_reporting = True
         try:
@@ -147,7 +179,7 @@ class Run:
         except CallError as error:
             loss = loss_of(error)
             if not is_refusal(error):
-                self._lose(self.reason or LockLostError(f"nothing answered the {report.call} in time: {error}"))
+                self._lose(self._reason or LockLostError(f"nothing answered the {report.call} in time: {error}"))
             elif loss is None:
                 self._report_refusal(report, error, is_held)
             elif report.call == "failure" and self._lock.had_lost_answer and self.task.effect is None:

@@ -70,7 +70,7 @@ class LockLostError(AbortedError):
 
 
 class WithdrawnError(AbortedError):
-    """The process no longer wants the result. Undo what you can."""
+    """The process no longer wants the result. Undo what you can, and then raise."""
 
     why: WhyGone | None = "cancelled"
 

@@ -184,7 +184,7 @@ class Worker:
 
     def health(self) -> Health:
         with self._changed:
-            abandoned = sum(run.aborted.is_set() for run in self._runs)
+            abandoned = sum(run.stop_work.is_set() for run in self._runs)
             is_failing = monotonic() - self._failing_since >= self._unhealthy_after or abandoned == self._concurrency
             error = self._stop_reason or self._last_error
             healthy = self._has_polled and not is_failing and not self._stopped.is_set()

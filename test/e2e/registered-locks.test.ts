@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, describe, it } from 'node:test';
+import { pay, saga, Saga } from '../contracts/saga.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
@@ -20,6 +21,10 @@ const functions = {
   blockingAndFailing: () => {
     block();
     throw new Error('refused at postgres://app:made-up@db/app');
+  },
+  circular: () => {
+    const result = {};
+    return Object.assign(result, { result });
   },
   wordless: () => Promise.reject(Object.create(null) as Error),
   waiting: async (_input, { signal }) => {
@@ -84,6 +89,21 @@ for (const target of testDatabases()) {
         const id = await start(name);
         assert.deepEqual([(await incidentOf(id)).message, callsOf(id)], [message, 2]);
       }
+    });
+
+    it('does not repeat a function whose result cannot be stored, although its call has attempts left', async () => {
+      const { id } = await Saga.begin(engine, [
+        { call: 'registered:circular', retry: { 'max-attempts': 3 } },
+      ]);
+      assert.deepEqual([(await incidentOf(id)).kind, callsOf(id)], ['task-terminal', 1]);
+    });
+
+    it('does not take it for a success if an interrupted function returns nothing', async () => {
+      const run = await Saga.begin(engine, [saga(pay({ call: 'registered:waiting' }))]);
+      await eventually(() => callsOf(run.id) === 1, 'the function runs');
+      await run.interrupt();
+      assert.equal((await incidentOf(run.id)).kind, 'outcome-unknown');
+      await eventually(() => reasons.pop(), 'the signal is aborted');
     });
 
     it('tells a function why its task is gone', async () => {

@@ -18,13 +18,13 @@ for (const target of hasPython ? postgresqlOnly() : []) {
     const scene = replicas(target);
 
     it('reports the handlers that a saga on another replica has told to stop', async (test) => {
-      const run = await Saga.begin(scene.a, [saga(LOOP)]);
+      const run = await Saga.begin(scene.a, [saga(LOOP)], { edition: null });
       let begunCount = 0;
       const handler = async ({ body }, { signal }) => {
         begunCount += 1;
         await eventually(() => signal.aborted);
-        if (body.item !== 'a') throw new Error('the bank refuses');
-        return { id: 'a' };
+        if (body.item === 'b') throw new Error('the bank refuses');
+        return body.item === 'a' ? { id: 'a' } : null;
       };
       const channels = { [run.channel('pay')]: handler };
       const worker = new PythonWorker({
@@ -41,6 +41,7 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       await eventually(() => begunCount === 3);
       await run.interrupt();
       assert.deepEqual(await run.undoAll(), ['a']);
+      assert.equal((await run.events()).filter((event) => event === 'undoSkipped').length, 1);
     });
 
     it('runs over TLS, and takes its running task along when its replica is replaced', async (test) => {

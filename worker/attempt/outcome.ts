@@ -118,6 +118,24 @@ export function afterInterruption(report: Report, reason: Error): Report {
   return isCutShort ? { ...report, fields: { outcome: 'unknown', ...report.fields } } : report;
 }
 
+export const STOPPED_WITHOUT_RESULT =
+  'the handler was told to stop and returned no result, so it may have skipped or undone its work';
+export const RESULT_AFTER_STOP =
+  'the handler was told to stop and returned a result, so compensation may undo its work; a handler that has skipped or undone its work must throw';
+
+/**
+ * Judges the return of a handler that could see the interruption of its undoable call. Up to release 0.3.0 such a return was
+ * ignored, so a handler may undo its own work and return. To report that as a success would undo the work twice.
+ */
+export function afterSeenInterruption(task: Task, report: Report, log: (line: string) => void): Report {
+  if (report.call !== 'complete') return report;
+  const hasResult = (report.fields['result'] ?? report.fields['resultBase64'] ?? null) !== null;
+  log(`task ${task.id}: ${hasResult ? RESULT_AFTER_STOP : STOPPED_WITHOUT_RESULT}`);
+  if (hasResult) return report;
+  const failure = new RetryableError(STOPPED_WITHOUT_RESULT, { outcome: 'unknown' });
+  return failureReport(task, failure, failure);
+}
+
 function failureOf(error: unknown, { classify, sendsStacks, log }: OutcomeOptions): Failure {
   if (isFailure(error)) return error;
   try {

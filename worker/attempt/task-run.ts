@@ -38,6 +38,7 @@ import {
   type OutcomeOptions,
   type Report,
   afterInterruption,
+  afterSeenInterruption,
 } from './outcome.ts';
 import { endOf, type RunEnd } from './run-end.ts';
 import { callErrorOf, isTooLarge, lossOf, type Loss } from './verdict.ts';
@@ -73,6 +74,8 @@ export class TaskRun implements Running {
   #isReporting = false;
   /** This counts, for each call, the consecutive refusals for lack of capacity. */
   readonly #capacityRefusals: Partial<Record<TaskCall['call'], number>> = {};
+  /** The handler has taken its signal from the context, so it can notice an abort. */
+  #hasTakenSignal = false;
 
   constructor(options: TaskRunOptions) {
     this.#options = options;
@@ -179,7 +182,10 @@ export class TaskRun implements Running {
   async #finish(report: Report): Promise<void> {
     const loss = this.#loss;
     if (loss !== null && this.#isInterrupted) {
-      await this.#report(afterInterruption(report, loss.reason), true);
+      const judged = this.#hasTakenSignal
+        ? afterSeenInterruption(this.task, report, this.#options.log)
+        : report;
+      await this.#report(afterInterruption(judged, loss.reason), true);
     } else if (loss !== null && loss.code !== null) {
       const isWorthTelling =
         loss.reason instanceof WithdrawnError &&
@@ -291,8 +297,19 @@ export class TaskRun implements Running {
 
   #context(): TaskContext {
     const keeper = this.#keeper;
+    let { signal } = this.#work;
+    const takeSignal = (): AbortSignal => {
+      this.#hasTakenSignal = true;
+      return signal;
+    };
     return {
-      signal: this.#work.signal,
+      get signal(): AbortSignal {
+        return takeSignal();
+      },
+      // A wrapper around a handler may replace the signal, as it can any plain property.
+      set signal(other: AbortSignal) {
+        signal = other;
+      },
       idempotencyKey: this.task.idempotencyKey,
       get lockExpiresAt(): Date {
         return new Date(Date.now() + keeper.expiresAt - monotonicNow());
