@@ -81,7 +81,8 @@ export class Schedules {
       }
       const dueAtMs = nextCronTime(cron, nowMs);
       if (dueAtMs === null) throw invalid(`${quoteText(request.cron)} matches no time in the future`);
-      const row = { id, dueAtMs, ...request, timeZone: cron.zone, input: toPlainJson(input) };
+      const terms = { reach: scope, ...request.terms };
+      const row = { id, dueAtMs, ...request, terms, timeZone: cron.zone, input: toPlainJson(input) };
       const put = await putSchedule(runner, row, scope);
       if (put !== null) return put;
       const message = `the schedule ${quoteText(name)} exists, on a channel that the caller's grants do not cover`;
@@ -123,11 +124,12 @@ export class Schedules {
   }
 
   async #taskOf(schedule: DueSchedule, run: RunHead): Promise<StepTask> {
-    const { tenant, module, name, channel, terms } = schedule;
+    const { tenant, module, name, channel } = schedule;
+    const { reach = [{ tenant, module: null, channels: null }], ...terms } = schedule.terms;
     const parsed = parseExactJson(Buffer.from(schedule.input));
     if (!parsed.ok) throw new TypeError(`the input of schedule ${schedule.id} is not JSON`);
     const input = parsed.value as Value;
-    const served = await this.#options.channels.forStep({ tenant, module, channel });
+    const { served } = await this.#options.channels.forNewJob({ tenant, module, channel }, reach);
     const order = this.#options.runs.check(served, input, terms.priority);
     const at = schedule.dueAt.toISOString();
     const wishes = { input, idempotencyKey: `${name} ${at}`, maxAttempts: null, ...terms, ...order };

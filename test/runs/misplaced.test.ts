@@ -5,6 +5,7 @@ import { Client } from '../../worker/index.ts';
 import { sutra } from '../e2e/command.ts';
 import { grant, taken } from '../send/shop.ts';
 import { postgresqlOnly } from '../support/database.ts';
+import { eventually } from '../support/eventually.ts';
 import { sql } from '../support/own-servers.ts';
 import { ADMIN_KEY, principalWith, startSecured } from '../support/principals.ts';
 
@@ -93,6 +94,21 @@ for (const target of postgresqlOnly()) {
       await sql(store.url, `SELECT sutra_enqueue('{"channel": "charge", "input": 1}')`);
       await taken(store.url);
       assert.deepEqual(await sql(store.url, 'SELECT code FROM dead_letter'), [{ code }]);
+    });
+
+    it('is refused when its schedule fires, if the channel was declared later and within reach', async () => {
+      const { key } = await principalWith(engine, [{ role: 'producer', tenant: 'south' }]);
+      const everySecond = { cron: '* * * * * *', channel: 'later' };
+      await clientOf().setSchedule('reached', everySecond);
+      await clientOf({ auth: key }).setSchedule('unreached', everySecond);
+      await engine.deploy({
+        'package.yaml': files['package.yaml'].replace('shop', 'later'),
+        'channels.yaml': files['channels.yaml'].replace('charge', 'later'),
+      });
+      const fired = `SELECT outcome FROM schedule
+        WHERE channel = 'later' AND last_due_at > '${new Date().toISOString()}' ORDER BY name`;
+      await eventually(async () => (await sql(store.url, fired)).length === 2);
+      assert.deepEqual(await sql(store.url, fired), [{ outcome: code }, { outcome: 'ENQUEUED' }]);
     });
   });
 }

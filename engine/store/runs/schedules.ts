@@ -41,6 +41,8 @@ export interface StoredSchedule extends ScheduleFields {
     readonly retry: Partial<Backoff> | null;
     readonly timeoutMs: number | null;
     readonly priority: number | null;
+    /** This is the scope of the caller who set the schedule. Release 0.3.0 did not store it. */
+    readonly reach?: Scope;
   };
 }
 
