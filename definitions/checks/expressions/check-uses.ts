@@ -91,8 +91,9 @@ const tooLarge: Finding = {
 };
 
 /** A BPMN file without any schema, form or decision may get its data in ways that it does not tell. */
-function hasTypes({ nodes, place }: ProcessDefinition, { schemas, forms }: TypedParts): boolean {
+function hasTypes({ nodes, place }: ProcessDefinition, { channels, schemas, forms }: TypedParts): boolean {
   if (schemas.size + forms.size > 0 || /\.ya?ml$/i.test(place.file ?? '')) return true;
+  if ([...channels.values()].some(({ folder }) => (folder?.xsd ?? null) !== null)) return true;
   return [...nodes.values()].some(
     (node) => 'implementation' in node && node.implementation.kind === 'decision',
   );

@@ -1,8 +1,10 @@
 /** The types of payloads follow from the schemas of their channels. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';
 import type { SourceDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { payloadTypeOf, type SchemaReading } from './schema-types.ts';
+import { payloadTypeOfXsd } from './xsd-types.ts';
 
 /** Each schema is read once, for however many places. */
 export class PayloadTypes {
@@ -27,7 +29,12 @@ export class PayloadTypes {
 
   /** @param messageType null: any */
   of(channelName: string, messageType: string | null): StaticType {
-    return this.#ofFolder(this.#channels.get(channelName)?.schemaName ?? null, messageType);
+    const { schemaName = null, folder } = this.#channels.get(channelName) ?? {};
+    const xsd = folder?.xsd ?? null;
+    if (xsd === null || this.#reading === 'basic') return this.#ofFolder(schemaName, messageType);
+    return getOrAdd(this.#known, JSON.stringify([schemaName, messageType]), () =>
+      payloadTypeOfXsd(xsd, messageType),
+    );
   }
 
   /** Returns the type that the channel's `task: input` asks of a request. */
@@ -42,8 +49,6 @@ export class PayloadTypes {
     const folder = schemaName === null ? undefined : this.#schemas.get(schemaName);
     if (folder === undefined) return anyType;
     const key = JSON.stringify([schemaName, messageType]);
-    const known = this.#known.get(key) ?? payloadTypeOf(folder, messageType, this.#reading);
-    this.#known.set(key, known);
-    return known;
+    return getOrAdd(this.#known, key, () => payloadTypeOf(folder, messageType, this.#reading));
   }
 }

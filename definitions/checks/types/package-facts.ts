@@ -6,6 +6,7 @@ import type { CallActivity, ProcessDefinition, ServiceTask } from '../../model/m
 import type { PackageModel } from '../../model/package-model.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import { PayloadTypes } from '../expressions/payload-types.ts';
+import { SharedValues } from './shared-values.ts';
 import { WriteGraph } from './write-graph.ts';
 
 export type TypedParts = Pick<PackageModel, 'channels' | 'schemas' | 'forms' | 'processes'>;
@@ -18,6 +19,7 @@ export const MAX_DEPTH = 40;
 export class PackageFacts {
   readonly parts: TypedParts;
   readonly payloads: PayloadTypes;
+  readonly shared: SharedValues;
   /** This many look-ups are running inside each other. */
   depth = 0;
   #work = 0;
@@ -27,6 +29,7 @@ export class PackageFacts {
   constructor(parts: TypedParts) {
     this.parts = parts;
     this.payloads = new PayloadTypes(parts.channels, parts.schemas, 'full');
+    this.shared = new SharedValues(parts.processes.values());
     for (const process of parts.processes.values()) {
       for (const node of process.nodes.values()) {
         if (node.kind === 'callActivity')
@@ -63,7 +66,7 @@ export class PackageFacts {
     const channel = this.parts.channels.get(name);
     const kind = transportKindOf(channel);
     if (kind?.hasWorkers === true) return this.payloads.ofInput(name);
-    const isJson = (channel?.codec ?? 'json') === 'json';
+    const isJson = (channel?.codec ?? 'json') === 'json' && (channel?.folder?.xsd ?? null) === null;
     return kind?.isRemote === false && isJson && channel?.routesIssues !== true
       ? this.payloads.of(name, null)
       : anyType;

@@ -16,10 +16,13 @@ import { typeOfDecision } from './decision-types.ts';
 import { fieldsOfTask, type Fields } from './form-types.ts';
 import { declared, derived, unknown, withField, type Field, type Known } from './known.ts';
 import { MAX_DEPTH, type PackageFacts } from './package-facts.ts';
+import type { SharedValue } from './shared-values.ts';
 import { reachedFrom, type PlacedWrite, type Site, type WriteGraph } from './write-graph.ts';
 
 /** A variable is `missing` if nothing can have set it, and `unlisted` if only a step that may write any variable can. */
 export type Variable = Known | 'missing' | 'unlisted';
+
+type TypesOf = (process: ProcessDefinition) => VariableTypes;
 
 interface Caller {
   readonly types: VariableTypes;
@@ -32,6 +35,7 @@ const NO_NAME = '';
 export class VariableTypes {
   readonly facts: PackageFacts;
   readonly graph: WriteGraph;
+  readonly #typesOf: TypesOf;
   readonly #callers: () => readonly Caller[];
   readonly #startsWithAny: boolean;
   readonly #isOfCamunda: boolean;
@@ -42,24 +46,29 @@ export class VariableTypes {
   readonly #stack: readonly ProcessDefinition[];
 
   /** Returns the types of each process, however it was started. */
-  static ofPackage(facts: PackageFacts): (process: ProcessDefinition) => VariableTypes {
+  static ofPackage(facts: PackageFacts): TypesOf {
     const all = new Map<ProcessDefinition, VariableTypes>();
     const callersOf = (process: ProcessDefinition): Caller[] =>
       facts.callsOf(process).map(([caller, call]) => ({ types: typesOf(caller), call }));
     const typesOf = (process: ProcessDefinition): VariableTypes =>
-      getOrAdd(all, process, () => new VariableTypes(facts, process, () => callersOf(process), []));
+      getOrAdd(
+        all,
+        process,
+        () => new VariableTypes({ facts, typesOf }, process, () => callersOf(process), []),
+      );
     return typesOf;
   }
 
   /** @param outer the calling processes, if these are the types within one particular call */
   private constructor(
-    facts: PackageFacts,
+    { facts, typesOf }: { readonly facts: PackageFacts; readonly typesOf: TypesOf },
     process: ProcessDefinition,
     callers: () => readonly Caller[],
     outer: readonly ProcessDefinition[],
   ) {
     this.facts = facts;
     this.graph = facts.graphOf(process);
+    this.#typesOf = typesOf;
     this.#callers = callers;
     this.#stack = [...outer, process];
     this.#isOfCamunda = process.isCamunda7 === true || process.hasCamunda8Variables === true;
@@ -78,7 +87,13 @@ export class VariableTypes {
     return getOrAdd(
       this.#called,
       call,
-      () => new VariableTypes(this.facts, process, () => [{ types: this, call }], this.#stack),
+      () =>
+        new VariableTypes(
+          { facts: this.facts, typesOf: this.#typesOf },
+          process,
+          () => [{ types: this, call }],
+          this.#stack,
+        ),
     );
   }
 
@@ -269,12 +284,13 @@ export class VariableTypes {
     }
     const value = this.#valueOf(write);
     const { type } = value;
-    if (type.kind !== 'context') return { fields: [], isOpen: mayBe(type, 'context') };
+    if (type.kind !== 'context')
+      return { fields: [], isOpen: origin.kind === 'signal' || mayBe(type, 'context') };
     const fields = [...type.entries].map(([name, entry]) => ({
       path: [name],
       value: { ...value, type: entry },
     }));
-    return { fields, isOpen: type.others === 'possible' };
+    return { fields, isOpen: origin.kind === 'signal' || type.others === 'possible' };
   }
 
   #valueOf({ origin, site }: PlacedWrite): Known {
@@ -295,6 +311,10 @@ export class VariableTypes {
         return this.#collected(origin.loop, site);
       case 'message':
         return declared(this.facts.payloads.ofSource(origin.source));
+      case 'signal':
+        return this.#shared(this.facts.shared.bySignal.get(origin.name) ?? [], null);
+      case 'store':
+        return this.#shared(this.facts.shared.byStore.get(origin.store.store) ?? [], origin.store.field);
       case 'answer':
         return declared(this.facts.typeOfAnswer(origin.task));
       case 'decision': {
@@ -317,6 +337,24 @@ export class VariableTypes {
       default:
         return unknown;
     }
+  }
+
+  /**
+   * A signal or a record has the types that the package gives it, if they come from a schema. Other packages and the API can
+   * write it too, so it may have more fields.
+   */
+  #shared(values: readonly SharedValue[], readField: string | null): Known {
+    this.facts.spend(values.length);
+    const fields = values.map(({ process, node, expression, field }): Field => {
+      const types = this.#typesOf(process);
+      const site = expression && types.graph.sitesIn(node).get(expression);
+      const value = expression && site ? types.evaluate(expression, site) : unknown;
+      return { path: field === null ? [NO_NAME] : [NO_NAME, field], value };
+    });
+    const whole = this.#combined(fields, false);
+    const entries = whole.type.kind === 'context' ? whole.type.entries : undefined;
+    const type = readField === null ? whole.type : entries?.get(readField);
+    return whole.isDeclared && type !== undefined ? { ...whole, type, mayBeReplaced: true } : unknown;
   }
 
   #collected({ outputElement, outputItemVariable }: MultiInstanceLoop, site: Site): Known {

@@ -40,6 +40,10 @@ export class ElementShape implements XmlShape {
     return type === 'array' ? this.#member.isList : type === 'object' && this.#content.isComplex;
   }
 
+  get declaration(): { readonly member: Member; readonly contents: TypeContents } {
+    return { member: this.#member, contents: this.#typing.contents };
+  }
+
   get items(): ElementShape {
     return this;
   }

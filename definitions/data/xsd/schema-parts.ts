@@ -24,6 +24,7 @@ export type QualifiedName = readonly [namespace: string, name: string];
 export class SchemaParts {
   readonly #globals = new Map<string, Part>();
   readonly #substitutes = new Map<Part, Part[]>();
+  readonly #bases = new Set<Type>();
 
   constructor(files: readonly SchemaFile[]) {
     const parts = files.flatMap(globalsOf);
@@ -32,6 +33,9 @@ export class SchemaParts {
     for (const part of parts) {
       const head = this.referredTo(part, 'substitutionGroup');
       if (head !== undefined) getOrAdd(this.#substitutes, head, () => []).push(part);
+      const derivations =
+        part.element.localName === 'complexType' ? childrenOf(part).flatMap(childrenOf) : [];
+      for (const base of derivations.flatMap((each) => this.typesIn(each, 'base'))) this.#bases.add(base);
     }
   }
 
@@ -60,6 +64,11 @@ export class SchemaParts {
       this.typesIn(declaration, 'type')[0] ??
       childrenOf(declaration).find(({ element }) => element.localName.endsWith('Type'))
     );
+  }
+
+  /** Tells whether the type is a complex one that a named type extends or restricts. */
+  hasDerivedTypes(type: Type): boolean {
+    return typeof type !== 'string' && type.element.localName === 'complexType' && this.#bases.has(type);
   }
 
   substitutesOf(head: Part): readonly Part[] {

@@ -15,6 +15,8 @@ export interface SimpleType {
   readonly members: readonly SimpleType[];
   /** A text of this type passes all of these tests, once its white space is normalised. */
   readonly tests: readonly Test[];
+  /** An enumeration allows only these texts. */
+  readonly choices?: readonly string[] | undefined;
 }
 
 type Test = (text: string) => boolean;
@@ -93,7 +95,8 @@ export function restrictedType(base: SimpleType, facets: Facets): SimpleType {
         values.some((value) => holds(name, value, text, base)),
   );
   const whiteSpace = facets.get('whiteSpace')?.[0]?.trim() ?? base.whiteSpace;
-  return { ...base, whiteSpace, tests: [...base.tests, ...tests] };
+  const choices = facets.get('enumeration')?.map((text) => normalised(text, base)) ?? base.choices;
+  return { ...base, whiteSpace, choices, tests: [...base.tests, ...tests] };
 }
 
 function holds(facet: string, bound: string, text: string, { kind }: SimpleType): boolean {

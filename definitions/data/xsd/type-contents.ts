@@ -34,6 +34,7 @@ export interface Content {
   text: SimpleType;
   members: Members;
   isComplex: boolean;
+  hasWildcard: boolean;
   /** A wildcard lets the global declarations apply to elements, or to attributes, that are no members. */
   readonly openFor: Set<string>;
 }
@@ -60,7 +61,13 @@ export class TypeContents {
   of(type: Type): Content {
     return getOrAdd(this.#contents, typeof type === 'string' ? type : type.element, () => {
       const openFor = new Set(type === 'anyType' ? ['element', 'attribute'] : []);
-      const content: Content = { text: STRING, members: new Map(), isComplex: false, openFor };
+      const content: Content = {
+        text: STRING,
+        members: new Map(),
+        isComplex: false,
+        hasWildcard: type === 'anyType',
+        openFor,
+      };
       if (typeof type === 'string') content.text = builtInType(type);
       else content.members = this.#collect(type, content, ONCE);
       if (!this.isComplete && ['string', 'list', 'union'].includes(content.text.kind)) content.text = STRING;
@@ -99,6 +106,7 @@ export class TypeContents {
         outer.isOptional || kind === 'choice' || Number(attributeOf(use.element, 'minOccurs') ?? 1) === 0,
     };
     content.isComplex ||= kind === 'element' || kind === 'attribute' || kind === 'any';
+    content.hasWildcard ||= kind === 'any' || kind === 'anyAttribute';
     if (kind === 'element' || kind === 'attribute') return this.#declared(part, use, occurrence);
     if (kind === 'list' || kind === 'union') {
       const named = this.parts.typesIn(part, kind === 'list' ? 'itemType' : 'memberTypes');
@@ -151,6 +159,7 @@ export class TypeContents {
     const isExtension = part.element.localName === 'extension';
     content.text = base.text;
     content.isComplex ||= base.isComplex;
+    content.hasWildcard ||= isExtension && base.hasWildcard;
     if (isExtension) for (const kind of base.openFor) content.openFor.add(kind);
     return new Map([...base.members].filter(([name]) => isExtension || name.startsWith('@')));
   }

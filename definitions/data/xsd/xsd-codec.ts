@@ -51,6 +51,13 @@ export class XsdCodec {
     return this.#types.flatMap(qualifiedTypesOf);
   }
 
+  /** Returns the root elements that a message of this type can have. Null stands for any type. */
+  rootsOf(messageType: string | null): readonly ElementShape[] {
+    return this.#types
+      .filter((type) => messageType === null || [type.name, ...qualifiedTypesOf(type)].includes(messageType))
+      .map(({ shape }) => shape());
+  }
+
   /** @throws FormatError */
   readXml(text: string, maxViolations: number): XsdMessage {
     const root = readXmlRoot(text);

@@ -2,12 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { packageTypes } from '../../../cli/dev/package-types.ts';
+import { prepareXsd } from '../../../definitions/data/xsd/libxml.ts';
 import { lintFiles } from '../../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
-import { typedPackage } from './typed-flow.ts';
+import { STORING, typedPackage, WITH_XSD } from './typed-flow.ts';
 
 const when = (condition) => ({ choose: [{ when: `=${condition}`, steps: ['end'] }] });
 const assess = { call: 'assess', output: 'risk' };
+const check = { call: 'check', output: 'risk' };
 const notify = { call: 'notify' };
 const transfer = (input = {}, output = 'receipt') => ({
   call: 'transfer',
@@ -72,6 +74,24 @@ const rows = [
     'the variable that a loop collects',
     [sellers([transfer()], { collect: { all: '«receipt|recipt»' } })],
     /collects 'recipt', which no step sets/,
+  ],
+  [
+    'the payload of a signal',
+    [assess, { signal: 'news', body: '=risk' }],
+    meant,
+    called(
+      { wait: { signal: 'news', variable: 'risk' } },
+      when('risk.fromElsewhere or risk.«suspicious|suspicous»'),
+    ),
+  ],
+  ['a record of a data store', [], meant, { 'bpmn/kept.bpmn': STORING }],
+  ['an element of an XSD', [check, when('risk.part[1].part[1].«suspicious|suspicous»')], meant, WITH_XSD],
+  ['an enumeration of an XSD', [check, when('risk.level = "«high|hihg»"')], /"hihg" is not among/, WITH_XSD],
+  [
+    'an XSD with a derived type and a wildcard',
+    [check, when('risk.party.vat = risk.extra.any and risk.party.age = «1|true»')],
+    /a number is never equal/,
+    WITH_XSD,
   ],
   ['an item', [sellers([when('seller.«share|part» > 1')])], /no property 'part'/],
   ['an item after its loop', [sellers([assess]), when('«risk|seller» = null')], /'seller' is not set here/],
@@ -148,6 +168,8 @@ const rows = [
   ['a nested input', [transfer({ to: '={name: «string(1)|1»}' })], /"to.name" is a number/],
   ['the body of a send', [{ send: 'transfer', body: '={iban: "x"«, amount: 1|»}' }], /"amount" is required/],
 ] as const;
+
+await prepareXsd(typedPackage([], WITH_XSD));
 
 for (const [title, steps, message, more = {}] of rows) {
   test(`lint knows the type of ${title}`, () => {

@@ -48,6 +48,36 @@ const fixed = {
 </decisionTable></decision></definitions>`,
 };
 
+export const WITH_XSD = {
+  'channels.yaml': `${fixed['channels.yaml']}  - { name: check, transport: pull, codec: 'urn:report' }`,
+  'schemas/report/report.xsd': `<schema xmlns="http://www.w3.org/2001/XMLSchema" xmlns:r="urn:r" targetNamespace="urn:r">
+<element name="Report" type="r:Report"/>
+<complexType name="Report"><sequence>
+  <element name="suspicious" type="boolean"/>
+  <element name="level"><simpleType><restriction base="string"><enumeration value="low"/><enumeration value="high"/></restriction></simpleType></element>
+  <element name="party" type="r:Party"/>
+  <element name="extra"><complexType><sequence><any processContents="skip"/></sequence></complexType></element>
+  <element name="part" type="r:Report" minOccurs="0" maxOccurs="unbounded"/>
+</sequence></complexType>
+<complexType name="Party"><sequence><element name="age" type="int"/></sequence></complexType>
+<complexType name="Firm"><complexContent><extension base="r:Party"><sequence><element name="vat" type="string"/></sequence></extension></complexContent></complexType>
+</schema>`,
+};
+
+/** This process writes a result into a data store, and reads a field of it back. */
+export const STORING = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" targetNamespace="urn:payouts"><process id="kept" isExecutable="true">
+<dataStoreReference id="risks"><extensionElements><q:store key="=1"/></extensionElements></dataStoreReference>
+<dataObject id="flag" name="flag"/>
+<serviceTask id="put" implementation="channel:assess">
+  <dataOutputAssociation><targetRef>risks</targetRef><assignment><from>={ suspicious: suspicious }</from><to>risks</to></assignment></dataOutputAssociation>
+</serviceTask>
+<sequenceFlow id="next" sourceRef="put" targetRef="get"/>
+<serviceTask id="get">
+  <ioSpecification><dataInput id="stored"/><inputSet/><outputSet/></ioSpecification>
+  <dataInputAssociation><sourceRef>risks</sourceRef><targetRef>stored</targetRef></dataInputAssociation>
+  <dataOutputAssociation><targetRef>flag</targetRef><assignment><from>=stored.«suspicious|suspicous»</from><to>flag</to></assignment></dataOutputAssociation>
+</serviceTask></process></definitions>`;
+
 /** The steps follow a start message in the variable `payout`. JSON is YAML too, so every file can be given as a value. */
 export function typedPackage(steps, more = {}, settings: object = { edition: 4 }): PackageFile[] {
   const files = {

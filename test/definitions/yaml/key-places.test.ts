@@ -27,6 +27,8 @@ for (const [[path, text], advice] of [
   [step('attempts: 3'), /; it belongs under retry\.$/],
   [step('retry: { attempts: 3, timeout: PT1M }'), /; it belongs beside call\.$/],
   [step('on-error: { steps: [end] }'), /; it belongs to a try around this step\.$/],
+  [step('collect: { all: one }'), /; it belongs to a for-each around this step\.$/],
+  [step('when: =urgent'), /\bto a case of a choose around this step\.$/],
   [step('effect: once'), /; it belongs under task of the channel, in channels\.yaml\.$/],
 ]) {
   test(`the advice for ${text}`, () => {

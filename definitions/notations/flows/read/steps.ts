@@ -27,6 +27,8 @@ function placesAround(what: string): readonly KeyPlace[] {
   if (verb !== what) return [[`beside ${verb}`, optionsOf(verb)]];
   return [
     ['to a try around this step', optionsOf('try')],
+    ['to a for-each around this step', ['collect', 'one-by-one']],
+    ['to a case of a choose around this step', ['when']],
     ['under task of the channel, in channels.yaml', verb === 'call' || verb === 'send' ? TASK_KEYS : []],
     ['under a variable in variables, at the top of the file', variableFlags.map(({ key }) => key)],
   ];
