@@ -14,6 +14,7 @@ import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { expireLock } from '../../engine/store/streams/locks.ts';
 import { nextVisibleAt } from '../../engine/store/tasks/fetch.ts';
 import { dueLostLocks, nextLockExpiry } from '../../engine/store/tasks/lost-locks.ts';
+import { nextTimerDue } from '../../engine/store/triggers/timers.ts';
 import type { Parts } from '../assemble.ts';
 import { Deliveries } from './deliveries.ts';
 import { DueWork } from './due-work.ts';
@@ -109,6 +110,15 @@ export class VirtualClock {
       if (isLast || (await isDone?.()) === true) return true;
     }
     return this.#endless(`more than ${String(MAX_DUE_TIMES)} times came due while time passed`);
+  }
+
+  /** Moves the clock to the next timer of an instance, which the next round fires. Returns false if there is none. */
+  async skipToTimer(): Promise<boolean> {
+    const { nextDueAtMs } = await nextTimerDue(this.#options.database);
+    // A timer that far ahead is the end of a simulated lock, for which an interrupted call waits.
+    if (nextDueAtMs === null || nextDueAtMs > this.#nowMs + LOCK_MS / 2) return false;
+    await this.set(nextDueAtMs);
+    return true;
   }
 
   /** Ends the lock of a task at once, as if its worker had died long enough ago. */

@@ -1,5 +1,5 @@
 /**
- * Tries a test under many orders of results, failures and lost locks, and shortens the first order that fails it.
+ * Tries a test under many orders of results, failures, lost locks and timers, and shortens the first order that fails it.
  *
  * A property-testing library would have to draw an order before the run, but which tasks there are to choose from is
  * known only during it.
@@ -23,6 +23,7 @@ const COUNTS = {
   seed: { standard: 1, min: 0, max: Number.MAX_SAFE_INTEGER },
   failures: { standard: 1, min: 0, max: 100 },
   lostLocks: { standard: 1, min: 0, max: 100 },
+  timers: { standard: 0, min: 0, max: 100 },
 } as const;
 type Counts = Readonly<Record<keyof typeof COUNTS, number>>;
 
@@ -65,17 +66,25 @@ function countsOf(options: ExploreOptions): Counts {
     if (Number.isInteger(count) && count >= min && count <= max) return count;
     throw new TypeError(`${name} must be a whole number from ${min} to ${max}`);
   };
-  return { runs: read('runs'), seed: read('seed'), failures: read('failures'), lostLocks: read('lostLocks') };
+  return {
+    runs: read('runs'),
+    seed: read('seed'),
+    failures: read('failures'),
+    lostLocks: read('lostLocks'),
+    timers: read('timers'),
+  };
 }
 
 /** A fault is the rarer the more tasks the plain order has, so that the last tasks of a long process get their share. */
-function atRandom({ seed, failures, lostLocks }: Counts, run: number, plainLength: number): Choose {
+function atRandom({ seed, failures, lostLocks, timers }: Counts, run: number, plainLength: number): Choose {
   return (heldCount, earlier) => {
     const bytes = sha256(`${seed} ${run} ${earlier.length}`);
     const position = bytes.readUInt32BE(0) % heldCount;
     const failuresLeft = failures - earlier.filter(({ ending }) => ending === 'f').length;
     const lossesLeft = lostLocks - earlier.filter(({ ending }) => ending === 'l' || ending === 'w').length;
-    const lot = bytes.readUInt32BE(4) % (plainLength + failuresLeft + lossesLeft);
+    const timersLeft = timers - earlier.filter(({ ending }) => ending === 't').length;
+    const lot = bytes.readUInt32BE(4) % (plainLength + failuresLeft + lossesLeft + timersLeft);
+    if (lot >= plainLength + failuresLeft + lossesLeft) return { position, ending: 't' };
     if (lot < failuresLeft) return { position, ending: 'f' };
     if (lot >= failuresLeft + lossesLeft) return { position, ending: 'r' };
     // A lock that is lost after the work finds more mistakes, so three of four are.
@@ -147,7 +156,7 @@ function parseOrder(text: unknown): readonly Choice[] {
   return String(text)
     .split(' ')
     .map((word) => {
-      const [, digits, ending] = /^(\d{1,6})([rflw])$/.exec(word) ?? [];
+      const [, digits, ending] = /^(\d{1,6})([rflwt])$/.exec(word) ?? [];
       if (ending === undefined)
         throw new TypeError('replay must be an order that explore has printed, such as "1r 0w"');
       return { position: Number(digits), ending: ending as Choice['ending'] };

@@ -95,7 +95,8 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
       workers: {
         channels: () => (this.#stopping ? [] : [...new Set([...handled(), ...this.#held.channels])]),
         work: (task) => this.#work(task),
-        whenIdle: async () => order !== null && this.#stopping === null && (await order.endNext(ends)),
+        whenIdle: async () =>
+          order !== null && this.#stopping === null && (await order.endNext(ends, this.#engine.clock)),
       },
     });
     this.#server = createHttpServer(this.#engine.parts.services);

@@ -1,6 +1,7 @@
 /** Plays one order of an exploration: it holds every task, and ends one whenever the engine has nothing else to do. */
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
 import { RetryableError } from '../../worker/errors.ts';
+import type { VirtualClock } from '../simulator/virtual-clock.ts';
 import type { AttemptEnds } from './held-tasks.ts';
 
 /** The keys are the letters by which a printed order names the ends of attempts. */
@@ -9,6 +10,7 @@ export const ENDINGS = {
   f: 'fails before its work',
   l: 'loses its lock before its work',
   w: 'does its work and loses its lock',
+  t: 'is still under way when the next timer fires',
 } as const;
 
 export interface Choice {
@@ -38,17 +40,19 @@ export class TaskOrder {
   }
 
   /** Returns false if no task is held. */
-  async endNext(ends: AttemptEnds): Promise<boolean> {
+  async endNext(ends: AttemptEnds, clock: VirtualClock): Promise<boolean> {
     if (this.#held.length === 0) return false;
     const wanted = this.#choose(this.#held.length, this.choices);
     // A shortened order may hold fewer tasks here than the order that it was made from.
     const position = wanted.position % this.#held.length;
     const [task] = this.#held.splice(position, 1);
     if (task === undefined) return false;
-    const ending = spendsLastAttempt(task, wanted) ? 'r' : wanted.ending;
+    const isPossible = wanted.ending === 't' ? await clock.skipToTimer() : !spendsLastAttempt(task, wanted);
+    const ending = isPossible ? wanted.ending : 'r';
     this.choices.push({ position, ending });
     this.lines.push(`${task.channel} ${shownBody(task)} ${ENDINGS[ending]}`);
-    if (ending === 'r') await ends.run(task);
+    if (ending === 't') this.#held.splice(position, 0, task);
+    else if (ending === 'r') await ends.run(task);
     else if (ending === 'f') await ends.run(task, failBeforeWork);
     else await ends.loseLock(task, ending === 'w');
     return true;

@@ -84,6 +84,8 @@ export interface ExploreOptions {
   readonly failures?: number;
   /** At most so many locks of a run are lost, before or after the work. Default: 1. */
   readonly lostLocks?: number;
+  /** At most this many times in a run, the clock moves to the next timer or timeout while tasks are under way. Default: 0. */
+  readonly timers?: number;
   /** Only this order is tried. A failed exploration prints it. */
   readonly replay?: string;
 }

@@ -14,6 +14,7 @@ describe('races in the test engine', () => {
   before(async () => {
     for (const name of ['flows', 'bpmn']) mkdirSync(join(folder, name));
     for (const [path, text] of Object.entries(PAYOUTS)) writeFileSync(join(folder, path), text);
+    writeFileSync(join(folder, 'flows/hurried.yaml'), 'steps: [{ call: transfer, timeout: PT1H }]');
     const handlers = {
       transfer: ({ body }) => {
         if (body.seller === 'b') throw new BpmnError('DECLINED');
@@ -78,6 +79,17 @@ describe('races in the test engine', () => {
     const [, replay] = /replay: '(.*)'/.exec(message);
     await assert.rejects(engine.explore(test, { replay }), (error) =>
       error.message.includes(steps.join('\n')),
+    );
+  });
+
+  it('lets a timeout pass while a task is under way', async () => {
+    const test = async ({ request }) => {
+      const { instanceId } = await request('POST', '/sutra/processes/hurried/start', {});
+      assert.equal((await request('GET', `/sutra/instances/${instanceId}`)).status, 'completed');
+    };
+    await assert.rejects(
+      engine.explore(test, { timers: 3, failures: 0, lostLocks: 0 }),
+      /1\. transfer .* when the next timer fires\n +2\. transfer .* runs\n.*'0t'/,
     );
   });
 
