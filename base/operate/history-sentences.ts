@@ -39,7 +39,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   outcomeUnknown: [`outcome unknown: it may have had its effect${KEY}`, 'bad'],
   undoSkipped: [`not undone, because its outcome is unknown${KEY}`, 'bad'],
   resultDropped: [
-    'a result on channel {channel}[ from {workerId}] came after its call had ended, and was dropped',
+    'a result on channel {channel}[ from {workerId}] was dropped, because {why|its call had ended}',
     'bad',
   ],
   decided: ['evaluated the decision {decision}', 'info'],

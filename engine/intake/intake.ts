@@ -61,6 +61,7 @@ import {
 import { planCompletion } from './completion-plan.ts';
 import { connectorStimulus } from './connector-answer.ts';
 import { DeadLetters } from './dead-letters.ts';
+import { recordLateCallback } from './dropped-results.ts';
 import { Erasure } from './erasure/erasure.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { InstanceWatch } from './instance-watch.ts';
@@ -323,6 +324,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   async #take({ request, ackMode }: PreparedMessage): Promise<InboundOutcome | BufferedOutcome> {
     const answer = await this.#submit(request);
     if (isFollower(request) && (answer.kind === 'busy' || answer.kind === 'refused')) throw busyError('');
+    if (answer.kind === 'refused')
+      await recordLateCallback(this.#options, request.targets, answer.error.code);
     return answer.kind === 'buffered'
       ? this.#buffered(answer)
       : this.#outcome(answer, ackMode, request.dedup);

@@ -17,23 +17,23 @@ import {
   type TaskCall,
   type TaskCallPort,
 } from '../ports/task-completion.ts';
-import { noteDroppedResult } from '../store/instances/interrupted-calls.ts';
 import { endAttempts } from '../store/tasks/end-attempts.ts';
-import { workerIdOf } from '../store/tasks/lock-owner.ts';
-import { findReceipts } from '../store/tasks/receipts.ts';
 import { readTasks } from '../store/tasks/settle.ts';
 import { endAttempt, isCaught, type AttemptEnd, type Decision, type EndRules } from '../tasks/end-attempt.ts';
 import { knownTask, mayRepeat, withReceipts } from '../tasks/known-tasks.ts';
 import type { RetryDefaults } from '../tasks/next-attempt.ts';
 import { keepsAttempt } from '../tasks/receipts.ts';
+import type { Log } from '../telemetry/observe.ts';
 import { busyError } from '../turns/turn-answers.ts';
 import type { SubmitTurn, TurnAnswer } from '../turns/turn.ts';
+import { isLateReport, recordLateResult } from './dropped-results.ts';
 
 export interface TaskCallsOptions {
   readonly database: StatementRunner;
   readonly remembered: RowCache;
   readonly retryDefaults: RetryDefaults;
   readonly submit: SubmitTurn;
+  readonly log: Log;
   /** Called after a timer was written that is due at once. */
   readonly timerDue: () => void;
 }
@@ -81,23 +81,8 @@ export class TaskCalls implements TaskCallPort {
   async #answer(call: TaskCall, answers: Promise<Answers> | null, shardKey: string): Promise<TaskAnswer> {
     const early = answers === null ? undefined : (await answers).get(call);
     const answer = early ?? (await this.#turn(call, shardKey));
-    if (call.action.kind === 'completed' && isWithdrawn(answer)) await this.#noteDropped(call);
+    if (call.action.kind === 'completed' && isLateReport(answer)) await recordLateResult(this.#options, call);
     return taskAnswerOf(call.taskId, answer);
-  }
-
-  /** A task that no worker has ever locked can have no result. */
-  async #noteDropped({ taskId, workerId }: TaskCall): Promise<void> {
-    const { database } = this.#options;
-    const [receipt] = await findReceipts(database, [taskId]);
-    if (receipt === undefined || receipt.generation === 0) return;
-    const { instanceId, channel } = receipt;
-    await noteDroppedResult(database, {
-      instanceId,
-      elementId: null,
-      channel,
-      taskId,
-      workerId: workerIdOf(workerId),
-    });
   }
 
   #turn(call: TaskCall, shardKey: string): Promise<TurnAnswer> {
@@ -162,11 +147,6 @@ const NO_MODELS: EndRules['models'] = new Map();
 
 function noOutcome(): never {
   throw new InvariantError('an outcome was decided without a turn');
-}
-
-function isWithdrawn(answer: TurnAnswer): boolean {
-  if (answer.kind === 'refused') return answer.error.code === 'SUTRA.EXTERNAL_TASK.WITHDRAWN';
-  return answer.kind === 'applied' && answer.task?.receipt?.status === 'ignored';
 }
 
 function mayNeedNoTurn({ action }: TaskCall): boolean {

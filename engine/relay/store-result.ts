@@ -105,8 +105,9 @@ async function enterAnswer(
 }
 
 /** The row has also gone if the instance got the same answer in another way, and then nothing was dropped. */
-async function noteDroppedAnswer({ runner }: DeliveryPassOptions, delivery: Delivery): Promise<void> {
+async function noteDroppedAnswer({ runner, log }: DeliveryPassOptions, delivery: Delivery): Promise<void> {
   const { tenant, module, instanceId, elementId, channel, idempotencyKey } = delivery;
   const { rows } = await findInboxRows(runner, [{ tenant, module, channel, dedupKey: idempotencyKey }], []);
-  if (rows.length === 0) await noteDroppedResult(runner, { instanceId, elementId, channel, idempotencyKey });
+  const result = { instanceId, elementId, channel, idempotencyKey };
+  if (rows.length === 0 && !(await noteDroppedResult(runner, result))) log.warn('result.dropped', result);
 }

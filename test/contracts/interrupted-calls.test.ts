@@ -8,6 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { Worker } from '../../worker/index.ts';
 import { testDatabases } from '../support/database.ts';
+import { keysEnv } from '../support/encryption.ts';
 import { sutraCommand } from '../support/engine-process.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
@@ -136,6 +137,54 @@ for (const target of testDatabases()) {
       });
     }
 
+    it('notes the result of a lost lock once, and none from a worker that never had the task', async () => {
+      const run = await begin([pay(), ALL]);
+      const first = await run.take('pay');
+      await run.complete(first, {}, { workerId: 'stranger' });
+      assert.deepEqual(await run.events(), []);
+      await run.call(first, 'extend-lock', { lockDuration: 'PT0.001S' });
+      const second = await run.take('pay');
+      for (const workerId of ['worker-1', 'worker-1', 'stranger'])
+        assert.equal((await run.complete(first, { id: 'stale' }, { workerId })).status, 409);
+      await run.complete(second, { id: 'fresh' });
+      assert.deepEqual([await run.undoAll(), await run.events()], [['fresh'], ['resultDropped']]);
+    });
+
+    it('notes a result that comes after its lost lock has raised an incident', async () => {
+      const run = await begin([pay(), ALL], { task: { effect: 'once' } });
+      const task = await run.take('pay');
+      await run.lose(task);
+      assert.equal(codeOf(await run.complete(task)), '409 EXTERNAL_TASK.TERMINAL');
+      assert.deepEqual(await run.events(), ['resultDropped']);
+    });
+
+    it('migrates an instance only after the awaited report, and then undoes the call', async () => {
+      const run = await begin([
+        { parallel: { any: [[pay()], [{ call: '$other' }]] } },
+        { call: '$beside' },
+        ALL,
+      ]);
+      const task = await run.take('pay');
+      await run.complete(await run.take('other'));
+      assert.match(JSON.stringify((await run.migrate()).body), /pay was interrupted/);
+      await run.complete(task, { id: 'late' });
+      assert.equal((await run.migrate()).status, 200);
+      await run.complete(await run.take('beside'));
+      assert.deepEqual(await run.undoAll(), ['late']);
+    });
+
+    it('undoes the runs of a wide loop that had finished or were under way, and no others', async () => {
+      const run = await begin([saga({ ...LOOP, in: '=for n in 1..300 return string(n)' })]);
+      const tasks = await engine.fetchTasks(run.channel('pay'), { maxTasks: 20, lockDuration: 'PT5M' });
+      const completeAll = (some) =>
+        Promise.all(some.map((task) => run.complete(task, { id: task.body.item })));
+      await completeAll(tasks.slice(0, 5));
+      await run.interrupt();
+      await completeAll(tasks.slice(5));
+      assert.deepEqual((await run.undoAll()).sort(), tasks.map(({ body }) => body.item).sort());
+      assert.deepEqual([tasks.length, await run.poll('pay')], [20, []]);
+    });
+
     it('goes on without an edition when the outcome is unknown, and says so', async () => {
       const run = await begin([saga(pay())], { edition: null });
       await run.call(await run.take('pay'), 'extend-lock', { lockDuration: 'PT0.5S' });
@@ -246,6 +295,49 @@ for (const target of testDatabases()) {
       });
     }
 
+    it('does not undo again what a cancelled handler may have undone, and warns if it returns a result', async (t) => {
+      const run = await begin(
+        [
+          saga({
+            ...LOOP,
+            steps: [
+              pay({ input: { item: '=item' }, compensate: [{ call: '$undo', input: { id: '=item' } }] }),
+            ],
+          }),
+        ],
+        { edition: null },
+      );
+      const lines = [];
+      let allAborted;
+      const handler = async ({ body }, context) => {
+        await (allAborted ??= eventually(() => worker.health().abandoned === 3));
+        if (body.item === 'a') return context.signal.aborted ? undefined : {};
+        if (body.item === 'b') return { wasAborted: context.signal.aborted };
+        return undefined;
+      };
+      const worker = new Worker({
+        baseUrl: engine.url,
+        transport: 'stream',
+        concurrency: 3,
+        lockDuration: 'PT5M',
+        channels: { [run.channel('pay')]: handler },
+        log: (line) => lines.push(line),
+      });
+      t.after(() => worker.stop());
+      await worker.start();
+      await eventually(() => worker.health().inFlight === 3);
+      await run.interrupt();
+      assert.deepEqual((await run.undoAll()).sort(), ['b', 'c']);
+      assert.ok((await run.events()).includes('undoSkipped'));
+      assert.deepEqual(
+        lines
+          .join()
+          .match(/returned \w+ result/g)
+          .sort(),
+        ['returned a result', 'returned no result'],
+      );
+    });
+
     describe('over HTTP', () => {
       const requests = [];
       const bank = createServer((request, response) => {
@@ -283,6 +375,18 @@ for (const target of testDatabases()) {
         assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['called back'], []]);
       });
 
+      it('notes a late callback once, and none with an invented key or from another module', async () => {
+        const call = pay({ compensate: undefined, response: { channel: '$answers' } });
+        const [{ run, key }, other] = [await interruptRequest(call), await interruptRequest(call)];
+        const callBack = ({ module }, id) => engine.post(`/answers/${module}`, {}, { 'correlation-id': id });
+        await callBack(other.run, key);
+        await callBack(run, `${key}0`);
+        assert.deepEqual(await run.events(), []);
+        await callBack(run, key);
+        await callBack(run, key);
+        assert.deepEqual(await run.events(), ['resultDropped']);
+      });
+
       it('notes a response that nothing can undo', async () => {
         const { run, response } = await interruptRequest(pay({ compensate: undefined }));
         answer(200)(response);
@@ -290,5 +394,25 @@ for (const target of testDatabases()) {
         assert.deepEqual(await run.events(), ['resultDropped']);
       });
     });
+  });
+
+  it(`encrypts a late result, and logs one whose instance is deleted, on ${target.name}`, async (t) => {
+    const log = collectingLog();
+    const env = { SUTRA_INSTANCE_RETENTION: 'PT0S', ...keysEnv('a') };
+    const engine = await TestEngine.start({ database: await target.open(), log, env });
+    t.after(() => engine.stop());
+    const run = await Saga.begin(engine, [saga({ id: 'both', parallel: [[pay()], [{ call: '$beside' }]] })]);
+    const [task, beside] = [await run.take('pay'), await run.take('beside')];
+    await run.interrupt();
+    await run.complete(task, { id: 'made-up-iban' });
+    assert.doesNotMatch(
+      await run.dump(),
+      new RegExp(`made-up-iban|${Buffer.from('made-up-iban').toString('hex')}`),
+    );
+    const undo = await run.take('undo');
+    assert.equal(undo.body.id, 'made-up-iban');
+    await run.complete(undo);
+    assert.equal(codeOf(await run.complete(beside)), WITHDRAWN);
+    assert.ok(log.lines.some((line) => line.includes('result.dropped') && line.includes(beside.id)));
   });
 }

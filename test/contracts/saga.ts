@@ -55,12 +55,20 @@ export class Saga extends Stage {
         run.channel(name),
       );
     await engine.deploy(files);
+    run.deployed = files;
     run.id = await run.start();
     return run;
   }
 
   channel(name) {
     return `${this.module}-${name}`;
+  }
+
+  /** Deploys the same flow as another version, and asks for the instance to be migrated to it. */
+  async migrate() {
+    const manifest = this.deployed['package.yaml'].replace('"version":"1"', '"version":"2"');
+    this.nextVersion ??= await this.engine.deploy({ ...this.deployed, 'package.yaml': manifest });
+    return this.engine.post(`/admin/instances/${this.id}/migrate`, { deploymentId: this.nextVersion });
   }
 
   async takeThree() {

@@ -35,9 +35,12 @@ export function readStory(entries: readonly Entry[]): Story {
   return { ...end, answeredKeys: reader.answeredKeys };
 }
 
-/** A dropped result may be noted at any time. It must be noted once for a task, and must not have been taken as well. */
+/** A dropped result may be noted at any time. That of a withdrawn task must be noted once, and must not have been taken as well. */
 export function withoutDroppedResults<Each extends Entry>(entries: readonly Each[]): readonly Each[] {
-  const results = entries.filter(({ event }) => event === 'resultDropped' || event === 'taskCompleted');
+  const results = entries.filter(
+    ({ event, detail }) =>
+      event === 'taskCompleted' || (event === 'resultDropped' && detail['why'] !== 'its lock had ended'),
+  );
   const taskIds = results.flatMap(({ detail }) => detail['taskId'] ?? []);
   assert.deepEqual(taskIds, [...new Set(taskIds)], 'the result of a task is taken or dropped once');
   return entries.filter(({ event }) => event !== 'resultDropped');

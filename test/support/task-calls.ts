@@ -2,10 +2,18 @@
 import { RowCache } from '../../engine/commit/read/row-cache.ts';
 import { TaskCalls } from '../../engine/intake/task-calls.ts';
 import { explainTask } from '../../engine/tasks/known-tasks.ts';
+import { silentLog } from '../../engine/telemetry/observe.ts';
 
 export function taskCalls(database, submit = () => Promise.reject(new Error('no turn is expected here'))) {
   const retryDefaults = { retryTimeoutMs: 10_000, maxAttempts: null, random: Math.random };
-  return new TaskCalls({ database, remembered: new RowCache(), retryDefaults, submit, timerDue: () => {} });
+  return new TaskCalls({
+    database,
+    remembered: new RowCache(),
+    retryDefaults,
+    submit,
+    log: silentLog,
+    timerDue: () => {},
+  });
 }
 
 /** For a dispatcher without its transport. */

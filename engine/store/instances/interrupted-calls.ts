@@ -1,3 +1,4 @@
+import type { Place } from '../../ports/scope.ts';
 /**
  * Reads and marks the tasks and outbox rows of interrupted calls (`engine/core/state/interrupted-call.ts`).
  *
@@ -103,11 +104,13 @@ counted AS (
   UPDATE instance
   SET turn = turn + 1
   WHERE id = $1::uuid AND ($3::uuid IS NULL OR EXISTS (SELECT FROM noted))
+    AND ($4::text IS NULL OR (tenant = $4::text AND module = $5::text))
   RETURNING id, turn
 )
 INSERT INTO history (instance_id, turn, entries)
 SELECT id, turn, $2::text
-FROM counted`,
+FROM counted
+RETURNING turn`,
 };
 
 export interface DroppedResult {
@@ -117,17 +120,32 @@ export interface DroppedResult {
   readonly taskId?: string;
   readonly workerId?: string;
   readonly idempotencyKey?: string;
+  /** The task had been locked this many times when the result came. */
+  readonly attempts?: number;
+  /** This clause ends the history's sentence. Without it, the sentence says that the call had ended. */
+  readonly why?: string;
 }
 
-/** Adds to the history that work has succeeded for which nothing waited any more. The result itself is not stored. */
+export interface NoteGuards {
+  /** The result of this task is added only once. */
+  readonly withdrawnTaskId?: string;
+  /** The instance must belong to this tenant and module. */
+  readonly scope?: Place | null;
+}
+
+/** Adds a dropped result to the history. Returns false if there is no such instance, or a guard does not hold. */
 export async function noteDroppedResult(
   runner: StatementRunner,
   { instanceId, elementId, ...detail }: DroppedResult,
-): Promise<void> {
+  { withdrawnTaskId, scope }: NoteGuards = {},
+): Promise<boolean> {
   const entries = JSON.stringify([{ event: 'resultDropped', elementId, detail }]);
-  await runner.run(NOTE_DROPPED_RESULT, [
+  const added = await runner.run(NOTE_DROPPED_RESULT, [
     instanceId,
     runner.cipher.seal(entries, instanceId),
-    detail.taskId ?? null,
+    withdrawnTaskId ?? null,
+    scope?.tenant ?? null,
+    scope?.module ?? null,
   ]);
+  return added.length > 0;
 }

@@ -295,7 +295,7 @@ export const READ_HISTORY_BACK = {
 
 /** The turns before `beforeTurn`, the latest first, at most `limit`. */
 export async function readHistoryBack(
-  database: Database,
+  database: Pick<Database, 'run' | 'cipher'>,
   id: string,
   beforeTurn: number,
   limit: number,

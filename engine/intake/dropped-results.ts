@@ -1,0 +1,123 @@
+/**
+ * Records a result that the engine has refused although its work was done. The result itself is not stored.
+ *
+ * The caller of a refused request proves little, so the number of entries is bounded by the attempts that really began.
+ */
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { TaskCall } from '../ports/task-completion.ts';
+import {
+  noteDroppedResult,
+  type DroppedResult,
+  type NoteGuards,
+} from '../store/instances/interrupted-calls.ts';
+import { readHistoryBack } from '../store/queries/instances.ts';
+import { workerIdOf } from '../store/tasks/lock-owner.ts';
+import { explainTask } from '../tasks/known-tasks.ts';
+import type { Log } from '../telemetry/observe.ts';
+import type { JournalEntry } from '../turns/instance-work.ts';
+import type { Target, TurnAnswer } from '../turns/turn.ts';
+
+interface Recorder {
+  readonly database: StatementRunner;
+  readonly log: Log;
+}
+
+const LATE_REPORT_CODES: ReadonlySet<string> = new Set([
+  'SUTRA.EXTERNAL_TASK.WITHDRAWN',
+  'SUTRA.EXTERNAL_TASK.LOCK_LOST',
+  'SUTRA.EXTERNAL_TASK.LOCK_HELD',
+  'SUTRA.EXTERNAL_TASK.TERMINAL',
+  'SUTRA.EXTERNAL_TASK.NOT_FOUND',
+  'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT',
+]);
+
+const LATE_CALLBACK_CODES: ReadonlySet<string> = new Set([
+  'SUTRA.INBOUND.NOT_CORRELATED',
+  'SUTRA.CORE.INSTANCE_ENDED',
+  'SUTRA.DISPATCH.CHANNEL_CALL.RETRY_PENDING',
+]);
+
+const ANSWER_EVENTS: ReadonlySet<string> = new Set([
+  'messageReceived',
+  'lateSuccess',
+  'lateFailure',
+  'resultDropped',
+]);
+
+/** A refusal searches at most this many of the latest turns of a history. The number is a guess. */
+const MAX_SEARCHED_TURNS = 1_000;
+const AFTER_LAST_TURN = 2 ** 31 - 1;
+
+/** Tells whether a worker's report came after its task was withdrawn or its lock had ended. */
+export function isLateReport(answer: TurnAnswer): boolean {
+  if (answer.kind === 'refused') return LATE_REPORT_CODES.has(answer.error.code);
+  return answer.kind === 'applied' && answer.task?.receipt?.status === 'ignored';
+}
+
+export async function recordLateResult({ database, log }: Recorder, call: TaskCall): Promise<void> {
+  const { taskId } = call;
+  const { task, receipts } = await explainTask(database, { taskId });
+  const receipt = task === undefined ? receipts[0] : undefined;
+  const subject = task ?? receipt;
+  if (subject === undefined || subject.generation === 0) return;
+  const { instanceId, channel, generation: attempts } = subject;
+  const workerId = workerIdOf(call.workerId);
+  const result: DroppedResult = { instanceId, elementId: task?.elementId ?? null, channel, taskId, workerId };
+  if (receipt?.status === 'withdrawn') {
+    if (receipt.completionId === null) await record({ database, log }, result, { withdrawnTaskId: taskId });
+    return;
+  }
+  // The latest attempt has no result to drop if it still runs, or if it has ended the task.
+  const isLatestValid = task?.isLockCurrent ?? receipt?.of === 'task';
+  const endedCount = isLatestValid && subject.lockOwner !== null ? attempts - 1 : attempts;
+  if (endedCount === 0) return;
+  const { entries } = await entriesWith(database, instanceId, taskId);
+  const earlier = entries.filter(({ event }) => event === 'resultDropped');
+  const isRepeated = earlier.some(
+    ({ detail }) => detail['workerId'] === workerId && detail['attempts'] === attempts,
+  );
+  if (isRepeated || earlier.length >= endedCount) return;
+  await record({ database, log }, { attempts, why: 'its lock had ended', ...result });
+}
+
+/** Records a refused message if it has the key of a call that got no other answer. */
+export async function recordLateCallback(
+  { database, log }: Recorder,
+  [target]: readonly Target[],
+  refusalCode: string,
+): Promise<void> {
+  if (!LATE_CALLBACK_CODES.has(refusalCode) || target?.kind !== 'instance') return;
+  const { instanceId, stimulus, scope } = target;
+  if (stimulus.kind !== 'message' || stimulus.key?.includes('call-') !== true) return;
+  const { key: idempotencyKey, channel } = stimulus;
+  const { entries, isWhole } = await entriesWith(database, instanceId, idempotencyKey);
+  if (entries.some(({ event }) => ANSWER_EVENTS.has(event))) return;
+  const result = { instanceId, channel, idempotencyKey, why: 'no call waited for it' };
+  const [sent] = entries;
+  if (sent !== undefined)
+    await record({ database, log }, { elementId: sent.elementId, ...result }, { scope });
+  else if (!isWhole) log.warn('result.dropped', result);
+}
+
+/** A job and a deleted instance cannot get an entry in the history, so the log gets theirs. */
+async function record(
+  { database, log }: Recorder,
+  result: DroppedResult,
+  guards?: NoteGuards,
+): Promise<void> {
+  if (!(await noteDroppedResult(database, result, guards))) log.warn('result.dropped', { ...result });
+}
+
+/** Finds the recent entries that name a task or a key. `isWhole` is true if the search has reached the first turn. */
+async function entriesWith(
+  database: StatementRunner,
+  instanceId: string,
+  id: string,
+): Promise<{ readonly entries: readonly JournalEntry[]; readonly isWhole: boolean }> {
+  const turns = await readHistoryBack(database, instanceId, AFTER_LAST_TURN, MAX_SEARCHED_TURNS);
+  const entries = turns
+    .filter((turn) => turn.entries.includes(id))
+    .flatMap((turn) => JSON.parse(turn.entries) as JournalEntry[])
+    .filter(({ detail }) => Object.values(detail).includes(id));
+  return { entries, isWhole: turns.at(-1)?.turn === 1 };
+}
