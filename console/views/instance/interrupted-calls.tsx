@@ -27,9 +27,7 @@ export function InterruptedCalls({ instance, nameOf }: { instance: InstanceDetai
         {interruptedCalls.map((call) => (
           <li key={call.number}>
             <div>
-              <TwoLines
-                below={`Call ${call.number} on ${call.channel}, idempotency key ${call.idempotencyKey}`}
-              >
+              <TwoLines below={`Call ${call.number} on ${call.channel}`}>
                 <strong>{nameOf(call.elementId)}</strong>
               </TwoLines>
             </div>
@@ -41,6 +39,9 @@ export function InterruptedCalls({ instance, nameOf }: { instance: InstanceDetai
             {canOperate && (call.state === 'unknown' || call.state === 'incident') && (
               <Decision url={path`/admin/instances/${id}/interrupted-calls/${String(call.number)}/resolve`} />
             )}
+            <small>
+              Idempotency key <code>{call.idempotencyKey}</code>
+            </small>
           </li>
         ))}
       </ul>
