@@ -274,7 +274,13 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   // The SDK runs without any package. Only a bundle for Node takes `ws` in.
   worker: { ours: [], packages: ['#ws'] },
   server: {
-    ours: [...api, 'server/api', 'worker/http/whole-json.ts', 'worker/attempt/verdict.ts'],
+    ours: [
+      ...api,
+      'server/api',
+      'worker/http/whole-json.ts',
+      'worker/attempt/outcome.ts',
+      'worker/attempt/verdict.ts',
+    ],
     packages: ['node:'],
   },
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
