@@ -13,7 +13,7 @@ export const NEW_CODES: readonly string[] = [
   'SUTRA.TEMPLATE.ESCAPING_UNKNOWN',
   'SUTRA.DIALECT.LOOP_IGNORED',
   'SUTRA.PACKAGE.MEANING_CHANGED',
-  // Release 0.3.0 reported this one, but did not count it.
+  // Release 0.3.0 reported this code, but did not count it.
   'SUTRA.LINT.FAILURE_NOT_RETRIED',
 ];
 

@@ -1,16 +1,16 @@
-/** Which version of a process or decision a call takes. */
+/** A binding says which version of a process or decision a call takes. */
 import type { CompiledExpression } from '../feel.ts';
 import type { ResultForm } from '../feel/camunda/names.ts';
 
 /**
- * `caller`: that of the caller's own deployment, else the active one of another module of the tenant.
- * `latest`: the active one, of the caller's module first; when none is active, the caller's own.
+ * `caller` takes the version in the caller's own deployment, or else the active one in another module of the tenant.
+ * `latest` takes the active version, first from the caller's module. If none is active, it takes the caller's own.
  */
 export type CallBinding<Text = string | CompiledExpression> = 'caller' | 'latest' | Pin<Text>;
 
 /**
- * One version, which need not be active. `version`: by the deployment's number in its module. `versionTag`: the newest
- * with that tag. `deployment`: that of a deployment id, else as `caller`.
+ * A pin names one version, which need not be active. `version` is the deployment's number in its module, and `versionTag` takes
+ * the newest version with that tag. `deployment` is a deployment's id, and falls back to the binding `caller`.
  */
 export interface Pin<Text = string | CompiledExpression> {
   readonly kind: 'version' | 'versionTag' | 'deployment';

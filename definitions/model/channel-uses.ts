@@ -10,13 +10,13 @@ import {
 import type { PackageModel } from './package-model.ts';
 
 export interface ChannelUses {
-  /** Messages are sent there, and nobody in the instance waits for the answer as such. */
+  /** Processes send messages to these channels without waiting for an answer. */
   readonly told: ReadonlySet<string>;
-  /** Calls are made there. */
+  /** Processes make calls on these channels. */
   readonly asked: ReadonlySet<string>;
-  /** Messages are taken from there. */
+  /** Processes receive messages from these channels. */
   readonly taken: ReadonlySet<string>;
-  /** Somewhere the data say to which channel is sent. */
+  /** Some element computes its channel from the instance's data. */
   readonly isOpen: boolean;
 }
 
@@ -66,12 +66,12 @@ function askedAt(node: FlowNode): string | null {
   return isCall && node.implementation.kind === 'channel' ? node.implementation.channel : null;
 }
 
-/** One place at which a message that nobody was asked for is waited for, or starts an instance. */
+/** A place at which a process waits for a message that is no answer to a call, or at which such a message starts it. */
 export interface MessageWait {
   readonly node: FlowNode;
   readonly source: SourceDefinition;
   readonly aliases: ReturnType<typeof messageTriggersOf>[number]['aliases'];
-  /** An instance begins there. */
+  /** The message starts an instance. */
   readonly isStart: boolean;
 }
 
@@ -97,7 +97,7 @@ function* startingIdsOf({ children, nodes, flows }: ProcessDefinition): Iterable
     if (node?.kind !== 'eventBasedGateway' || !node.instantiates) continue;
     for (const flowId of node.outgoing) {
       const flow = flows.get(flowId);
-      // Behind a parallel one the instance waits for the other events, too.
+      // After a parallel event-based gateway, the instance also waits for the other events.
       if (flow !== undefined && !node.isParallel) yield flow.targetId;
     }
   }

@@ -2,7 +2,7 @@
 
 export interface CompensationCatch {
   readonly kind: 'compensation';
-  /** The activity that undoes; null for the start event of an event sub-process. */
+  /** The id of the compensation activity. It is null for the start event of an event sub-process. */
   readonly handlerId: string | null;
   /** `q:compensate keep`: variables that the handler sees as they were when the activity completed. */
   readonly keptNames?: readonly string[];

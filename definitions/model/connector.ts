@@ -3,7 +3,7 @@ import type { CompiledExpression } from '../feel.ts';
 
 export const HTTP_METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD'] as const;
 
-/** Written out, or computed from the step's input. */
+/** A value is either a literal or an expression over the step's input. */
 export type Computed = string | CompiledExpression;
 
 export type StatusRule =
@@ -11,10 +11,10 @@ export type StatusRule =
   | { readonly kind: 'error'; readonly code: string; readonly variables: CompiledExpression | null };
 
 export interface Connector {
-  /** The channel's bind. */
+  /** The base URL is the channel's `bind`. */
   readonly base: string;
   readonly method: Computed;
-  /** Follows the path of `base`. An expression's value is encoded; a string is not. */
+  /** These parts are appended to the path of `base`. An expression's value is URL-encoded; a string is not. */
   readonly path: readonly Computed[];
   /** A whole URL, in place of `path`. */
   readonly url: CompiledExpression | null;
@@ -29,17 +29,17 @@ export interface Connector {
   readonly result: CompiledExpression | null;
   /** A key is a status, such as `404`, or a class, such as `4xx`. */
   readonly statuses: ReadonlyMap<string, StatusRule>;
-  /** It stands for a connector in a model: `url` is absolute, and every response is text. With `isAnyHost`, `base` is never called. */
+  /** The channel replaces a model's connector: `url` is absolute, and responses are text. With `isAnyHost`, `base` is unused. */
   readonly isOfModel?: true;
 }
 
 /** A delivery carries its method and URL among its headers, under names that no model can give a header. */
 export const METHOD_HEADER = ':method';
 export const URL_HEADER = ':url';
-/** The bind from which the URL was made, if the channel has variables. */
+/** If the channel uses environment variables, this header has the `bind` from which the URL was built. */
 export const BASE_HEADER = ':base';
 
-/** These say "not now", so a rule for `4xx` does not cover them. */
+/** These statuses are temporary refusals, so a rule for `4xx` does not cover them. */
 const PASSING: ReadonlySet<number> = new Set([408, 425, 429]);
 
 export function statusRuleOf({ statuses }: Connector, status: number): StatusRule {

@@ -3,7 +3,7 @@ import type { Value } from '../data/values/value.ts';
 import { TurnBudget, type CompiledExpression, type VariableLookup } from '../feel.ts';
 import { childExpressions, type Expression } from '../feel/ast.ts';
 
-/** Built-in functions whose value is another at another time. */
+/** These built-in functions can return a different value each time. */
 const changing: ReadonlySet<string> = new Set(['now', 'today', 'random number', 'uuid']);
 
 /** Returns undefined if the value can vary, or if the expression cannot be evaluated. */
@@ -12,7 +12,7 @@ export function constantOf(expression: CompiledExpression): Value | undefined {
   return valueOver(expression, () => undefined);
 }
 
-/** The value where no variable that it names is there; undefined when it depends on more than variables. */
+/** Evaluates the expression without any variables. Returns undefined if its value can vary for another reason. */
 export function valueOfNothing(expression: CompiledExpression): Value | undefined {
   return callsChanging(expression.tree) ? undefined : valueOver(expression, () => undefined);
 }
@@ -21,7 +21,7 @@ function valueOver({ evaluate }: CompiledExpression, lookup: VariableLookup): Va
   try {
     return evaluate(lookup, new TurnBudget(0));
   } catch {
-    // Whatever goes wrong goes wrong in the instance too, and is said there.
+    // The same error occurs in the instance too, and is reported there.
     return undefined;
   }
 }

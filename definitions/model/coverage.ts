@@ -1,4 +1,4 @@
-/** Route coverage: which declared ways through a process the instances of a deployment have taken. */
+/** Route coverage records which declared routes through a process the instances of a deployment have taken. */
 
 /** `q:coverage`. It is covered once an instance has taken these flows in this order, with any others between them. */
 export interface Route {

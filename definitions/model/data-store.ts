@@ -9,11 +9,11 @@ export interface StoreReference {
   readonly key: CompiledExpression;
   /** The record stays locked until the turn's commit. */
   readonly isForUpdate: boolean;
-  /** The property of the record that is read or written; null: the whole value. */
+  /** Only this property of the record is read or written. Null stands for the whole record. */
   readonly field: string | null;
   /**
-   * A write takes place only when the present value (of the field, if any) equals this; else the element fails.
-   * `unchanged`: only when the record is as the instance last read it.
+   * The element fails instead of writing unless the current value of the record or field equals this one. With `unchanged`, the
+   * record must be as the instance last read it.
    */
   readonly expect: CompiledExpression | 'unchanged' | null;
   readonly place: Place;
@@ -22,13 +22,13 @@ export interface StoreReference {
 /** An entry of `datastores.yaml`. */
 export interface DeclaredStore {
   readonly name: string;
-  /** References to secrets. Null: the URL has it. */
+  /** These three fields refer to secrets. The user or the password is null if the URL contains it. */
   readonly urlReference: string;
   readonly userReference: string | null;
   readonly passwordReference: string | null;
-  /** In the order in which they run. */
+  /** The migrations run in this order. */
   readonly migrations: readonly { readonly path: string; readonly sql: string }[];
-  /** A process reads or writes it, so it needs the table. */
+  /** A process reads or writes the store, so its table must exist. */
   readonly isUsed: boolean;
   readonly place: Place;
 }
@@ -36,6 +36,6 @@ export interface DeclaredStore {
 /** The table `data_store` of a declared store, as it was found at deployment. */
 export interface StoreTable {
   readonly schema: string;
-  /** The package's labels by the optional columns that the table has for them. */
+  /** This maps each optional label column that the table has to the package's value for it. */
   readonly labels: Readonly<Record<string, string>>;
 }

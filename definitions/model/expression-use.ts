@@ -1,8 +1,8 @@
 /**
  * These types record the place of each expression in a package's files, and its purpose.
  *
- * A compiled expression is shared by all that have the same text, so it has no place. These are kept beside the model
- * while a package is compiled, and not after that.
+ * Equal texts share one compiled expression, which therefore has no place. These records exist beside the model only while a
+ * package is compiled.
  */
 import type { Place } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../feel.ts';
@@ -67,7 +67,7 @@ const rolesByPlace: Readonly<Record<string, ExpressionRole>> = {
   timeDuration: 'duration',
 };
 
-/** @param attribute null: the element's text */
+/** @param attribute null if the expression is the element's text */
 export function roleOf(elementName: string, attribute: string | null): ExpressionRole {
   const place = attribute === null ? elementName : `${elementName}/${attribute}`;
   return Object.hasOwn(rolesByPlace, place) ? (rolesByPlace[place] ?? 'value') : 'value';
@@ -120,7 +120,7 @@ export const expectations: Readonly<Record<ExpressionRole | ChannelExpression['r
   value: data,
 };
 
-/** Names that stand for a message where one has come. Headers, and attributes of events, are as senders like them. */
+/** Returns the names by which an expression reads a message. A sender may choose any headers and event attributes. */
 export function messageNames(payload: StaticType, payloadName = 'payload'): Map<string, StaticType> {
   return new Map([
     ['payload', payload],

@@ -1,17 +1,17 @@
-/** Activities that run more than once. */
+/** These types describe activities that run more than once. */
 import type { Place } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../feel.ts';
 
-/** BPMN 2.0.2 §10.3.8, §13.3.6, §13.3.7. */
+/** Source: BPMN 2.0.2 §10.3.8, §13.3.6, §13.3.7. */
 export type LoopDefinition = StandardLoop | MultiInstanceLoop;
 
 export interface StandardLoop {
   readonly kind: 'standard';
-  /** Asked before each run instead of after it. */
+  /** The condition is evaluated before each run instead of after it. */
   readonly isTestedBefore: boolean;
   /** The condition can read `loopCounter`. A loop without one runs until its maximum. */
   readonly condition: CompiledExpression | null;
-  /** Most runs, at least 1, or null. Never null together with `condition`. */
+  /** The loop runs at most this often, which is at least 1. `maximum` and `condition` are never both null. */
   readonly maximum: number | null;
   readonly place: Place;
 }
@@ -22,7 +22,7 @@ export interface MultiInstanceLoop {
   /** Exactly one of `cardinality` and `collection` is set. */
   readonly cardinality: CompiledExpression | null;
   readonly collection: CompiledExpression | null;
-  /** The variable that holds the item, local to each instance. Null: none. */
+  /** This variable, if there is one, holds the item and is local to each run. */
   readonly itemVariable: string | null;
   /** The variable, local to each instance, whose value goes into the output collection. */
   readonly outputItemVariable: string | null;
@@ -30,7 +30,7 @@ export interface MultiInstanceLoop {
   readonly outputElement?: CompiledExpression;
   /** This variable gets the output items when the loop ends, one for each item and in their order. */
   readonly outputCollection: string | null;
-  /** Asked after each instance that completes; true ends the rest. Sees the loop's counters. */
+  /** This condition is evaluated after each completed run, and can read the loop's counters. True ends the other runs. */
   readonly completionCondition: CompiledExpression | null;
   readonly place: Place;
 }

@@ -1,11 +1,11 @@
-/** Which message types two `q:source` elements can both take. */
+/** Tells whether two `q:source` elements compete for a message type. */
 import type { SourceDefinition } from './model.ts';
 
 type MessageType = SourceDefinition['messageType'];
 
 /**
- * True when some message type would reach both at once. Routing tries exact types first, then patterns,
- * then the catch-alls, so only equals compete.
+ * Tells whether some message type would reach both sources. Routing tries exact types first, then patterns, then the catch-alls,
+ * so only sources of the same kind compete.
  */
 export function messageTypesOverlap(one: MessageType, other: MessageType): boolean {
   if (one.kind === 'exact') return other.kind === 'exact' && one.value === other.value;
@@ -19,8 +19,8 @@ export function messageTypesOverlap(one: MessageType, other: MessageType): boole
 }
 
 /**
- * Does any text match both patterns? `*` stands for any run of characters. `reachable[j]` says whether
- * the rest of both patterns, from `i` and `j`, can match one text; computed from the ends.
+ * Tells whether some string matches both patterns, in which `*` stands for any characters. `reachable[j]` says whether the rests
+ * of the patterns, from `i` and `j`, can match one string. It is computed backwards from their ends.
  */
 function patternsOverlap(one: string, other: string): boolean {
   let reachable: boolean[] = [];

@@ -1,4 +1,4 @@
-/** How an element takes, finds, sends and answers messages: the q: vocabulary of the process model. */
+/** These types describe how an element receives, correlates, sends and answers messages: the model's `q:` vocabulary. */
 import type { Place } from '../../base/engine-error.ts';
 import type { Decision } from '../dmn/decisions.ts';
 import type { CompiledExpression } from '../feel.ts';
@@ -10,14 +10,14 @@ export interface SourceDefinition {
   readonly computedName?: CompiledExpression;
   /** The variable that receives the message's payload. Default `payload`. */
   readonly variable: string;
-  /** A payload that is a context becomes variables, property by property, instead. */
+  /** If the payload is a context, each of its properties becomes a variable, in place of `variable`. */
   readonly mergesPayload: boolean;
   readonly messageType:
     | { readonly kind: 'exact'; readonly value: string }
     | {
         readonly kind: 'pattern';
         readonly pattern: string;
-        /** The pattern as a regular expression. Absent: it is none. */
+        /** This tests a type against the pattern as a regular expression. It is absent if the pattern is not one. */
         readonly matches?: (type: string) => boolean;
         /** If this is false, `*` is no wildcard in the pattern. */
         readonly hasWildcards?: boolean;
@@ -31,14 +31,13 @@ export interface SourceDefinition {
 }
 
 /**
- * `q:alias`: an author's named correlation key. The expression is evaluated over the instance's
- * scope to register a value, and over `{payload, header, event}` of a message to find it, unless there is another
- * one for that.
+ * `q:alias` is a named correlation key. The expression is evaluated over the instance's scope to register a value. It is also
+ * evaluated over `{payload, header, event}` of a message to find the instance, unless there is a `messageExpression`.
  */
 export interface AliasDefinition {
   readonly name: string;
   readonly expression: CompiledExpression;
-  /** Over a message; null: `expression` too. */
+  /** This expression gives the key of a message. If it is null, `expression` does. */
   readonly messageExpression: CompiledExpression | null;
   readonly isUnique: boolean;
   readonly onConflict: 'reject' | 'correlate';
@@ -56,7 +55,7 @@ export interface HeaderDefinition {
 export interface SendDefinition {
   /** The model names this address itself, and `channel` is added to the package for it. */
   readonly url?: string;
-  /** A body that is a text is sent as it stands, and not as a JSON string. */
+  /** A body that is a string is sent unchanged, and not as a JSON string. */
   readonly isVerbatim?: true;
   readonly channel: string | null;
   /** A FEEL expression that yields the name of the channel. */
@@ -69,7 +68,7 @@ export interface SendDefinition {
 
 /** `q:reply`: the answer to the held HTTP request that started the instance. */
 export interface ReplyDefinition {
-  /** A body that is a text is sent as it stands, and not as a JSON string. */
+  /** A body that is a string is sent unchanged, and not as a JSON string. */
   readonly isVerbatim?: true;
   readonly contentType: string | null;
   readonly body: CompiledExpression | null;
@@ -86,7 +85,7 @@ export interface ParamDefinition {
 
 /** These rules validate a message, and hide parts of it, when it comes to an element. */
 export interface MessageRules {
-  /** Each gives the list of its hits (dmn/file-decisions.ts). */
+  /** Each of these decisions returns the list of its matching rules' outputs (dmn/file-decisions.ts). */
   readonly validators: readonly Decision[];
   /** Templates that give JSON Pointers, one in each line. */
   readonly redactors: readonly CompiledExpression[];
@@ -100,16 +99,16 @@ export const MESSAGE_VARIABLES = ['validation', 'event', 'sourceXml'] as const;
 
 export type MessageVariable = (typeof MESSAGE_VARIABLES)[number];
 
-/** The sensitive variable that holds what redactors hide. */
+/** This sensitive variable holds the values that redactors hide. */
 export const REDACTED_VALUES = 'redactedValues';
 
 /** This is the implementation of a task that renders a template. */
 export interface Rendering {
   readonly kind: 'template';
   readonly template: CompiledExpression;
-  /** `variables`: the template gives a context. */
+  /** With `variables`, the template gives a context. */
   readonly gives: 'text' | 'variables';
   readonly send: SendDefinition | null;
-  /** The reply of the task is the text. */
+  /** The rendered text is the task's reply. */
   readonly isReply: boolean;
 }

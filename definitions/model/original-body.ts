@@ -1,4 +1,4 @@
-/** In the original package format an element has no expression for its body. It sends what certain variables hold. */
+/** In the original package format, an element has no expression for its body. It sends the values of certain variables. */
 import { parseExactJsonText } from '../data/values/exact-json.ts';
 import { isContext, ownProperty, type Value } from '../data/values/value.ts';
 import { compileExpression, type CompiledExpression, type VariableLookup } from '../feel.ts';
@@ -18,7 +18,7 @@ export function originalBody(names: readonly string[], lookup: VariableLookup): 
   return firstOf(names, lookup) ?? (isContext(payload) ? ownProperty(payload, 'body') : null) ?? '';
 }
 
-/** The text of such an expression tells lint and the search for sensitive names what it reads. */
+/** Builds the expression for a send's body. Its text only tells lint and the search for sensitive names which names it reads. */
 export function sendBody(): CompiledExpression {
   return {
     ...compileExpression(`[${REPLY_NAMES.join()}, payload.body]`),
@@ -38,7 +38,7 @@ interface Content {
   readonly body: Value;
 }
 
-/** A text is the body as it stands, so it must not become a JSON string. Without a content type it gets the one that it looks like. */
+/** Keeps a string body from being quoted as JSON. If it has no content type, the type is guessed from the string. */
 export function verbatim({ contentType, body }: Content): Content {
   if (typeof body !== 'string' || !/^[^;]*[/+]json\s*(?:;|$)/i.test(contentType ?? '/json'))
     return { contentType, body };

@@ -12,7 +12,7 @@ export function successorsOf({ flows }: ProcessDefinition, node: FlowNode): read
 
 const predecessors = new WeakMap<ProcessDefinition, ReadonlyMap<string, readonly string[]>>();
 
-/** The ids of the nodes from which a token can reach the node, with its own. */
+/** Returns the ids of the node and of all nodes from which a token can reach it. */
 export function upstreamOf(process: ProcessDefinition, nodeId: string): ReadonlySet<string> {
   const sources = getOrAdd(predecessors, process, () => {
     const byTarget = new Map<string, string[]>();

@@ -3,5 +3,5 @@ export function isReleaseDigest(text: string): boolean {
   return /^sha256:[0-9a-f]{64}$/.test(text);
 }
 
-/** For messages. */
+/** Error messages describe a valid digest with these words. */
 export const DIGEST_FORM = '"sha256:" and 64 lower-case hexadecimal digits';

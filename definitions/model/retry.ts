@@ -1,6 +1,6 @@
 /**
- * `retry`: how often, and after which delays, a worker's task is attempted. A call, a channel and a service write it
- * alike, and what one leaves out comes from the next. See docs/failures.md.
+ * `retry` says how often, and after which delays, a worker's task is attempted. A value that the call leaves out comes from its
+ * channel, and then from its service. See docs/failures.md.
  */
 import { formatDuration, parseDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -13,7 +13,7 @@ export const MAX_ATTEMPTS = 1_000_000;
 export const RETRY_KEYS = ['preset', 'attempts', 'delay', 'multiplier', 'max-delay', 'jitter'] as const;
 export type RetryKey = (typeof RETRY_KEYS)[number];
 
-/** The values that were written. A preset gives all of them. */
+/** These are only the values that the author wrote. A preset gives all of them. */
 export type RetrySettings = Partial<Backoff>;
 
 /** Reports a wrong value. `fault` is the rest of a sentence that begins with the key. */
@@ -69,7 +69,7 @@ function delayMs(text: string): number | undefined {
   return duration.ok && duration.ms > 0 && duration.ms <= MAX_BACKOFF_MS ? duration.ms : undefined;
 }
 
-/** The settings, with the rest from `defaults`. Where the two delays would contradict each other, the written one sets both. */
+/** Fills in missing settings from `defaults`. If the two delays would contradict each other, the written one sets both. */
 export function completed(settings: RetrySettings, defaults: Backoff | null = null): Backoff {
   const base = defaults ?? BACKOFF_PRESETS.standard;
   const initialMs = settings.initialMs ?? Math.min(base.initialMs, settings.maxMs ?? Infinity);
@@ -84,7 +84,7 @@ interface ChannelRetry {
   readonly contract?: { readonly terms: { readonly backoff: Backoff | null } };
 }
 
-/** The backoff that a task is created with: of its call, else its channel, else its service. Null: its delay is fixed. */
+/** Returns a new task's backoff from its call, or else its channel, or else its service. Null means a fixed delay. */
 export function backoffOfTask(
   call: RetrySettings | undefined,
   channel: ChannelRetry | null,

@@ -17,14 +17,14 @@ export const MAX_CIRCUIT_FAILURES = 10_000;
 export const MAX_CIRCUIT_OPEN_MS = 86_400_000;
 
 export interface Circuit {
-  /** So many failures in a row open it. */
+  /** This many failures in a row open the circuit. */
   readonly failures: number;
   readonly openMs: number;
 }
 
 /** A field is null if the service has no such rule. */
 export interface ServicePolicy {
-  /** The name of `backoff`. */
+  /** This names the preset from which `backoff` comes. */
   readonly preset: (typeof POLICY_PRESETS)[number] | null;
   readonly backoff: Backoff | null;
   readonly timeoutMs: number | null;
@@ -48,7 +48,7 @@ export const NO_POLICY: ServicePolicy = {
   circuit: null,
 };
 
-/** `task: service`, or else the channel's name without its version. */
+/** Returns the channel's `task: service`, or else its name without the version. */
 export function serviceOf(channel: {
   readonly name: string;
   readonly task: { readonly service?: string } | null;

@@ -5,11 +5,11 @@ export type TaskEffect = (typeof TASK_EFFECTS)[number];
 
 /** Exponential delays between attempts. */
 export interface Backoff {
-  /** Includes the first attempt. */
+  /** The count includes the first attempt. */
   readonly maxAttempts: number;
   readonly initialMs: number;
   readonly multiplier: number;
-  /** Applies before the jitter. */
+  /** The delay is capped at this value before the jitter is applied. */
   readonly maxMs: number;
   readonly jitterPercent: number;
 }
@@ -24,7 +24,7 @@ export interface TaskTerms {
   readonly badResult: 'refuse' | 'terminal';
   readonly onTerminal: 'wait' | 'suspend';
   readonly backoff: Backoff | null;
-  /** Once it is terminal, nobody can open it again. */
+  /** Once the task is terminal, nobody can retry it. */
   readonly isReplayForbidden?: true;
   /** The task belongs to a step of a run, and has no instance. */
   readonly isStep?: true;

@@ -6,7 +6,7 @@ import { kindOf } from '../feel/value-kind.ts';
 export const MIN_TASK_PRIORITY = -2_147_483_648;
 export const MAX_TASK_PRIORITY = 2_147_483_647;
 
-/** The priority of tasks whose elements say it in a file of another engine, by the header that it becomes; FEEL. */
+/** This FEEL expression reads a task's priority from the header into which another engine's priority is translated. */
 export const PRIORITY_OF_HEADER = 'if header.priority = null then 0 else number(header.priority, null, null)';
 
 /** Says why the value is no priority, as the rest of a sentence that never shows it. Returns null if it is one. */

@@ -1,4 +1,4 @@
-/** When a timer event occurs: a duration, a date or a cycle, written down or as an expression. BPMN 2.0.2 §10.5.5. */
+/** A timer event has a duration, a date or a cycle, as a literal or as an expression. BPMN 2.0.2 §10.5.5. */
 import type { Place } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../feel.ts';
 
@@ -25,7 +25,7 @@ type Timed<Unknown> =
 
 /** A cycle of fixed length that counts from the moment when the timer begins. */
 export interface RepeatingInterval {
-  /** How often in all, at least 1; null: without end. */
+  /** The timer fires this often in all, which is at least once. Null means without end. */
   readonly repetitions: number | null;
   readonly intervalMs: number;
 }
@@ -36,7 +36,7 @@ export type CalendarCycle =
       readonly kind: 'period';
       readonly repetitions: number | null;
       readonly period: Period;
-      /** The first time. Null: one period after the timer begins. */
+      /** The timer first fires at this time. If it is null, the timer first fires one period after it begins. */
       readonly start: ZonedTime | null;
       /** `start` is the last time, and the others are counted back from it. */
       readonly isCountedBack?: true;

@@ -6,7 +6,7 @@ import type { CompiledExpression } from '../feel.ts';
 import { timeOfValue, timerKindOf } from './time/timer-text.ts';
 import { firstTimesOf } from './time/timer-times.ts';
 
-/** The settings of one open task. Absent: the model says nothing, or its expression gave null. */
+/** These are the settings of one open task. A setting is absent if the model has none, or if its expression gave null. */
 export interface UserTaskFacts {
   readonly title?: string;
   readonly description?: string;
@@ -20,17 +20,17 @@ export interface UserTaskFacts {
   readonly formKey?: string;
 }
 
-/** Also the name of its attribute in `q:userTask`. */
+/** A setting has the same name as its attribute in `q:userTask`. */
 export type UserTaskSetting = keyof UserTaskFacts;
 
 export interface UserTaskDetails {
-  /** A string is the value as written. */
+  /** A setting that is a string is a literal. */
   readonly settings: readonly (readonly [UserTaskSetting, string | CompiledExpression])[];
   /** The id of a form that the package has. */
   readonly formId: string | null;
   /** A form-js schema that is written in the model itself. */
   readonly inlineForm: Context | null;
-  /** One that is no expression, or the documentation. It is the same for every task, so no snapshot holds it. */
+  /** This is the literal description, or else the documentation. It is the same for every task, so no snapshot holds it. */
   readonly description: string | null;
   /** A setting that cannot be evaluated is left out. Release 0.1.0 read no setting, so its packages must not fail for one. */
   readonly isLenient: boolean;
@@ -60,7 +60,7 @@ export interface Form {
   readonly path: string | null;
   /** The library form-js renders this schema. */
   readonly schema: Context;
-  /** If the form was made from one, completions are checked against this instead of `schema`. */
+  /** If the form was generated from a JSON Schema, completions are checked against that schema instead of `schema`. */
   readonly jsonSchema: Context | null;
 }
 
@@ -161,7 +161,7 @@ export const USER_TASK_SETTINGS: {
 
 export const USER_TASK_SETTING_NAMES = Object.keys(USER_TASK_SETTINGS) as readonly UserTaskSetting[];
 
-/** A setting is FEEL after `=`, and else its value. */
+/** A setting that begins with `=` is FEEL. Any other is a literal. */
 export function isSettingExpression(written: string): boolean {
   return /^\s*=/.test(written);
 }

@@ -21,9 +21,9 @@ export function channelOfMessage(name: string): string {
 
 /** A task creates its job with these settings. */
 export interface JobDefinition {
-  /** Gives the channel when the task begins. Null: the channel is that of the implementation. */
+  /** This expression gives the channel when the task begins. If it is null, the implementation names the channel. */
   readonly type: CompiledExpression | null;
-  /** Gives the number of attempts. Null: that of the channel, or the operator's default. */
+  /** This expression gives the number of attempts. If it is null, the channel's number or the operator's default applies. */
   readonly retries: CompiledExpression | null;
   /** Headers that HTTP could not carry, such as values of several lines. Workers get them unchanged. */
   readonly headers: Readonly<Record<string, string>>;
@@ -39,7 +39,7 @@ export interface CodeWork {
   readonly operands: readonly CodeOperand[];
 }
 
-/** Workers read these names. */
+/** These facts describe the code to a worker, which reads them by the names of these fields. */
 export interface CodeFacts {
   readonly kind: 'class' | 'bean' | 'expression' | 'script' | 'connector' | 'other';
   readonly class?: string;
@@ -67,7 +67,7 @@ export interface CodeOperand {
   readonly name: string;
   /** This is the text that the author wrote. */
   readonly text: string;
-  /** The variable, if it is nothing else. */
+  /** If the operand is only a variable, this is its name. */
   readonly variable: string | null;
   /** This is null if the text has no translation. */
   readonly expression: CompiledExpression | null;
@@ -81,7 +81,7 @@ export interface SignalOptions {
 export interface SignalThrowOptions extends SignalOptions {
   /** Only the process that throws the signal receives it. */
   readonly isInInstance?: true;
-  /** The payload has all visible variables but the business key, and those of `body` over them. */
+  /** The payload has all visible variables except the business key. The entries of `body` override them. */
   readonly hasAllVariables?: true;
 }
 
@@ -95,12 +95,12 @@ export interface CodeOptions {
 /** A channel that a file uses without an author having declared it. */
 export interface ChannelRequest {
   readonly name: string;
-  /** `work`: workers take tasks and answer. `catch`, `throw`: messages of that name come in, go out. */
+  /** With `work`, workers take tasks from the channel. With `catch` messages come in on it, and with `throw` they go out. */
   readonly use: 'work' | 'catch' | 'throw';
   readonly place: Place;
   /** The name of the message, if it is not that of the channel. */
   readonly messageName?: string;
-  /** The header `priority` of its tasks says theirs. */
+  /** The channel's tasks take their priority from the header `priority`. */
   readonly hasPriority?: boolean;
   /** A Camunda 8 model catches the message. */
   readonly isPublished?: true;

@@ -1,11 +1,9 @@
 /**
- * A package as a `.zip` archive.
+ * Reads a package from a `.zip` archive.
  *
- * A1 Nothing is unpacked before all paths and declared sizes are checked, so a small archive cannot become a large
- *    package.
- * A2 A path that would leave the package, or that occurs twice, refuses the archive.
- * A3 If everything lies in one folder that is no folder of a package, that folder is taken off. Its name may spell the
- *    labels.
+ * Nothing is unpacked before all paths and declared sizes are checked, so a small archive cannot become a large package. An
+ * archive is refused if a path would leave the package or occurs twice. If all files are in one top folder that is not one of a
+ * package's own folders, it is removed from the paths. Its name may give the labels.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -14,9 +12,9 @@ import { packageFolderNames, packageLimits, pathFault } from './layout.ts';
 import { invalidArchive, zipEntries, type ZipEntry } from './zip-entries.ts';
 
 export interface PackageArchive {
-  /** Sorted by path. */
+  /** The files are sorted by path. */
   readonly files: PackageFile[];
-  /** The top folder's name (A3), for `compilePackage`. */
+  /** This is the name of the removed top folder, from which `compilePackage` may take the labels. */
   readonly folderName: string | null;
 }
 

@@ -1,4 +1,4 @@
-/** The calls that the processes of a package make, of other processes and of decisions. */
+/** Finds the calls of processes and decisions in a package. */
 import type { Decision, DecisionModel } from '../dmn/decisions.ts';
 import type { CallBinding, Pin } from '../model/call-binding.ts';
 import type { FlowNode, ProcessDefinition } from '../model/model.ts';
@@ -13,7 +13,7 @@ export interface Call {
   readonly binding: CallBinding;
 }
 
-/** Decisions that a task takes from its own package without `q:call` are not among them. */
+/** Lists a process's calls. A decision that a task takes from its own package without `q:call` is no call. */
 export function callsOf({ nodes }: ProcessDefinition): readonly Call[] {
   return [...nodes.values()].flatMap((node): readonly Call[] => {
     if (node.kind === 'callActivity') {
@@ -52,15 +52,15 @@ export function decisionsIn({ decisions }: PackageModel): readonly CallableDecis
   );
 }
 
-/** The version tag of the package's process or decision of that id. Null: the package has none of that id. */
+/** Returns the version tag of the package's process or decision with that id, or null if there is none. */
 export function tagIn(model: PackageModel, kind: CalledKind, id: string): string | null {
   const found = kind === 'process' ? (model.processes.get(id) ?? null) : model.decisions.called(id);
   return found === null ? null : (found.versionTag ?? model.identity.version);
 }
 
 /**
- * A file that was carried over from an earlier deployment still calls what it was deployed with.
- * @param deployedWith ids of deployments, by the paths of files
+ * Binds the calls of a file that was carried over from an earlier deployment to that deployment.
+ * @param deployedWith maps the path of each such file to the id of its deployment
  */
 export function withOrigins(
   processes: ReadonlyMap<string, ProcessDefinition>,

@@ -6,16 +6,16 @@ import type { CompiledPackage } from './package.ts';
 
 /** The time or memory for a byte of a file, relative to XML, by folder. Measured on the densest files of each format. */
 const FOLDER_WEIGHTS: Readonly<Record<string, number>> = { bpmn: 1, rules: 1, flows: 8, schemas: 8 };
-/** Even the shortest file counts as so many bytes. */
+/** Even the shortest file counts as this many bytes. */
 const MIN_FILE_BYTES = 512;
 
-/** A schema is compiled in one step, which takes up to so many bytes for each of its keys. */
+/** A schema is compiled in one step, which takes up to this many bytes for each of its keys. */
 const SCHEMA_KEY_BYTES = 2_048;
 
 /**
- * Runs the compilation, unless or until the package proves too large. What a model takes depends too much on its content
- * to be estimated, so the heap itself is watched.
- * @param files those that the compiler reads
+ * Runs the compilation, and stops if the package proves too large. A model's memory depends too much on its content to be
+ * estimated, so the heap itself is watched.
+ * @param files the files that the compiler reads
  */
 export function* withinHeap(
   files: readonly PackageFile[],
@@ -33,7 +33,7 @@ export function* withinHeap(
       `The models and schemas have ${size} bytes, with flows and schemas counted 8 times; the limit for this heap is ${heapLimits.packageBytes}`,
     );
   }
-  // A smaller package cannot be what fills the heap.
+  // The heap is not watched for a small package, which cannot be the cause if it is full.
   const isHeapFull = size > heapLimits.expressionLength ? watchHeap() : null;
   for (let step = compile.next(); ; step = compile.next()) {
     if (step.done === true) return step.value;

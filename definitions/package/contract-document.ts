@@ -5,7 +5,7 @@ import type { ChannelDefinition, PackageModel } from '../model/package-model.ts'
 
 export interface ContractDocument {
   readonly effect: string;
-  /** Schemas by message type. Null: any input is allowed. */
+  /** This maps message types to their schemas. It is null if any input is allowed. */
   readonly input: Readonly<Record<string, unknown>> | null;
   /** Schemas by message type, or the name of a codec. */
   readonly output: Readonly<Record<string, unknown>> | string | null;
@@ -22,7 +22,7 @@ export function contractDocumentOf(model: PackageModel, channel: ChannelDefiniti
   };
 }
 
-/** SHA-256 in hex. White space, the order of keys and the names of schema folders do not change it. */
+/** Returns the contract's SHA-256 in hex. White space, the order of keys and the names of schema folders do not change it. */
 export function contractDigest(document: ContractDocument): string {
   return createHash('sha256').update(JSON.stringify(document, withSortedKeys)).digest('hex');
 }

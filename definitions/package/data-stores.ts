@@ -11,7 +11,7 @@ import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/read
 
 export const STORES_FILE = 'datastores.yaml';
 
-/** Each takes a connection at deployment. A guess, far above what a package needs. */
+/** Each store takes a connection at deployment. The limit is a guess, far above the needs of a package. */
 const MAX_STORES = 50;
 const MIGRATION_NAME = /^V(\d+(?:[._]\d+)*)__[^/]+\.sql$/i;
 
@@ -97,7 +97,7 @@ function readMigrations(sql: YamlEntry, files: readonly PackageFile[]): Declared
   const byVersion = new Map<string, { path: string; sql: string }>();
   for (const { path, content } of scripts) {
     const digits = MIGRATION_NAME.exec(path.slice(folder.length + 1))?.[1];
-    // Padded, so that versions sort as text, and V1 equals V001.
+    // The numbers are padded, so that versions sort as strings, and V1 equals V001.
     const version = digits?.replaceAll('_', '.').replaceAll(/\d+/g, (part) => part.padStart(20, '0'));
     const text = decodeFileText(content);
     if (version === undefined)

@@ -1,4 +1,4 @@
-/** Which names of a package's data derive from which others. The rules are those of sensitive-names.ts. */
+/** Works out which names of a package's data derive from which others, by the rules of sensitive-names.ts. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
@@ -12,7 +12,7 @@ import { ANY_PART } from '../model/variables/template-names.ts';
 
 /** This stands for variables whose names nobody can tell. No variable has this name. */
 export const ANYTHING = '*';
-/** An expression mentions this if it makes text of whatever a value holds. */
+/** An expression mentions this marker if it flattens a value, so that the result may hold any part of it. */
 export const DISSOLVED = ANY_PART;
 /** This stands for the channel of a send that computes its destination. */
 const ANY_CHANNEL = '*';
@@ -29,7 +29,7 @@ export interface Derivation {
   readonly isCopy?: boolean;
 }
 
-/** Returns the names and all that derives from them. */
+/** Returns the given names, and all names that derive from them. */
 export function spread(names: readonly string[], derivations: readonly Derivation[]): ReadonlySet<string> {
   const reached = new Set(names);
   const byRead = new Map<string, Derivation[]>();
@@ -65,7 +65,7 @@ function ofWrite({ path, origin }: Write, node: FlowNode): readonly Derivation[]
         { reads: carriers, names: [], isMerged: true },
       ];
     if (origin.kind === 'signal') return [{ reads: carriers, names: [name] }];
-    // Where the message has come, `payload` stands for it too.
+    // At the node that receives the message, the name `payload` holds it too.
     return origin.source.mergesPayload
       ? []
       : [
@@ -190,7 +190,7 @@ function keysIn(expression: CompiledExpression): readonly string[] {
 
 const mentionedNames = new WeakMap<CompiledExpression, ReadonlySet<string>>();
 
-/** Every name, property and text in the expression: whatever it can read by name, and more. */
+/** Returns every name, property and string in the expression, which covers all that it can read by name. */
 export function mentionsOf(expression: CompiledExpression): ReadonlySet<string> {
   const known = mentionedNames.get(expression);
   if (known !== undefined) return known;
@@ -205,7 +205,7 @@ export function mentionsOf(expression: CompiledExpression): ReadonlySet<string> 
   return names;
 }
 
-/** Functions in whose result what was inside a context has no names any more. */
+/** These functions return the contents of a context without their property names. */
 const DISSOLVING: ReadonlySet<string> = new Set(['string', 'get entries', 'get value', 'to json']);
 /** These expressions give a single value, so their text can hold no hidden property. */
 const SCALARS: ReadonlySet<Expression['kind']> = new Set([

@@ -2,7 +2,7 @@
 import { isScalar, isSeq } from 'yaml';
 import type { YamlEntry } from '../notations/yaml/reader.ts';
 
-/** The engine's settings are not for packages. */
+/** A package may not read the variables that begin with `SUTRA_`, which are the engine's settings. */
 const VARIABLE_NAME = /^(?!SUTRA_)[A-Za-z_]\w{0,199}$/;
 
 export function readEnvironmentNames(root: YamlEntry | null): ReadonlySet<string> {

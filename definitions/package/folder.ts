@@ -1,9 +1,8 @@
 /**
- * A package as a folder on disk. The only file of `definitions` that touches the file system.
+ * Reads a package from a folder. No other file of `definitions` touches the file system.
  *
- * D1 Bounded: number of files, bytes in all, depth of folders.
- * D2 Nothing outside the folder is read: a symbolic link is followed only to where it stays inside.
- * D3 Names that begin with a dot are not part of a package (editors, version control, mounted volumes).
+ * The number of files, their total size and the depth of folders are bounded. A symbolic link is followed only if it stays inside
+ * the folder. Names that begin with a dot are skipped, because editors, version control and mounted volumes create them.
  */
 import { readFile, readdir, realpath, stat } from 'node:fs/promises';
 import { basename, join, resolve, sep } from 'node:path';
@@ -14,7 +13,7 @@ import { prepareXsd } from '../data/xsd/libxml.ts';
 import type { PackageFile } from '../model/package-model.ts';
 import { packageLimits } from './layout.ts';
 
-/** The name that `identityOfFolderName` reads. */
+/** Returns the folder's own name, from which `identityOfFolderName` may take the labels. */
 export function folderNameOf(dir: string): string {
   return basename(resolve(dir));
 }
@@ -23,7 +22,7 @@ export function folderNameOf(dir: string): string {
 export async function readPackageFolder(dir: string): Promise<PackageFile[]> {
   try {
     const files = await new FolderReader(await realpath(dir)).read();
-    // So that the caller can compile them at once.
+    // The XSD library is loaded now, so that the caller can compile the files synchronously.
     await prepareXsd(files);
     return files;
   } catch (cause) {
@@ -64,7 +63,7 @@ class FolderReader {
     }
   }
 
-  /** The real path of `child`, which must be below the root (D2). */
+  /** Returns the real path of `child`, and throws if that is outside the package's folder. */
   async #inside(child: string): Promise<string> {
     const target = await realpath(join(this.#root, child));
     if (target.startsWith(this.#root.endsWith(sep) ? this.#root : this.#root + sep)) return target;
@@ -77,7 +76,7 @@ class FolderReader {
   async #readFile(path: string, target: string, size: number): Promise<void> {
     if (this.#files.length >= packageLimits.maxFiles)
       throw tooLarge(`it has more than ${packageLimits.maxFiles} files`);
-    // Before the read, so that one huge file is never loaded; after it, because it may have grown.
+    // The size is checked before the read, so that a huge file is never loaded, and after it, because the file may have grown.
     this.#refuseBeyond(size);
     const content = await readFile(target);
     this.#byteCount += content.byteLength;
@@ -92,8 +91,8 @@ class FolderReader {
 }
 
 /**
- * Paths, sizes and times of the files that are part of the package: cheap to take, and different after any
- * edit. What cannot be read has a signature too, so that it is reported once like any other fault.
+ * Returns a cheap fingerprint of the paths, sizes and times of the package's files, which any edit changes. An unreadable folder
+ * has a fingerprint too, so that it is reported only once.
  */
 export async function folderSignature(dir: string): Promise<string> {
   const parts: string[] = [];

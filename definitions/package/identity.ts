@@ -1,8 +1,8 @@
 /**
  * A package is identified by its labels, from `package.yaml` or the folder's name, and by its deployment id.
  *
- * I1 The files of a model always hold its labels: for a package without `package.yaml` one is made from
- *    the folder's name. So the id covers the labels, and stored files compile without the folder's name.
+ * If a package has no `package.yaml`, one is generated from the folder's name. So the id always covers the labels, and stored
+ * files compile without the folder's name.
  */
 import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
@@ -18,7 +18,7 @@ import { readRetention, type WrittenRetention } from './retention.ts';
 import { readSearchable, type SearchablePaths } from './searchable.ts';
 
 export const PACKAGE_FILE = 'package.yaml';
-/** How authors test the package. Nothing in it is deployed, so a change there is no other deployment. */
+/** This folder holds the package's tests. It is not deployed, so a change in it makes no new deployment. */
 export const SCENARIOS_FOLDER = 'scenarios';
 
 const labelNames = ['tenant', 'module', 'version'] as const;
@@ -49,15 +49,15 @@ export interface IdentityReading {
   readonly identity: PackageIdentity | null;
   /** The key `edition` of `package.yaml`. */
   readonly namedEdition?: Edition | undefined;
-  /** How the models of other engines are read. */
+  /** These options say how the models of other engines are read. */
   readonly allowed: TranslateOptions;
-  /** `deployed-with`: for files that were carried over, the ids of the deployments that they came with, by path. */
+  /** `deployed-with` maps the path of each file that was carried over to the id of its original deployment. */
   readonly deployedWith: ReadonlyMap<string, string>;
   readonly searchable?: SearchablePaths;
   readonly retention?: WrittenRetention;
   /** The variables that `channels.yaml` may use. */
   readonly environment?: ReadonlySet<string>;
-  /** `engine: {minContract: 1}`: where the same words mean two things, they mean what they do in the original format. */
+  /** The package has `engine: {minContract: 1}`, so a construct with two meanings has that of the original format. */
   readonly isOriginalFormat: boolean;
   readonly findings: readonly Finding[];
 }
@@ -66,7 +66,7 @@ export function isLabel(text: string): boolean {
   return LABEL.test(text) && !text.includes('--');
 }
 
-/** The identity that a folder's name `tenant--module--version` spells, or null. */
+/** Parses a folder name of the form `tenant--module--version`. Returns null for any other name. */
 export function identityOfFolderName(folderName: string): PackageIdentity | null {
   const parts = folderName.split('--');
   const [tenant, module, version] = parts;
@@ -76,7 +76,7 @@ export function identityOfFolderName(folderName: string): PackageIdentity | null
     : { tenant, module, version };
 }
 
-/** `package.yaml` decides when there is one; else the folder's name. */
+/** Reads the labels from `package.yaml`, or from the folder's name if there is no such file. */
 export function readIdentity(
   files: readonly PackageFile[],
   folderName: string | undefined,
@@ -112,7 +112,7 @@ function readLabels(
     hasBehaviour({ edition }, behaviour) ? key : [],
   );
   if (mayNameEdition) newer.push('edition');
-  // These two only inform a reader, in the original format as here.
+  // `name` and `entryProcesses` have no effect, here or in the original format.
   if (root?.has('engine') === true && hasBehaviour({ edition }, 'original-messages'))
     newer.push('name', 'entryProcesses');
   root?.refuseUnknownKeys(
@@ -189,7 +189,7 @@ function readFormat(root: YamlEntry | null): boolean {
   return engine?.integer('minContract', 1, 1) === 1;
 }
 
-/** Returns the files that are deployed, sorted by path, with a `package.yaml` that holds the labels (I1). */
+/** Returns the files that are deployed, sorted by path, with a `package.yaml` that holds the labels. */
 export function withLabels(files: readonly PackageFile[], identity: PackageIdentity): readonly PackageFile[] {
   const all = files.filter(({ path }) => !path.startsWith(`${SCENARIOS_FOLDER}/`));
   if (!all.some(({ path }) => path === PACKAGE_FILE)) {
@@ -199,7 +199,7 @@ export function withLabels(files: readonly PackageFile[], identity: PackageIdent
   return all.sort((one, other) => (one.path < other.path ? -1 : 1));
 }
 
-/** `dep-` and 24 hex digits over the sorted list of (path, SHA-256). Same bytes, same id. */
+/** Returns `dep-` and 24 hex digits of a hash over each file's path and SHA-256, so equal files give an equal id. */
 export function deploymentIdOf(sortedFiles: readonly PackageFile[]): string {
   const whole = createHash('sha256');
   for (const { path, content } of sortedFiles) {

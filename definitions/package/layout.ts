@@ -1,7 +1,4 @@
-/**
- * Which file of a package is what. Nothing is passed over in silence: a file that nothing reads is a
- * warning.
- */
+/** Sorts the files of a package by their purpose. A file that nothing reads gets a warning. */
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { PackageFile } from '../model/package-model.ts';
@@ -104,7 +101,7 @@ const folders: Readonly<Record<string, Reader>> = {
   redactors: addTemplate,
 };
 
-/** For people, not for the engine. */
+/** The engine does not read these files, and does not warn of them. */
 export const READ_BY_PEOPLE = /^(?:README|LICEN[CS]E|CHANGELOG|NOTICE)(?:\.[A-Za-z]+)?$/;
 
 export const packageFolderNames: readonly string[] = Object.keys(folders);

@@ -1,10 +1,8 @@
 /**
- * Files in, one checked and immutable model out.
+ * Compiles the files of a package to one checked and immutable model.
  *
- * P1 A model exists only without error findings; warnings come along.
- * P2 All faults of all files are reported, not the first.
- * P3 The result depends on the files (and, without `package.yaml`, on the folder's name) alone: every
- *    replica compiles the same model under the same id.
+ * The mistakes of all files are reported, and there is a model only if none is an error. The result depends only on the files,
+ * and on the folder's name if there is no `package.yaml`. So every replica compiles the same model under the same id.
  */
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -45,15 +43,15 @@ export type { TaskCeilings } from '../notations/channels/read-channels.ts';
 import { applyOriginalMeaning } from './compile/original-meaning.ts';
 
 export interface CompileOptions {
-  /** `tenant--module--version`, for a package without `package.yaml`. */
+  /** A package without `package.yaml` takes its labels from this name, which has the form `tenant--module--version`. */
   readonly folderName?: string;
-  /** Without them, task policies are not held against the operator's ceilings. */
+  /** Task policies are checked against these ceilings of the operator, if they are given. */
   readonly ceilings?: TaskCeilings;
   /** The edition of a stored deployment, unless its package names one. Default: the current one. */
   readonly edition?: Edition;
   /** This bounds all expressions of one BPMN or DMN file. It has no default, because a stored package must always open. */
   readonly maxExpressionLength?: number;
-  /** The engine made it for one channel, so it needs no model. */
+  /** The engine has generated the package for one channel, so it needs no model. */
   readonly isGenerated?: boolean;
 }
 
@@ -63,7 +61,7 @@ export interface CompiledPackage {
   readonly findings: readonly Finding[];
 }
 
-/** Stands in while the labels are wrong, so that the other faults can be found all the same. */
+/** This identity is used if the labels are wrong, so that the other mistakes can still be found. */
 const unknownIdentity: PackageIdentity = { tenant: 'unknown', module: 'unknown', version: 'unknown' };
 
 /** A package may do without channels.yaml. */
@@ -77,12 +75,12 @@ const noModel: Finding = {
   place: {},
 };
 
-/** Compiles a package. Never throws for what is in the files; it does when it has schemas and ajv cannot be loaded. */
+/** Compiles a package. Bad content never throws, but a package with schemas does if ajv cannot be loaded. */
 export function compilePackage(files: readonly PackageFile[], options: CompileOptions = {}): CompiledPackage {
   return runAtOnce(packageSteps(files, options));
 }
 
-/** `compilePackage` for a server, which must answer requests meanwhile. */
+/** Does the work of `compilePackage` in steps, so that a server can answer requests meanwhile. */
 export function* packageSteps(
   files: readonly PackageFile[],
   options: CompileOptions = {},
@@ -136,7 +134,7 @@ function* compileUnder(
   const { maxRetries } = options.ceilings ?? {};
   if (reading.isComplete)
     findings.push(...crossCheck(channels, processes, schemas.schemas, maxRetries).map(inFlowWords));
-  // Without all of them a payload would seem to be less than it is.
+  // If a schema is broken, none is used, because a payload would otherwise seem to lack fields.
   const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
   const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
   const typed = { channels, schemas: known, forms, edition, isOriginalFormat, processes: processes.values() };
@@ -193,7 +191,7 @@ function declarationsOf(
   };
 }
 
-/** The id that a deployment of these files has, without compiling them. Null: the labels are wrong. */
+/** Returns the id that a deployment of these files would have, without compiling them, or null if the labels are wrong. */
 export function packageIdOf(files: readonly PackageFile[], folderName?: string): string | null {
   const { identity } = readIdentity(files, folderName);
   return identity === null ? null : deploymentIdOf(withLabels(files, identity));

@@ -1,11 +1,11 @@
-/** How long the ended instances of each process are kept: `retention` of `package.yaml`, or Camunda's `historyTimeToLive`. */
+/** Reads how long each process's ended instances are kept, from `retention` in `package.yaml` or Camunda's `historyTimeToLive`. */
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { formatDuration, parseDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { YamlEntry } from '../notations/yaml/reader.ts';
 
-/** A duration as it was written, by process id. */
+/** This maps a process id to its duration as the author wrote it. */
 export type WrittenRetention = ReadonlyMap<string, { readonly text: string; readonly place: Place }>;
 
 export function readRetention(root: YamlEntry | null): WrittenRetention {
@@ -17,8 +17,9 @@ export function readRetention(root: YamlEntry | null): WrittenRetention {
 }
 
 /**
- * Milliseconds by process id. `retention` comes before a model's own value.
- * @param usesTimeToLive `history-time-to-live` @param ceilingMs `sutra.instance.max-retention`
+ * Returns each process's retention in milliseconds. `retention` overrides a model's own value.
+ * @param usesTimeToLive the value of `history-time-to-live`
+ * @param ceilingMs the value of `sutra.instance.max-retention`
  */
 export function retentionOf(
   written: WrittenRetention,

@@ -1,4 +1,4 @@
-/** `schemas/<folder>/<name>.json`: read exactly, and compiled once to see that each can be. */
+/** Reads `schemas/<folder>/<name>.json` with exact numbers, and compiles each schema once to check it. */
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import { schemaFault } from '../data/formats/compile-schema.ts';

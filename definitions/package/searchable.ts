@@ -8,10 +8,10 @@ import type { ProcessDefinition } from '../model/model.ts';
 import type { YamlEntry } from '../notations/yaml/reader.ts';
 import { declaredSensitiveNames, withSensitiveNames } from './sensitive-names.ts';
 
-/** Every turn looks at each path. A guess at more than a person searches by. */
+/** Every turn reads each path, so their number is limited. The limit is a guess. */
 export const MAX_SEARCHABLE_PATHS = 20;
 
-/** The paths, with where each is written. */
+/** This maps each path to its place in the file. */
 export type SearchablePaths = ReadonlyMap<string, Place>;
 
 export function readSearchable(root: YamlEntry | null): SearchablePaths {

@@ -38,7 +38,7 @@ const SCHEMAS = new Set(['additionalProperties', 'additionalItems', 'items', 'th
 
 export interface SecretSearch {
   readonly schema: unknown;
-  /** True: the value holds no secret. */
+  /** Returns true if the value holds no secret. */
   readonly isClean: ValidateFunction;
 }
 
@@ -63,7 +63,7 @@ function reduced(schema: unknown): unknown {
   return Object.fromEntries(kept);
 }
 
-/** A list among them names required properties (`dependencies` of draft 7). */
+/** Reduces each schema of a map. An entry that is a list only names required properties (`dependencies` of draft 7). */
 function reducedEach(schemas: Entries): Entries {
   return Object.fromEntries(
     Object.entries(schemas).map(([name, schema]) => [name, Array.isArray(schema) ? true : reduced(schema)]),

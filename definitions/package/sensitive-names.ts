@@ -1,15 +1,13 @@
 /**
- * Which names of a package's data are sensitive: the variables that are declared so, and whatever something writes from
- * one of them.
+ * Finds the sensitive names of a package's data: the variables that are declared so, and the names that are written from them.
  *
- * N1 In doubt a name is sensitive: what an expression mentions in any way counts as read, and it is not asked where in
- *    the package which variable of a name is visible.
- * N2 Only names are followed. A value that a remote service returns under another name is not recognised here.
- * N3 The result of flattening a value, such as `string(order)`, is sensitive, because it may hold anything and has lost the
- *    names of its properties.
- * N4 `ANYTHING` is among them when something makes variables from a sensitive one under names that nobody can tell.
- * N5 Under edition 4, a variable that is computed from a sensitive one is hidden like a declared one, unless it is declared
- *    open. N3 does not count for that, or `string(order.id)` would hide the id of every order.
+ * In doubt a name is sensitive: any mention in an expression counts as a read, and scopes are ignored. Only names are followed,
+ * so a value that a remote service returns under another name is not recognised here. A flattened value, such as `string(order)`,
+ * is sensitive, because it may hold anything. The names include `ANYTHING` if a step turns a sensitive value into variables whose
+ * names are not known.
+ *
+ * Under edition 4, a variable that is computed from a sensitive one is hidden like a declared one, unless it is declared open.
+ * Flattening does not count for that, or `string(order.id)` would hide the id of every order.
  */
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -42,7 +40,7 @@ export function withSensitiveNames(processes: Processes): Processes {
     [...declared, DISSOLVED],
     all.flatMap((process) => derivationsIn(process, hidesComputed ? openNamesOf(process) : [])),
   );
-  // Escaping changes a value, so that it could not be found in these texts.
+  // Rendered and source texts are hidden whole, because escaping may change a value so that it is not found in them.
   const texts = all.flatMap(({ nodes, messageVariables = [] }) => [
     ...[...nodes.values()].flatMap(renderedNamesOf).filter((name) => derived.has(name)),
     ...messageVariables.filter((name) => name === SOURCE_TEXT),
@@ -97,7 +95,7 @@ function derivationsIn(process: ProcessDefinition, open: readonly string[]): rea
   );
 }
 
-/** Finds the variables of N5, each with the sensitive name that it is computed from. */
+/** Finds the variables that are computed from a sensitive one, each with the sensitive name of its source. */
 function computedIn(
   all: readonly ProcessDefinition[],
 ): readonly (PlacedDerivation & { readonly source: string })[] {

@@ -49,7 +49,7 @@ export function standardPath(path: string): string {
   return READ_PATH.test(standard) ? standard : path;
 }
 
-/** The files under their standard paths, in the same order; `files` itself if none is renamed. */
+/** Renames the files to their standard paths, and keeps their order. Returns `files` itself if none is renamed. */
 export function withStandardPaths(files: readonly PackageFile[]): readonly PackageFile[] {
   const taken = new Set(files.map(({ path }) => path));
   const renamed = files.map((file) => {

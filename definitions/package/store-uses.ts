@@ -39,7 +39,7 @@ export function withStores(
   return { processes: marked, stores: entries.map((entry) => ({ ...entry, isUsed: used.has(entry.name) })) };
 }
 
-/** The model as it runs. @param tables by the store's name */
+/** Adds the tables of the declared stores to the model. @param tables maps the name of each store to its table */
 export function withStoreTables(model: PackageModel, tables: ReadonlyMap<string, StoreTable>): PackageModel {
   if (tables.size === 0) return model;
   return Object.freeze({

@@ -13,7 +13,7 @@ import { quoteText } from '../../base/quote-text.ts';
 
 export interface ZipEntry {
   readonly name: string;
-  /** Unpacked, as the directory declares it. */
+  /** This is the unpacked size that the archive's directory declares. */
   readonly size: number;
   /** @throws EngineError SUTRA.PACKAGE.ARCHIVE_INVALID */
   unpack(): Uint8Array;
@@ -26,12 +26,12 @@ const ZIP64_LOCATOR_BYTES = 20;
 const ENTRY_RECORD = 0x02014b50;
 const ENTRY_RECORD_BYTES = 46;
 const LOCAL_HEADER_BYTES = 30;
-/** In a 32-bit field: the value is in the zip64 extra field. */
+/** This value in a 32-bit field says that the real value is in the zip64 extra field. */
 const IN_ZIP64 = 0xffffffff;
 const STORED = 0;
 const DEFLATED = 8;
 
-/** Other archives that people upload, by their first bytes. */
+/** These signatures identify other kinds of archives that people upload. */
 const OTHER_FORMATS: readonly (readonly [name: string, offset: number, signature: string])[] = [
   ['gzip', 0, '\x1f\x8b'],
   ['tar', 257, 'ustar'],
@@ -43,13 +43,13 @@ const OTHER_FORMATS: readonly (readonly [name: string, offset: number, signature
 const CP437 =
   'ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜ¢£¥₧ƒáíóúñÑªº¿⌐¬½¼¡«»░▒▓│┤╡╢╖╕╣║╗╝╜╛┐└┴┬├─┼╞╟╚╔╩╦╠═╬╧╨╤╥╙╘╒╓╫╪┘┌█▄▌▐▀αßΓπΣσµτΦΘΩδ∞φε∩≡±≥≤⌠⌡÷≈°∙·√ⁿ²■\u00a0';
 
-/** In the directory's order. @throws EngineError SUTRA.PACKAGE.ARCHIVE_INVALID */
+/** Yields the entries in the order of the archive's directory. @throws EngineError SUTRA.PACKAGE.ARCHIVE_INVALID */
 export function* zipEntries(bytes: Uint8Array): Generator<ZipEntry> {
   const zip = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   try {
     yield* readDirectory(zip);
   } catch (cause) {
-    // A RangeError: an offset points outside the archive.
+    // A RangeError means that an offset points outside the archive.
     throw cause instanceof RangeError ? damagedDirectory(cause) : cause;
   }
 }
@@ -130,7 +130,7 @@ function unpack(name: string, size: number, record: Buffer, data: Buffer): Uint8
     throw refusal(`is damaged, or larger than the ${size} bytes that it declares`, cause);
   }
   if (content.length !== size || crc32(content) !== record.readUInt32LE(16)) throw refusal('is damaged');
-  // A copy: a view would keep the whole archive, or a buffer of zlib, alive as long as the deployment.
+  // The bytes are copied, because a view would keep the whole archive or a zlib buffer alive as long as the deployment.
   return new Uint8Array(content);
 }
 

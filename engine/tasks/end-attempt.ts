@@ -1,10 +1,10 @@
 /**
- * Decides how an attempt ends, for every API and every kind of task. It has no database, clock or randomness of its own.
- * A task without a contract has the default terms. See docs/architecture.md.
+ * Decides how an attempt ends, for every API and every kind of task. It has no database, clock or randomness of its own. A task
+ * without a contract has the default terms. See docs/architecture.md.
  *
- * D1 An attempt ends once, and a worker with a stale lock never gets a response that looks like success.
- * D2 Output is searched for secrets before it is hashed, validated or given to the instance.
- * D3 The task's own row decides. A deployment only says what its output must look like, and where that goes.
+ * An attempt ends once, and a worker with a stale lock never gets a response that looks like success. Output is searched for
+ * secrets before it is hashed, validated or given to the instance. The task's own row decides; its deployment only says what the
+ * output must look like, and where it goes.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
@@ -49,11 +49,11 @@ import {
   type TaskRefusal,
 } from './refusals.ts';
 
-/** The stimuli for instances. */
+/** A plan lists the stimuli that the end of an attempt gives to instances. */
 export interface CompletionPlan {
   readonly targets: readonly Target[];
   readonly isBroadcast: boolean;
-  /** No instance is concerned. */
+  /** The turn only settles the task, and changes no instance. */
   readonly settlesOnly: boolean;
 }
 
@@ -66,7 +66,7 @@ export interface EndRules {
   /** The database's time. */
   readonly nowMs: number;
   readonly retryDefaults: RetryDefaults;
-  /** Like `models`, it is asked only about outcomes. */
+  /** This function and `models` are used only for a report that has an outcome for the instance. */
   readonly planCompletion: PlanCompletion;
   readonly models: ReadonlyMap<string, PackageModel>;
 }
@@ -75,9 +75,9 @@ export interface EndRules {
 export interface AttemptEnd {
   readonly kind: 'end';
   readonly call: TaskCall;
-  /** Undefined: it had gone, and the report came late. */
+  /** This is undefined if the report came after the task was removed. */
   readonly task: TaskRecord | undefined;
-  /** The task's next state. `done`: its outcome is delivered, and it goes. Null: it had gone. */
+  /** This is the task's next state. With `done`, the outcome is delivered and the task removed. Null means it was already gone. */
   readonly next: TaskChange | 'done' | null;
   /** This is null if the attempt gets no row of its own. */
   readonly attempt: Attempt | null;
@@ -91,7 +91,7 @@ export function isCaught({ next }: AttemptEnd): boolean {
   return next !== 'done' && next?.isCaught === true;
 }
 
-/** `invalid`: the outcome is refused, and the worker keeps its lock to correct it. */
+/** With `invalid`, the outcome is refused, and the worker keeps its lock so that it can correct it. */
 export type Decision = AttemptEnd | TurnAnswer | { readonly kind: 'invalid'; readonly error: EngineError };
 
 interface Case {
@@ -214,7 +214,7 @@ function versionRefusal({ id, channel }: TaskRecord, expected: string): EngineEr
   return new EngineError('SUTRA.REPLAY.VERSION_CHANGED', message, { attributes: { channel } });
 }
 
-/** The one report that the holder of a revoked lock may still make. Null: the worker is not that holder. */
+/** Records the one report that the holder of a revoked lock may still make. Returns null for any other worker. */
 function lateReport(
   { receipts }: KnownTask,
   call: TaskCall,
@@ -257,7 +257,7 @@ function rejectionOf(
   return model === undefined || output === null ? null : REJECTIONS[findSecret(model, channel, output)];
 }
 
-/** Where the outcome goes, or why it cannot. @param isKept a failed instance keeps it until its repair */
+/** Plans where the outcome goes, or returns its refusal. @param isKept a failed instance keeps the outcome until its repair */
 function planOf({ task, rules }: Case, outcome: Outcome, isKept: boolean): CompletionPlan | EngineError {
   try {
     const plan = rules.planCompletion(task, outcome, rules.nowMs);

@@ -1,6 +1,6 @@
 /**
- * The texts of a failure as they are stored. They are the one input that is changed rather than refused: a failure that
- * cannot be reported is worse than a long one that loses its end.
+ * Prepares a failure's message and details for storage. They are the only input that is changed rather than refused, because a
+ * failure that cannot be reported is worse than one that loses its end.
  */
 import { redactSecrets } from '../../base/redact-secrets.ts';
 
@@ -8,7 +8,7 @@ import { redactSecrets } from '../../base/redact-secrets.ts';
 export const MAX_MESSAGE_LENGTH = 4_000;
 export const MAX_DETAILS_LENGTH = 100_000;
 
-/** Room for the mark itself, whatever the number in it. */
+/** This many characters are reserved for the note that says how much was cut. */
 const MARK_LENGTH = 60;
 
 /** Redacts before it cuts, because half of a secret may no longer look like one. */
@@ -17,8 +17,8 @@ export function storedText(text: string, maxLength = MAX_MESSAGE_LENGTH): string
 }
 
 /**
- * At most `maxLength` characters of `text`, the mark of how much was cut included. What PostgreSQL cannot
- * store (NUL, half surrogate pairs) becomes U+FFFD.
+ * Cuts a string to `maxLength` characters, including a note of how much was cut. Characters that PostgreSQL cannot store (NUL,
+ * half surrogate pairs) become U+FFFD.
  */
 export function boundedText(text: string, maxLength = MAX_MESSAGE_LENGTH): string {
   if (text.length <= maxLength) return clean(text);

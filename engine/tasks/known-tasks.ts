@@ -1,4 +1,4 @@
-/** Reads what a decision about a task needs: its row, and its receipts where the answer can depend on them. */
+/** Reads a task's row for a decision, and its receipts if the decision can depend on them. */
 import type { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -16,7 +16,7 @@ import {
   type TaskVerdict,
 } from './refusals.ts';
 
-/** By task id. */
+/** Both maps are keyed by the task's id. */
 export interface KnownTasks {
   readonly tasks: ReadonlyMap<string, TaskRecord>;
   readonly receipts: ReadonlyMap<string, readonly FoundReceipt[]>;
@@ -47,7 +47,7 @@ export async function withReceipts<Asked extends { readonly taskId: string }>(
   return { tasks, receipts };
 }
 
-/** The token of the current lock is in no earlier report. */
+/** Tells whether a call may repeat an earlier report. A call with the token of the current lock cannot. */
 export function mayRepeat(task: TaskRecord, call: TaskCall): boolean {
   if (call.workerId === '' || !keepsAttempt(task, call)) return false;
   return call.lockToken === null || judgeLock({ task, receipts: NONE }, claimantOf(call)) !== 'HOLDS_LOCK';
@@ -59,7 +59,7 @@ export interface Explanation extends KnownTask {
   readonly refusal: EngineError | null;
 }
 
-/** Why guarded statements changed nothing, in the order of `claimants`. */
+/** Finds out why statements that were guarded by a lock changed nothing. The results are in the order of `claimants`. */
 export async function explainTasks(
   runner: StatementRunner,
   claimants: readonly TaskClaimant[],
@@ -89,9 +89,9 @@ export async function explainTask(
 }
 
 /**
- * Runs a statement that is guarded by the claimant's lock. Twice, because between the statement and the question why it
- * changed nothing, the same worker may have locked the task anew: without a token that lock is as good as the one it meant.
- * @param act null: it changed nothing
+ * Runs a statement that is guarded by the claimant's lock. It is tried twice, because the same worker may lock the task again
+ * between the statement and the check of why it changed nothing. Without a token, that new lock is valid too.
+ * @param act returns null if the statement changed nothing
  */
 export async function underLock<Done>(
   runner: StatementRunner,

@@ -1,8 +1,8 @@
 /**
- * What becomes of a task after an attempt that brought no result: another attempt at some time, or none.
+ * Decides whether and when a task is tried again after an attempt without a result.
  *
- * F1 With `effect: once` there is another attempt only if the worker has said that this one had no effect.
- * F2 The delay follows the number of failed attempts. Unlocks and lost locks that are free do not count.
+ * With `effect: once`, there is another attempt only if the worker has said that this one had no effect. The delay follows the
+ * number of failed attempts, in which unlocks and free lost locks do not count.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
@@ -15,16 +15,16 @@ import { MAX_DETAILS_LENGTH, storedText } from './failure-text.ts';
 /** The operator's settings `sutra.external-task.*`. */
 export interface RetryDefaults {
   readonly retryTimeoutMs: number;
-  /** How many locks in a row may expire. Null: any number. */
+  /** A task turns terminal when this many locks in a row have expired. Null means no limit. */
   readonly maxAttempts: number | null;
-  /** From 0 to 1, for the jitter. */
+  /** Returns a number from 0 to 1 for the jitter. */
   readonly random: () => number;
 }
 
 export const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 const OUTCOME_UNKNOWN = 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN';
 
-/** The error: the worker raises retries that a backoff has fixed. */
+/** Returns the task's next state, or an error if the worker asks for more retries than the backoff leaves. */
 export function afterFailure(
   task: TaskRecord,
   failure: Failed,
@@ -82,7 +82,7 @@ function mayHaveHadEffect({ task, incidentCode }: TaskChange, action: TaskCall['
   return action.kind === 'lockLost' || action.kind === 'completed';
 }
 
-/** Open and without a lock, at its old place in the queue, and otherwise as it was. */
+/** Returns the change that only unlocks and opens the task, which keeps its place in the queue. */
 export function reopened(task: TaskRecord): TaskChange {
   return {
     task,

@@ -1,9 +1,8 @@
 /**
  * Answers a report that repeats an earlier one.
  *
- * R1 A receipt belongs to one attempt and to the worker that held its lock. Only that worker gets it again.
- * R2 The same report gets the same answer, and another report conflicts with it.
- * R3 A report is not compared with a rejected one, nor with any report of a blocked instance. It is then not even hashed.
+ * A receipt belongs to one attempt, and only the worker that held its lock gets it again. The same report gets the same answer,
+ * and a different one is a conflict. A report is not even hashed if the earlier one was rejected or its instance is blocked.
  */
 import { sha256 } from '../../base/sha256.ts';
 import type { Report, TaskCall, TaskFacts, TaskReceipt } from '../ports/task-completion.ts';
@@ -63,7 +62,7 @@ export function repetitionOf(
     : { kind: 'duplicate', instanceId, key: null, task };
 }
 
-/** The worker's report of the attempt that the call names: by its token, else by its completion id, else the last one. */
+/** Finds the worker's earlier report of this attempt by its token, or else by its completion id, or else takes the last one. */
 function earlierReport(
   { task, receipts }: KnownTask,
   call: TaskCall,
@@ -96,7 +95,7 @@ function unavailable({ receipt, ...task }: TaskFacts): TurnAnswer {
   return { kind: 'replayed', task: { ...task, ...hidden } };
 }
 
-/** SHA-256 of a report. Every release must compute the same, so texts count as they were before redaction. */
+/** Returns a report's SHA-256. Every release must compute the same hash, so strings are hashed before their redaction. */
 export function reportHash(report: Report): Buffer {
   switch (report.kind) {
     case 'completed': {

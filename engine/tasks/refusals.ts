@@ -1,8 +1,8 @@
 /**
- * Who may act on a task, and what the others are told.
+ * Decides who may act on a task, and builds the errors that other callers get.
  *
- * Order of the verdicts: gone, blocked, terminal, lock lost, lock held, token missing. A lock that has expired is *lost*
- * whoever held it: the task can be fetched again, which is what its reader must know.
+ * The checks run in this order: gone, blocked, terminal, lock lost, lock held, token missing. An expired lock is reported as lost
+ * to every caller, because that tells them that the task can be fetched again.
  */
 import { timingSafeEqual } from 'node:crypto';
 import { EngineError } from '../../base/engine-error.ts';
@@ -14,9 +14,9 @@ import type { FoundReceipt } from '../store/tasks/receipts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 
 export interface KnownTask {
-  /** Undefined: it has gone, or never was. */
+  /** This is undefined if the task was removed or never existed. */
   readonly task: TaskRecord | undefined;
-  /** In the order of `findReceipts`. Empty where no answer depends on them. */
+  /** The receipts are in the order of `findReceipts`. They are not read if no answer depends on them. */
   readonly receipts: readonly FoundReceipt[];
 }
 
@@ -53,7 +53,7 @@ function judgeOwner(task: TaskRecord, { workerId, tokenHash }: TaskClaimant): Ta
   return tokenHash.length === 0 || isSameHash(tokenHash, task.lockTokenHash) ? 'HOLDS_LOCK' : 'LOCK_HELD';
 }
 
-/** By the first receipt of a task that has gone. Only a step that went with its run has no other than an attempt's. */
+/** The first receipt of a removed task gives the reason. It is an attempt's receipt only for a step deleted with its run. */
 const REASONS: Readonly<Record<FoundReceipt['status'], GoneReason>> = {
   completed: 'done',
   ignored: 'done',
@@ -64,7 +64,7 @@ const REASONS: Readonly<Record<FoundReceipt['status'], GoneReason>> = {
   rejected: 'exhausted',
 };
 
-/** For a worker that does not hold the task. Undefined: nothing is known of it. */
+/** Says why a worker no longer holds the task. Returns undefined if nothing is known of the task. */
 export function goneReason({ task, receipts: [first] }: KnownTask): GoneReason | undefined {
   if (task === undefined) return first && REASONS[first.status];
   if (task.policy.isInterrupted === true) return 'cancelled';
@@ -130,8 +130,8 @@ const REFUSALS = {
 } as const;
 
 /**
- * The coded error of a refusal. Names the task, never a token or another worker. `cancelRequested` is the stop signal of
- * a heartbeat: the work itself is no longer wanted, while the other refusals only end an attempt.
+ * Builds the error for a refusal, which names the task but never a token or another worker. `cancelRequested` tells a heartbeat
+ * that the work itself is no longer wanted, while the other refusals only end an attempt.
  */
 export function taskRefusal(refusal: TaskRefusal, taskId: string, reason?: GoneReason): EngineError {
   const { code, sentence } = REFUSALS[refusal];
@@ -141,7 +141,7 @@ export function taskRefusal(refusal: TaskRefusal, taskId: string, reason?: GoneR
   return new EngineError(code, sentence(taskId), { attributes });
 }
 
-/** A refusal of the inbound path, as the worker sees it. The task stays. */
+/** Wraps the inbound path's refusal of an outcome in the error that the worker gets. The task is not removed. */
 export function rejectedOutcome(taskId: string, isBpmnError: boolean, cause: EngineError): EngineError {
   const attributes = { taskId, causeCode: cause.code, retryable: cause.attributes['retryable'] === true };
   return new EngineError(
@@ -151,7 +151,7 @@ export function rejectedOutcome(taskId: string, isBpmnError: boolean, cause: Eng
   );
 }
 
-/** Why a task cannot get new retries. Null: it can. */
+/** Returns the error that says why a task cannot get new retries, or null if it can. */
 export function replayRefusal({
   id,
   state,

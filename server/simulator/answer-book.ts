@@ -1,8 +1,4 @@
-/**
- * What is answered: for each channel its answers, each used as often as it says, the first that fits first.
- *
- * A1 An answer that does not fit a request is kept for a later one.
- */
+/** Holds a scenario's answers. A request gets the first answer of its channel that fits and is not used up. */
 import type { Place } from '../../base/engine-error.ts';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
@@ -19,7 +15,7 @@ export type AskedFor = Pick<
 
 interface Entry {
   readonly answer: Answer;
-  /** How often it can still be used. */
+  /** The answer can be used this many more times. */
   left: number;
 }
 
@@ -48,7 +44,7 @@ export class AnswerBook {
     );
   }
 
-  /** Where the answers on a channel stand. */
+  /** Returns the place of a channel's answers in the scenario's file. */
   placeOf(channel: string): Place {
     return this.#answers.get(channel)?.place ?? {};
   }
@@ -81,7 +77,7 @@ export class AnswerBook {
   }
 }
 
-/** A body as a value: JSON as what it says, all else as its text. */
+/** Parses a JSON body, and returns any other body as a string. */
 export function contentOf(contentType: string, body: Uint8Array): Value {
   if (/[/+]json\b/i.test(contentType)) {
     const read = parseExactJson(body);

@@ -1,7 +1,4 @@
-/**
- * The way out: what the engine has put into its outbox, seen before it leaves, and then taken on by the relay's own
- * passes.
- */
+/** Records the rows of the outbox before they leave, and then delivers them with the relay's own passes. */
 import type { Settings } from '../../config/settings.ts';
 import type { Delivery, Sink, Transport } from '../../engine/ports/transport.ts';
 import type { DeliveryPass } from '../../engine/relay/delivery-pass.ts';
@@ -18,12 +15,12 @@ export interface DeliveriesOptions {
   readonly settings: Settings['outbox'];
 }
 
-/** More than one turn sends. */
+/** A round records at most this many deliveries of a transport, which is more than one turn sends. */
 const MAX_PEEKED = 10_000;
 
 export class Deliveries {
   readonly #options: DeliveriesOptions;
-  /** By id: ids are drawn in the order of sending. */
+  /** The key is the delivery's id. Ids sort in the order of sending. */
   readonly #sent = new Map<string, Delivery>();
   readonly #byKey = new Map<string, Delivery>();
 
@@ -31,7 +28,7 @@ export class Deliveries {
     this.#options = options;
   }
 
-  /** In the order of sending. */
+  /** Lists the deliveries in the order in which they were sent. */
   get sent(): readonly Delivery[] {
     return [...this.#sent.values()].sort((one, other) => (one.id < other.id ? -1 : 1));
   }
@@ -41,7 +38,7 @@ export class Deliveries {
     return this.#byKey.get(idempotencyKey);
   }
 
-  /** Takes all that is due; whether there was something. */
+  /** Sends all deliveries that are due, and returns whether there were any. */
   async run(): Promise<boolean> {
     let hasMoved = false;
     for (const { name, sink } of this.#options.transports) {
@@ -60,14 +57,14 @@ export class Deliveries {
     return hasMoved;
   }
 
-  /** In how many milliseconds a delivery that was put off is due; null: none was. */
+  /** Returns the milliseconds until the next retry of a delivery, or null if none is pending. */
   async nextDueInMs(): Promise<number | null> {
     const names = this.#options.transports.map(({ name }) => name);
     const due = await nextOutboxDue(this.#options.database, names);
     return due.size === 0 ? null : Math.min(...due.values());
   }
 
-  /** A pass of its own each time: one that has drained dials no more. */
+  /** Each round needs a new pass, because a pass that has drained sends no more. */
   #passOf(transport: string, sink: Sink): DeliveryPass {
     const { database: runner, loopback, settings } = this.#options;
     return passOf(sink, {

@@ -1,8 +1,6 @@
 /**
- * What comes due: timers of instances, start timers, schedules, signals on their way, and buffered messages. Fired through the same ports as the
- * engine's clocks do it, in the order in which they came due.
- *
- * D1 What could not be fired is reported once and not tried again: a scenario has no operator.
+ * Fires due timers, start timers, schedules, signals and buffered messages through the same ports as the engine's own loops. A
+ * row that is refused is reported once and not tried again, because a scenario has no operator.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Schedules } from '../../engine/runs/schedules.ts';
@@ -35,7 +33,7 @@ export class DueWork {
     this.#options = options;
   }
 
-  /** Fires what is due; whether there was something. */
+  /** Fires all rows that are due, and returns whether there were any. */
   async run(): Promise<boolean> {
     const hasSignals = await this.#signals();
     const hasTimers = await this.#timers();
@@ -44,7 +42,7 @@ export class DueWork {
     return hasSignals || hasTimers || hasStarts || hasJobs;
   }
 
-  /** Delivers the buffered messages that can be, and expires those whose time is up; whether there was something. */
+  /** Delivers the buffered messages that have a wait, and expires old ones. Returns whether there may be more to do. */
   async runBuffer(): Promise<boolean> {
     const { database, buffer } = this.#options;
     const isUnswept = (await buffer.sweep()) === 'more';
@@ -57,7 +55,7 @@ export class DueWork {
     return isUnswept || hasMore;
   }
 
-  /** When the next timer is due that is not due yet, or null. */
+  /** Returns the next future due time of a timer or a schedule, or null if there is none. */
   async nextDueAtMs(): Promise<number | null> {
     const { database } = this.#options;
     const times = [

@@ -51,7 +51,7 @@ const noFilter = {
   failureElement: null,
 };
 
-/** In the order in which they were started. */
+/** Returns the instances in the order in which they were started. */
 export async function findInstances(database: Database): Promise<readonly FoundInstance[]> {
   const found: FoundInstance[] = [];
   for await (const [row, snapshot] of instancesIn(database, null))
@@ -76,7 +76,7 @@ async function foundOf(database: Database, row: InstanceRow, snapshot: Snapshot)
   };
 }
 
-/** The oldest first, each with all its parts. */
+/** Yields the instances, oldest first, each with all parts of its snapshot. */
 async function* instancesIn(
   database: Database,
   status: 'running' | null,
@@ -96,7 +96,7 @@ async function* instancesIn(
   }
 }
 
-/** Where the user task is that a person could complete now, or null. */
+/** Finds an open user task at the element. Returns null if there is none. */
 export async function findUserTask(
   database: Database,
   elementId: string,
@@ -109,7 +109,7 @@ export async function findUserTask(
   return null;
 }
 
-/** An element is reached when it is entered; what splits a path, when a flow out of it is taken. */
+/** An element counts as reached when it is entered, or, if it splits a path, when one of its outgoing flows is taken. */
 const REACHING: ReadonlySet<string> = new Set(['entered', 'flowTaken']);
 
 function pathOf(turns: readonly HistoryTurnRow[]): readonly string[] {

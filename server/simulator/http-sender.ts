@@ -1,8 +1,6 @@
 /**
- * Who sends the scenario's messages on HTTP channels: a request at the engine's own HTTP intake, with the channel's
- * credentials, without a port.
- *
- * H1 A request that is held is let go when `sutra.http.max-hold` has passed by the scenario's clock, as there.
+ * Sends a scenario's messages to the engine's own HTTP intake, with the channel's credentials and without a port. A held request
+ * is released when `sutra.http.max-hold` has passed on the scenario's clock.
  */
 import { newId } from '../../base/new-id.ts';
 import { inboundPathOf, type PathBinding } from '../../channels/http/bindings.ts';
@@ -67,7 +65,7 @@ export class HttpSender {
       signal: leave.signal,
       readBody: () => Promise.resolve(step.body),
     });
-    // Refused before or by the engine: then this is what rejects.
+    // If the message is refused, `handled` rejects, and so does this race.
     const outcome = await Promise.race([taken, handled.then(() => taken)]);
     const held: Held = { leave, untilMs: nowMs + this.#options.maxHoldMs, reply: handled.then(replyOf) };
     this.#held.add(held);
@@ -75,7 +73,7 @@ export class HttpSender {
     return { outcome, reply: held.reply };
   }
 
-  /** Lets go those who have been held for too long at `nowMs`. */
+  /** Releases the requests whose hold has ended by `nowMs`. */
   async letGo(nowMs: number): Promise<void> {
     for (const held of [...this.#held]) {
       if (held.untilMs > nowMs) continue;

@@ -1,4 +1,4 @@
-/** Holds what was found against what a scenario expects. Pure: every mismatch is listed, not the first. */
+/** Compares a scenario's outcome with its expectations, and lists every mismatch. These functions are pure. */
 import { quoteText } from '../../base/quote-text.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { ownProperty, type Value } from '../../definitions/data/values/value.ts';
@@ -18,7 +18,7 @@ import { mismatch, type Mismatch } from './mismatch.ts';
 
 export interface Found {
   readonly instances: readonly FoundInstance[];
-  /** In the order of sending. */
+  /** The deliveries are in the order in which they were sent. */
   readonly sent: readonly Delivery[];
   /** This is null unless the first message was sent on an HTTP channel. */
   readonly reply: FoundReply | null;
@@ -175,7 +175,7 @@ function judgeVariable(
   ];
 }
 
-/** In order; others may be between. */
+/** The expected deliveries must have been sent in their order, but others may come between them. */
 function judgeSent(expected: readonly ExpectedDelivery[], sent: readonly Delivery[]): readonly Mismatch[] {
   let from = 0;
   for (const each of expected) {
@@ -237,7 +237,7 @@ function lowerCase(headers: Readonly<Record<string, string>>): Readonly<Record<s
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
 }
 
-/** Enough to see the difference in most bodies. */
+/** A mismatch shows this many characters of a value, which is enough to see the difference in most bodies. */
 const MAX_SHOWN = 500;
 
 export function shown(value: Value): string {

@@ -1,6 +1,6 @@
 /**
- * Whether a value is as expected: an object has the keys that were given and may have others, a list has the same
- * length, all else is equal. A date, time or duration is compared as its ISO text, as JSON has it.
+ * Compares a value with the expected one. An object may have more keys, a list must have the same length, and other values must
+ * be equal. A date, time or duration is compared as its ISO string, as in JSON.
  */
 import { equals, isFeelNumber } from '../../definitions/data/values/number.ts';
 import { isContext, ownProperty, Temporal, type Value } from '../../definitions/data/values/value.ts';

@@ -1,4 +1,4 @@
-/** Why a scenario has failed: a finding, and for an expectation what was expected and what was found. */
+/** A mismatch says why a scenario has failed. It is a finding, which may also have the expected and the found value. */
 import { EngineError, type Finding, type Place } from '../../base/engine-error.ts';
 import { FeelEvaluationError, TurnBudgetError } from '../../definitions/feel.ts';
 import type { ScenarioCode } from '../../definitions/package/scenarios/codes.ts';
@@ -31,7 +31,7 @@ export function answerRefused(error: unknown, asked: AskedFor, place: Place): Mi
   return mismatch('SUTRA.SCENARIO.ANSWER_REFUSED', message, place);
 }
 
-/** The engine's own code, where a completion was refused for it. */
+/** Returns the code of the cause if a completion was rejected, and otherwise the error's own code. */
 function codeOf({ code, attributes }: EngineError): string {
   const { causeCode } = attributes;
   return typeof causeCode === 'string' ? causeCode : code;

@@ -1,8 +1,6 @@
 /**
- * Runs the scenarios of a package, each on an engine of its own over an empty database in memory.
- *
- * S1 Nothing outside is touched: no port, no peer, no file, no configured database.
- * S2 Each scenario begins on an empty database: none sees what another did.
+ * Runs the scenarios of a package, each on its own engine and an empty database in memory. A scenario touches no port, remote
+ * service, file or configured database.
  */
 import { performance } from 'node:perf_hooks';
 import { loadSettings } from '../../config/load.ts';
@@ -24,11 +22,11 @@ export interface RunScenariosOptions {
   /** The package is deployed as if it came from a folder of this name. */
   readonly folderName: string;
   readonly model: PackageModel;
-  /** Default: every setting has its default. */
+  /** Without settings, every setting has its default. */
   readonly settings?: Settings;
   /** The engine must come to rest within this many rounds. */
   readonly maxRounds?: number;
-  /** Migrated, and of no other use: it is emptied and its clock moved. Default: one in memory, for this run. */
+  /** This migrated database is emptied and its clock is moved, so it must have no other use. The default is one in memory. */
   readonly database?: EmbeddedDatabase;
 }
 
@@ -47,7 +45,7 @@ export interface ScenarioResult {
   readonly durationMs: number;
 }
 
-/** Results in the order of the scenarios, each as soon as it is there. */
+/** Yields the result of each scenario in order, as soon as it has run. */
 export async function* runScenarios(options: RunScenariosOptions): AsyncGenerator<ScenarioResult> {
   const settings = options.settings ?? defaultSettings();
   const database = options.database ?? (await openScratchDatabase());
@@ -71,7 +69,7 @@ async function runOne(
 ): Promise<Omit<ScenarioResult, 'durationMs'>> {
   const run = new ScenarioRun({ scenario, files, folderName, model, settings, database, maxRounds });
   const { found, troubles } = await run.run();
-  // After a trouble the end is not the one that was meant: what follows from it is no news.
+  // After a problem in the steps, the expectations are not checked, because their failures would only follow from it.
   const mismatches = troubles.length > 0 ? troubles : judge(scenario.expect, found);
   const { file, name } = scenario;
   const subject = subjectOf(scenario.expect, found.instances);

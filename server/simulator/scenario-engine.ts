@@ -1,9 +1,9 @@
 /**
- * The engine of a scenario or a test: assembled as a real one is, with no loop started. Nothing here happens by
- * itself: `VirtualClock` asks for each pass, so that a run takes the same way every time.
+ * Assembles the engine of a scenario or a test like a real one, but starts no loop. `VirtualClock` runs each pass, so every run
+ * takes the same course.
  *
- * E1 Messages come in through the real HTTP intake and the real inbound path; what is refused is refused as there.
- * E2 The relay's own passes take deliveries out; peers are called through the real sink, by the given `fetch`.
+ * Messages come in through the real HTTP intake and inbound path, and are refused as in production. Deliveries leave through the
+ * relay's own passes and the real sink, which calls the given `fetch`.
  */
 import type { PackageAccess } from '../../config/package-access.ts';
 import { secretSource } from '../../config/secrets.ts';
@@ -23,13 +23,13 @@ export interface ScenarioEngineOptions extends Pick<
   VirtualClockOptions,
   'workers' | 'report' | 'moved' | 'maxRounds'
 > {
-  /** Empty and migrated. */
+  /** The database must be empty and migrated. */
   readonly database: EmbeddedDatabase;
   readonly settings: Settings;
   /** A package that names another function is refused. The engine calls none of them by itself. */
   readonly functions: Readonly<Record<string, RegisteredFunction>>;
   readonly fetch: typeof fetch;
-  /** Stands before the engine's own inbound path. */
+  /** This function wraps the engine's own inbound path. */
   readonly inbound: (engine: InboundPort) => InboundPort;
 }
 
@@ -42,7 +42,7 @@ const access: PackageAccess = {
   destinationRefusal: () => null,
 };
 
-/** The caller of a request that meets one of these only gets SUTRA.INTERNAL, so the cause must be printed. */
+/** After one of these log events a request gets only SUTRA.INTERNAL, so the cause must be printed. */
 const INTERNAL_ERRORS: readonly string[] = ['http.internal-error', 'turn-failed'];
 
 const authorsLog: Log = {
@@ -56,7 +56,7 @@ const authorsLog: Log = {
   },
 };
 
-/** Held requests are let go by the scenario's own clock; this one is real, and beyond any run. */
+/** The scenario's clock releases held requests, so the limit in real time is longer than any run. */
 const HOLD_MS = 86_400_000;
 
 export class ScenarioEngine {

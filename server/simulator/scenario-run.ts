@@ -1,8 +1,4 @@
-/**
- * One run of one scenario: its steps in order, and after each everything that follows from it.
- *
- * R1 After a step the engine comes to rest before the next one. Time passes only by `after`.
- */
+/** Runs the steps of one scenario in order. The engine comes to rest after each step, and time passes only by `after`. */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
@@ -34,7 +30,7 @@ export interface ScenarioRunOptions {
   readonly folderName: string;
   readonly model: PackageModel;
   readonly settings: Settings;
-  /** Empty and migrated. */
+  /** The database must be empty and migrated. */
   readonly database: EmbeddedDatabase;
   /** The engine must come to rest within this many rounds. */
   readonly maxRounds?: number | undefined;
@@ -84,7 +80,7 @@ export class ScenarioRun {
       settings,
       report,
       maxRounds: options.maxRounds,
-      // The scenario answers for them.
+      // The functions are never called, because the scenario's answers replace them.
       functions: Object.fromEntries(registeredNamesOf(model).map((name) => [name, (): void => {}])),
       workers: this.#workers,
       moved: (nowMs) => this.#sender.letGo(nowMs),

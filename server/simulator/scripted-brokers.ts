@@ -1,4 +1,4 @@
-/** In a scenario, a channel on a broker or a folder reaches the same scripted peers as an HTTP channel. */
+/** In a scenario, a channel on a broker or a folder reaches the same scripted services as an HTTP channel. */
 import { TARGET_HEADER } from '../../base/broker-address.ts';
 import { HttpSink, type HttpSinkOptions } from '../../channels/http/sink.ts';
 import { transportKinds } from '../../definitions/notations/channels/transports.ts';

@@ -1,8 +1,6 @@
 /**
- * The peers that HTTP channels dial, as a `fetch` that dials nobody: it answers from the book.
- *
- * P1 Without an answer a peer takes what it is sent, and says no more: 202.
- * P2 A `failure` is a peer that cannot be reached.
+ * Stands in for the remote services of HTTP channels, as a `fetch` that responds with the scenario's answers. A request without
+ * an answer gets 202, and a `failure` is a service that cannot be reached.
  */
 import { InvariantError } from '../../base/invariant-error.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
@@ -14,10 +12,10 @@ import { answerRefused, type Mismatch } from './mismatch.ts';
 
 export interface ScriptedPeersOptions {
   readonly book: AnswerBook;
-  /** The delivery that is being dialled, by its idempotency key. */
+  /** Finds the delivery that is being sent by its idempotency key. */
   readonly deliveryOf: (idempotencyKey: string) => Delivery | undefined;
   readonly report: (mismatch: Mismatch) => void;
-  /** A fault of ours. Whoever dials takes every rejection for the peer's, so that it cannot be thrown here. */
+  /** Reports a bug of the simulator. It cannot be thrown, because the relay takes every rejection for the service's failure. */
   readonly broke: (error: unknown) => void;
 }
 
@@ -53,7 +51,7 @@ function responseOf(answer: Answer | null, evaluate: (expression: CompiledExpres
   if (answer === null || answer.outcome.kind === 'left-open') return new Response(null, { status: 202 });
   const { outcome } = answer;
   if (outcome.kind === 'failure') throw new PeerAway(outcome.message);
-  // Refused before anything runs.
+  // A scenario with any other answer is refused before it runs.
   if (outcome.kind !== 'result') throw new InvariantError(`a peer cannot answer with ${outcome.kind}`);
   const { contentType, text } = contentOf(outcome.result, evaluate);
   const status = outcome.status ?? 200;

@@ -1,11 +1,9 @@
 /**
- * The workers of a scenario: they answer tasks from the book.
+ * The workers of a scenario end tasks with the scenario's answers.
  *
- * W1 Only channels with an answer left are fetched from; other tasks stay open.
- * W2 A task that was fetched and finds no answer, or is to be left open, stays locked beyond the scenario's end, or
- *    until the `timeout` of its contract.
- * W3 The tasks of a channel that `answer` steps name are fetched in any case, and are held for those steps.
- * W4 On other channels, an open task stands for work that nobody has begun, so compensation does not wait for it.
+ * They fetch only from channels that have an answer left, or that an `answer` step names. A fetched task without a fitting answer
+ * stays locked until such a step, the `timeout` of its contract, or beyond the scenario's end. On a channel that no such step
+ * names, that task stands for work that nobody has begun, so compensation does not wait for it.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
@@ -69,7 +67,7 @@ export class ScriptedWorkers implements SimulatedWorkers {
     return kind !== 'lost-lock';
   }
 
-  /** Gives back the open tasks whose calls were interrupted (W4). */
+  /** Gives back the unanswered tasks whose calls were interrupted, so that compensation does not wait for them. */
   async whenIdle(): Promise<boolean> {
     const { database, heldChannels, tasks } = this.#options;
     const open = [...this.#held].filter(

@@ -1,10 +1,8 @@
 /**
  * Does the work of an engine's loops on request, and moves the database's clock.
  *
- * V1 `rest` does everything that follows without time passing: deliveries go out, what is due fires, workers answer.
- * V2 Time passes from one due time to the next, so that what comes due first happens first. It never goes back.
- * V3 Every call ends: rounds and due times are bounded.
- * V4 Calls may overlap, as replicas do. A worker can therefore call the engine, and wait for what that leads to.
+ * Time passes from one due time to the next, and never goes back. Every call ends, because rounds and due times are bounded.
+ * Calls may overlap, as replicas do, so a worker can call the engine and wait for the work that follows.
  */
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
 import { ANY_RELEASE } from '../../channels/pull/dispatch/queue.ts';
@@ -22,7 +20,7 @@ import { mismatch, type Mismatch } from './mismatch.ts';
 
 /** These workers do the tasks of a simulation, which are locked for `WORKER_ID`. */
 export interface SimulatedWorkers {
-  /** Tasks of other channels stay open. */
+  /** Lists the channels to fetch from. Tasks of other channels stay open. */
   channels(): readonly string[];
   /** Returns false to end the round, if the task might otherwise come back at once and without end. */
   work(task: LockedTask): Promise<boolean>;
@@ -38,16 +36,16 @@ export interface VirtualClockOptions {
   readonly report: (mismatch: Mismatch) => void;
   /** Called when time has passed, before anything fires. */
   readonly moved?: (nowMs: number) => Promise<void>;
-  /** Until the engine must be at rest. Default: 1,000, far more than any flow needs that ends; a guess. */
+  /** The engine must come to rest within this many rounds. The default of 1,000 is a guess, far above the needs of a flow. */
   readonly maxRounds?: number | undefined;
 }
 
 export const WORKER_ID = 'scenario';
-/** 100 years: a lock never expires here, so that a task left open is not fetched again. */
+/** A lock lasts 100 years, so that a task that is left open is not fetched again. */
 const LOCK_MS = 100 * 366 * 86_400_000;
 const LOST_LOCK_BATCH = 200;
 const MAX_ROUNDS = 1_000;
-/** A timer a minute for more than three days; a guess. */
+/** This allows a timer every minute for more than three days. The number is a guess. */
 const MAX_DUE_TIMES = 5_000;
 
 export class VirtualClock {
@@ -76,20 +74,20 @@ export class VirtualClock {
   }
 
   /**
-   * Moves the embedded database's own clock, so that due times, locks and `now()` are reckoned as in production.
-   * Due times have microseconds, the clock whole milliseconds: rounded up, what is due at `atMs` is due.
+   * Moves the embedded database's own clock, so that due times, locks and `now()` are computed as in production. The time is
+   * rounded up, because due times have microseconds and the clock only milliseconds.
    */
   async set(atMs: number): Promise<void> {
     this.#nowMs = Math.max(this.#nowMs, Math.ceil(atMs));
     await this.#options.database.setClock(this.#nowMs);
   }
 
-  /** V1. False: there is no end to it, which is reported. */
+  /** Does all work that needs no time to pass. If the work never ends, that is reported and the result is false. */
   async rest(): Promise<boolean> {
     const { parts, workers, maxRounds = MAX_ROUNDS } = this.#options;
     const canBuffer = bufferingOf(parts.registry.live()).size > 0;
     for (let round = 0; round < maxRounds; round += 1) {
-      // First, as in an engine: a buffered message reaches its wait before a worker or a peer can end that wait.
+      // The buffer comes first, so that a buffered message reaches its wait before a worker or a service can end that wait.
       if (canBuffer && (await this.#due.runBuffer())) continue;
       const hasSent = await this.deliveries.run();
       const hasFired = await this.#due.run();
@@ -99,7 +97,7 @@ export class VirtualClock {
     return this.#endless(`the engine was not at rest after ${String(maxRounds)} rounds`);
   }
 
-  /** V2. False as for `rest`. @param isDone asked after each due time; true stops the clock there */
+  /** Lets time pass, and returns false like `rest`. @param isDone is called after each due time; true stops the clock there */
   async pass(untilMs: number, isDone?: () => Promise<boolean>): Promise<boolean> {
     for (let count = 0; count < MAX_DUE_TIMES; count += 1) {
       const nextMs = await this.#nextDueAtMs();
@@ -128,7 +126,7 @@ export class VirtualClock {
     await parts.pull.tasks.settleLostLock(taskId);
   }
 
-  /** Whether there was something. */
+  /** Ends lost locks and gives the open tasks to the workers. Returns whether there were any. */
   async #work(): Promise<boolean> {
     const { database, parts, workers } = this.#options;
     const lost = await dueLostLocks(database, LOST_LOCK_BATCH);
@@ -169,7 +167,7 @@ export class VirtualClock {
     return ahead.length === 0 ? null : Math.min(...ahead);
   }
 
-  /** In how many milliseconds there may be a task to fetch. */
+  /** Lists the delays, in milliseconds, after which there may be a task to fetch. */
   async #taskWaitsMs(): Promise<readonly number[]> {
     const { database, parts, workers } = this.#options;
     const pairs = workers

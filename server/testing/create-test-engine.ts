@@ -1,4 +1,4 @@
-/** Reads the options of a test engine, and starts it. What was started is stopped again if any step fails. */
+/** Reads the options of a test engine, and starts it. If a step fails, the parts that have started are stopped again. */
 import { fileURLToPath } from 'node:url';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -30,7 +30,7 @@ const OPTIONS: readonly string[] = [
   'stringify',
 ] satisfies (keyof TestEngineOptions)[];
 
-/** Whatever `env` says: nobody else may reach a test, and no two may share a port. */
+/** These settings override `env`, so that no other machine can reach a test and no two tests share a port. */
 const FIXED_ENV = {
   SUTRA_HTTP_HOST: '127.0.0.1',
   SUTRA_HTTP_PORT: '0',
@@ -46,7 +46,7 @@ export function createTestEngine<Bodies extends object = Readonly<Record<string,
   options: TestEngineOptions<WorkerOptions<Bodies>['channels']> &
     (Bodies extends PackageTypes ? never : unknown),
 ): Promise<TestEngine<Client> & RaceControls<Client>>;
-/** The same, checked against the types that `sutra types` writes. */
+/** Starts a test engine whose handlers and client are checked against the types that `sutra types` writes. */
 export function createTestEngine<Types extends PackageTypes>(
   options: TestEngineOptions<Handlers<Types>>,
 ): Promise<TestEngine<PackageClient<Types>> & RaceControls<PackageClient<Types>>>;
@@ -116,7 +116,7 @@ function instantOf(at: string | Date): number {
   return time.atMs;
 }
 
-/** A test runner shows only the message, so that gets every finding. */
+/** Puts every finding into the message of a refusal, because a test runner shows only the message. */
 async function deploy(engine: RunningTestEngine, folder: string): Promise<void> {
   try {
     await engine.deploy(await readPackageFolder(folder), folderNameOf(folder));

@@ -75,7 +75,7 @@ function countsOf(options: ExploreOptions): Counts {
   };
 }
 
-/** A fault is the rarer the more tasks the plain order has, so that the last tasks of a long process get their share. */
+/** The more tasks a run without faults has, the rarer each fault is, so that the last tasks of a long process get their share. */
 function atRandom({ seed, failures, lostLocks, timers }: Counts, run: number, plainLength: number): Choose {
   return (heldCount, earlier) => {
     const bytes = sha256(`${seed} ${run} ${earlier.length}`);
@@ -87,7 +87,7 @@ function atRandom({ seed, failures, lostLocks, timers }: Counts, run: number, pl
     if (lot >= plainLength + failuresLeft + lossesLeft) return { position, ending: 't' };
     if (lot < failuresLeft) return { position, ending: 'f' };
     if (lot >= failuresLeft + lossesLeft) return { position, ending: 'r' };
-    // A lock that is lost after the work finds more mistakes, so three of four are.
+    // Three of four locks are lost after the work, because that finds more mistakes.
     return { position, ending: bytes.readUInt8(8) % 4 === 0 ? 'l' : 'w' };
   };
 }
@@ -115,7 +115,7 @@ async function shorten(play: Play, first: FailedOrder): Promise<FailedOrder> {
   return best;
 }
 
-/** Each variant postpones one choice, is plain from it on, leaves it out, or takes away its fault or its overtaking. */
+/** Lists simpler orders. Each postpones one choice, stops before it, leaves it out, or removes its fault or its overtaking. */
 function variantsOf(choices: readonly Choice[]): readonly (readonly Choice[])[] {
   return choices.flatMap((choice, index) => [
     swapped(choices, index),

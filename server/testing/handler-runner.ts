@@ -40,7 +40,7 @@ export class HandlerRunner {
     return [...this.#settings.channels.keys()];
   }
 
-  /** Handlers that have begun and not ended. */
+  /** Counts the handlers that have begun and not ended. */
   get runningCount(): number {
     return this.#runs.size;
   }
@@ -87,7 +87,7 @@ export class HandlerRunner {
     }
   }
 
-  /** A real lease needs a principal and a release, which a test has not. */
+  /** Gives the handler the test's credentials, because a real lease needs a principal and a release. */
   #withCredentials({ handler }: Pick<ChannelSettings, 'handler'>): Handler<never> {
     const credential = (slot: string): Promise<string> => {
       const secret = this.#credentials.get(slot);

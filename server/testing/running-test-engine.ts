@@ -1,4 +1,4 @@
-/** The simulator's engine behind its real HTTP API, with a program's handlers as its workers. */
+/** A test engine is the simulator's engine with the real HTTP API, and with a program's handlers as its workers. */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -35,7 +35,7 @@ import type {
   RaceControls,
 } from './test-engine.ts';
 
-/** A handler's call to the client runs the work that it makes. This ends a job that enqueues itself without a delay. */
+/** Handlers nest when one calls the client. This limit ends a job that enqueues itself without a delay. */
 const MAX_NESTED_HANDLERS = 100;
 
 /** These parts exist only after the port is open. */
@@ -59,7 +59,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
   readonly #database: EmbeddedDatabase;
   readonly #engine: ScenarioEngine;
   readonly #server: HttpServer;
-  /** Thrown by the next call that ends. */
+  /** The next call of the test engine that finishes throws the first of these problems. */
   readonly #troubles: Mismatch[] = [];
   #connected: Connected | null = null;
   #handlers: HandlerRunner | null = null;
@@ -107,7 +107,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
     await this.#engine.start(atMs);
     const url = `http://127.0.0.1:${String(await this.#server.start())}`;
     const connection = { baseUrl: url, ...(parseJson && { parseJson }), ...(stringify && { stringify }) };
-    // The engine is in this process: a call that gets no answer would get none again.
+    // Calls are not retried, because the engine is in this process and would fail in the same way again.
     const ofClient = { ...connection, retryFor: 'PT0S', callTimeout: 'PT1H', fetch: this.#signingFetch() };
     const { tenant, module } = this.#options;
     const place = { ...(tenant !== undefined && { tenant }), ...(module !== undefined && { module }) };
@@ -196,7 +196,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
       return caller.parse(text) as Answer;
     });
 
-  /** A property, as the other methods are, so that it can be passed to a runner's `after`. */
+  /** `stop` is a bound property, like the other methods, so that it can be passed to a test runner's `after`. */
   stop = (): Promise<void> => (this.#stopping ??= this.#stop());
 
   async #stop(): Promise<void> {
@@ -235,7 +235,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
     return this.#handlers;
   }
 
-  /** The client, with each method followed by its work. A proxy, so that it has every method that the SDK has. */
+  /** Wraps the client so that each method also does the work that follows. A proxy covers every method that the SDK has. */
   #resting(client: Client): Client {
     return new Proxy(client, {
       get: (target, name) => {
@@ -244,7 +244,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
           return member;
         const call = (...args: unknown[]): Promise<unknown> =>
           Reflect.apply(member, target, args) as Promise<unknown>;
-        // It makes no call to the engine, and returns no promise.
+        // `inTransaction` makes no call to the engine, and returns no promise.
         if (name === 'inTransaction') return call;
         if (!name.startsWith('waitFor')) return (...args: unknown[]) => this.#thenRest(() => call(...args));
         return (subject: unknown, options: WaitOptions = {}) =>
@@ -280,7 +280,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
     });
   }
 
-  /** @throws EngineError for what went wrong in the work that followed */
+  /** @throws EngineError for a problem in the work that has followed the action */
   async #call<Result>(act: () => Promise<Result>): Promise<Result> {
     if (this.#stopping !== null) throw new Error('the test engine has stopped');
     const isNested = (this.#handlers?.runningCount ?? 0) >= MAX_NESTED_HANDLERS;

@@ -15,9 +15,9 @@ export interface TestEngineOptions<Handlers = WorkerOptions['channels']> extends
   readonly handlers?: Handlers;
   /** This takes the same functions as `startEngine`. */
   readonly registered?: Readonly<Record<string, RegisteredFunction>>;
-  /** When the clock starts. Default: 2030-01-07T09:00:00Z, a Monday. */
+  /** The virtual clock starts at this time. Default: 2030-01-07T09:00:00Z, a Monday. */
   readonly at?: string | Date;
-  /** Answers for the services that outbound channels call. Default: 202 to everything. */
+  /** This function stands in for the services that outbound channels call. By default, every request gets 202. */
   readonly fetch?: typeof fetch;
   /** `context.credential(slot)` returns the value under that slot. */
   readonly credentials?: Readonly<Record<string, string>>;
@@ -36,11 +36,11 @@ export interface TaskFailure {
 export interface SentMessage {
   readonly channel: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** A JSON value, or the text of any other type. */
+  /** The body is parsed if it is JSON, and is a string otherwise. */
   readonly body: unknown;
 }
 
-/** Each call that changes something resolves when all that follows from it without time passing is done. */
+/** A method that changes something resolves when the engine has done all the resulting work that needs no time to pass. */
 export interface TestEngine<Client> {
   /** `waitForResult` and `waitForInstance` let virtual time pass, up to their `timeout`. */
   readonly client: Client;
@@ -76,13 +76,13 @@ export interface HeldTask {
 }
 
 export interface ExploreOptions {
-  /** So many orders are tried. Default: 50. */
+  /** This many orders are tried. Default: 50. */
   readonly runs?: number;
   /** The same seed gives the same orders. Default: 1. */
   readonly seed?: number;
-  /** At most so many attempts of a run fail before their handler begins. Default: 1. */
+  /** At most this many attempts of a run fail before their handler begins. Default: 1. */
   readonly failures?: number;
-  /** At most so many locks of a run are lost, before or after the work. Default: 1. */
+  /** At most this many locks of a run are lost, before or after the work. Default: 1. */
   readonly lostLocks?: number;
   /** At most this many times in a run, the clock moves to the next timer or timeout while tasks are under way. Default: 0. */
   readonly timers?: number;

@@ -1,4 +1,4 @@
-/** The static checks of all expressions of a package (feel/check/check-expression.ts). */
+/** Runs the static checks (feel/check/check-expression.ts) on all expressions of a package. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
@@ -21,7 +21,7 @@ import { VariableTypes } from '../types/variable-types.ts';
 import { CheckedProcess, placedFindings } from './checked-process.ts';
 import { PayloadTypes } from './payload-types.ts';
 
-/** A person corrects tens of faults, not thousands. */
+/** The findings are cut off at this number, because nobody corrects thousands at once. */
 const MAX_FINDINGS = 500;
 
 export interface CheckedParts {

@@ -1,12 +1,10 @@
 /**
- * The expressions of one process, each checked in the scope that it is evaluated in.
+ * Checks each expression of one process in the scope in which it is evaluated.
  *
- * U1 Over a message alone everything is known: a name that a message does not have, and whatever does not go together with
- *    its channel's schema, is an error.
- * U2 In a process a name is unknown only where nothing in it can have made the variable, and that is a warning; so is
- *    what rests on the types of variables. Where variables of any name can be made, names say nothing.
- * U3 A mistake that does not depend on the variables is an error everywhere.
- * U4 A mistake that only `VariableTypes` shows is a warning, and counts only in a package that names edition 4.
+ * If an expression sees only a message, an unknown name or a mismatch with the channel's schema is an error. In a process, a name
+ * is unknown only if nothing can have set it. That is a warning, as is every finding that depends on the types of variables.
+ * Names are not checked if a step may set any variable. A mistake that does not depend on variables is always an error. A mistake
+ * that only `VariableTypes` shows is a warning, and counts only under edition 4.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
@@ -36,12 +34,11 @@ import type { Site, WriteGraph } from '../types/write-graph.ts';
 import type { PayloadTypes } from './payload-types.ts';
 import { variablesOf, type ProcessVariables } from './process-variables.ts';
 
-/** One process, and what is known of its variables. */
 export class CheckedProcess {
   readonly process: ProcessDefinition;
   readonly #payloads: PayloadTypes;
   readonly #variables: ProcessVariables;
-  /** There may be thousands of names and of expressions. */
+  /** The scopes are cached, because a process may have thousands of names and expressions. */
   readonly #scopes = new Map<ExpressionRole, CheckScope>();
   readonly #types: VariableTypes | null;
   readonly #sites = new Map<FlowNode, ReadonlyMap<CompiledExpression, Site>>();
@@ -54,7 +51,7 @@ export class CheckedProcess {
     this.#variables = variablesOf(process, payloads);
   }
 
-  /** @param elementId of the node or flow that it belongs to */
+  /** @param elementId the id of the node or flow that has the expression */
   check(use: ModelExpression, elementId: string): readonly Finding[] {
     const findings = this.#check(use, this.process.nodes.get(elementId));
     const followed = this.#types === null ? [] : this.#checkFollowed(use, elementId, this.#types);
@@ -84,7 +81,7 @@ export class CheckedProcess {
     const special = new Map(this.#namesFor(role));
     const owner = node ?? this.process.nodes.get(this.process.flows.get(elementId)?.sourceId ?? '');
     if (owner === undefined) return [];
-    // At the node that a message or an answer has come to, these names stand for it, whatever variables there are.
+    // At a node that receives a message or an answer, `header` and `event` describe that message, and hide any variable.
     const takesMessage = types.graph
       .at(owner.id)
       .writes.some(({ origin }) => origin.kind === 'message' || origin.kind === 'answer');
@@ -195,7 +192,7 @@ export class CheckedProcess {
   }
 }
 
-/** Gives the findings their places. A followed one is added only where no other has been reported (U4). */
+/** Gives the findings their places. A finding from followed types is added only where no other has been reported. */
 export function placedFindings(
   use: PlacedExpression,
   findings: readonly FeelFinding[],

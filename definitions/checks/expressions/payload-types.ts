@@ -6,7 +6,7 @@ import type { PackageModel } from '../../model/package-model.ts';
 import { payloadTypeOf, type SchemaReading } from './schema-types.ts';
 import { payloadTypeOfXsd } from './xsd-types.ts';
 
-/** Each schema is read once, for however many places. */
+/** Gives the type of a channel's payloads, and reads each schema only once. */
 export class PayloadTypes {
   readonly #channels: PackageModel['channels'];
   readonly #schemas: PackageModel['schemas'];
@@ -27,7 +27,7 @@ export class PayloadTypes {
     return this.of(channel, messageType.kind === 'exact' ? messageType.value : null);
   }
 
-  /** @param messageType null: any */
+  /** Returns the type of the channel's messages. A `messageType` of null stands for all of them. */
   of(channelName: string, messageType: string | null): StaticType {
     const { schemaName = null, folder } = this.#channels.get(channelName) ?? {};
     const xsd = folder?.xsd ?? null;

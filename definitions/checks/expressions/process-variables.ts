@@ -1,9 +1,9 @@
 /**
- * A summary of the variables that a process can have, wherever and whenever they are set. Findings that rest on it count in
- * every edition, so it must not learn more types. `VariableTypes` follows values from step to step.
+ * Summarises the variables that a process can have, wherever and whenever they are set. Findings that rest on the summary count
+ * in every edition, so it must not learn more types. `VariableTypes` follows values from step to step.
  *
- * V1 `isComplete` means that nothing in the process can make a variable of another name. An operator's writes do not count.
- * V2 If other variables can be made, the known ones may be replaced as well, so the summary gives them no type.
+ * `isComplete` means that nothing in the process can set a variable of another name; an operator's writes do not count. If other
+ * variables can be set, the known ones may be replaced as well, so the summary gives them no type.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
@@ -59,7 +59,7 @@ export function variablesOf(process: ProcessDefinition, payloads: PayloadTypes):
     isOpen ||= node.kind === 'serviceTask' && node.implementation.kind === 'coverage';
   }
   isOpen ||= origins.has('error-report') && origins.has('answer');
-  // At the node that a message has come to, these names stand for that message.
+  // At a node that receives a message, `header`, `event` and `payload` describe that message.
   const isPayloadShared = nodes
     .flatMap(messageTriggersOf)
     .some(({ source }) => source.variable !== 'payload');

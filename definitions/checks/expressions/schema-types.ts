@@ -1,13 +1,12 @@
 /**
- * This file reads a JSON Schema as the FEEL type of the values that satisfy it.
+ * Reads a JSON Schema as the FEEL type of the values that satisfy it.
  *
- * S1 A type never says more than the schema: what is not read (`anyOf`, `if`, references to elsewhere) may be anything.
- * S2 Formats change nothing: a date in JSON is a string.
- * S3 A property that is not declared cannot be there where `additionalProperties` is false. Where nothing is said of others,
- *    it is unlikely.
- * S4 A schema is read once, however often it is referred to, also from within itself.
- * S5 A full reading also takes `enum`, `required`, `anyOf` and `oneOf`, and takes a schema with `properties` for an object's.
- *    Findings that count in every edition rest on the basic reading, which therefore stays as it is.
+ * A type never says more than the schema, so a part that is not read (`if`, an external reference) may be anything. Formats are
+ * ignored: a date in JSON is a string. An undeclared property is impossible if `additionalProperties` is false, and unlikely if
+ * that keyword is absent. Each schema is read once, even if it refers to itself.
+ *
+ * A full reading also takes `enum`, `required`, `anyOf` and `oneOf`, and treats a schema with `properties` as an object's.
+ * Findings that count in every edition rest on the basic reading, which therefore must not change.
  *
  * Source: JSON Schema, draft 2020-12.
  */
@@ -25,7 +24,7 @@ import {
 
 type SchemaObject = Readonly<Record<string, unknown>>;
 
-/** Keywords that may add to what an object has, or take from what a value is. They are not looked into (S1). */
+/** These keywords may add properties or restrict a value. An object's type stays open if its schema has one of them. */
 const otherKeywords = [
   'anyOf',
   'oneOf',
@@ -35,9 +34,9 @@ const otherKeywords = [
   'dependentSchemas',
   'unevaluatedProperties',
 ].concat(['$dynamicRef', '$recursiveRef']);
-/** Schemas inside each other: deeper ones may be anything. */
+/** A schema that is nested more deeply has the type `any`. */
 const MAX_DEPTH = 50;
-/** Properties that are put together for the parts of schemas: after so many, what has parts may be anything. */
+/** After this many properties have been merged for `allOf` and `$ref`, further combined schemas have the type `any`. */
 const MAX_COMBINED = 100_000;
 
 export type SchemaReading = 'basic' | 'full';
@@ -47,8 +46,8 @@ export function typeOfSchema(schema: unknown, reading: SchemaReading = 'basic'):
 }
 
 /**
- * The type of what comes in on a channel with the schemas of a folder, by message type (engine/codec/validate.ts).
- * @param messageType null: messages of any type
+ * Returns the type of the messages that a folder of schemas accepts (engine/codec/validate.ts).
+ * @param messageType null for messages of any type
  */
 export function payloadTypeOf(
   folder: ReadonlyMap<string, unknown>,
@@ -64,7 +63,7 @@ export function payloadTypeOf(
 
 class SchemaReader {
   readonly #root: unknown;
-  /** `pending`: it is being read, and not known to be an object (S4). */
+  /** A schema is `pending` while it is being read, unless it is already known to describe an object. */
   readonly #known = new Map<SchemaObject, StaticType | 'pending'>();
   readonly #isFull: boolean;
   /** These schemas have been read, and allow null. */
@@ -94,7 +93,7 @@ class SchemaReader {
   }
 
   #read(schema: SchemaObject, depth: number): StaticType {
-    // References inside another resource begin there.
+    // A nested `$id` changes the base of references, which this reader does not follow.
     if (schema !== this.#root && Object.hasOwn(schema, '$id')) return anyType;
     const parts = [
       this.#own(schema, depth),
@@ -119,7 +118,7 @@ class SchemaReader {
   #own(schema: SchemaObject, depth: number): StaticType {
     const names = typeNamesOf(schema) ?? (this.#isFull && isObject(schema['properties']) ? ['object'] : null);
     if (names === null) return anyType;
-    // An object's type is known before its properties are read: they may refer to it (S4).
+    // An object's type is recorded before its properties are read, because they may refer to it.
     const entries = new Map<string, StaticType>();
     const required = listIn(schema, 'required').filter((name) => typeof name === 'string');
     const nullable: string[] = [];
@@ -177,7 +176,7 @@ class SchemaReader {
   }
 }
 
-/** A step of a JSON pointer in a URI fragment. */
+/** Decodes one segment of a JSON pointer in a URI fragment. Returns null if it is malformed. */
 function unescaped(step: string): string | null {
   try {
     return decodeURIComponent(step).replaceAll('~1', '/').replaceAll('~0', '~');
@@ -203,7 +202,7 @@ function hasParts(schema: SchemaObject): boolean {
   return ['allOf', '$ref', ...otherKeywords].some((keyword) => Object.hasOwn(schema, keyword));
 }
 
-/** The names of the types that values may be of. Null: all. */
+/** Returns the names of the JSON types that the schema allows, or null if it allows all. */
 function typeNamesOf(schema: SchemaObject): readonly string[] | null {
   const { type } = schema;
   if (typeof type === 'string') return [type];
@@ -229,7 +228,7 @@ function othersOf(schema: SchemaObject): ContextType['others'] {
   return isSpokenOf ? 'possible' : 'unlikely';
 }
 
-/** Something that is not read may have more to say of it. */
+/** Allows further properties unless they are forbidden, because a keyword that is not read may declare them. */
 function opened(type: ContextType): ContextType {
   return { ...type, others: type.others === 'impossible' ? 'impossible' : 'possible' };
 }

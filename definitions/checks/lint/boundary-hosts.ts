@@ -1,10 +1,9 @@
 /**
- * Boundary events that cannot occur at the activity to which they are attached.
+ * Reports boundary events that cannot occur at the activity to which they are attached.
  *
- * H1 An activity that is done in the turn that reaches it never waits, so no timer, message, signal or condition
- *    comes while it is active. One that is a loop is left alone.
- * H2 Errors come out of an activity by `q:throw`, from who works on it, and from inside it; escalations from inside
- *    alone. What fails otherwise fails the instance.
+ * An activity that completes in the turn that reaches it never waits, so no timer, message, signal or condition can occur while
+ * it is active. Loops are not reported. An activity raises errors by `q:throw`, by its worker, and from its inner elements, but
+ * escalations only from its inner elements. Any other failure fails the instance.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import {
@@ -36,7 +35,7 @@ function findingAt(process: ProcessDefinition, event: BoundaryEvent): Finding | 
   return warning('SUTRA.LINT.BOUNDARY_NEVER_OCCURS', event.place, message);
 }
 
-/** Why the trigger cannot occur there, or null when it may. */
+/** Says why the trigger cannot occur at the activity. Returns null if it can. */
 function reasonAgainst(process: ProcessDefinition, host: Activity, { kind }: CatchDefinition): string | null {
   switch (kind) {
     case 'timer':

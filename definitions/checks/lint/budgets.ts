@@ -1,8 +1,8 @@
 /**
- * Times and sizes of a package that contradict each other, or the operator's.
+ * Reports times and sizes of a package that contradict each other or the operator's settings.
  *
- * What is over a ceiling of task policies is refused already (channels/task-policy.ts). Without the operator's
- * settings only what the package itself says is compared.
+ * A task policy over a ceiling has been refused already (channels/task-policy.ts). Without the operator's settings, only the
+ * package's own values are compared.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { formatDuration } from '../../../base/iso8601.ts';
@@ -42,14 +42,14 @@ function callsOf({ processes, channels }: PackageModel): readonly PullCall[] {
     });
 }
 
-/** An author who has given the channel a `retry` too knows the difference. */
+/** Warns that a call's `maxAttempts` does not retry a worker's failure, unless the channel has a `retry` too. */
 function callOnlyRetry(node: ServiceTask, { name, task }: ChannelDefinition): Finding | null {
   if (node.retry === null || task?.retry !== undefined) return null;
   const message = `q:retry of ${labelOf(node)} has maxAttempts, so it repeats the call only after a timeout, and does not retry a worker's failure; for that, write attempts in its place, or give channel ${quoteText(name)} a retry`;
   return warning('SUTRA.LINT.FAILURE_NOT_RETRIED', node.place, message);
 }
 
-/** The timeout of a call runs through all attempts of its task, and is easily taken for that of one. */
+/** Warns if a call's timeout cuts its retries short. It covers all attempts, but is easily taken to cover only one. */
 function cutRetries(node: ServiceTask, backoff: Backoff): Finding | null {
   const { timeoutMs } = node;
   if (timeoutMs === null) return null;

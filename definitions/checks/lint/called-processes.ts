@@ -1,10 +1,10 @@
-/** Which processes of a package take part in one instance, as far as the package shows it. */
+/** Finds the processes of a package that can take part in one instance. */
 import type { CallActivity, ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 
 /**
- * The process, those that it calls, those that call it, and so on. Null: one of them may call a process that the
- * package does not have.
+ * Returns the process with its direct and indirect callers and called processes. Returns null if one of them may call a process
+ * outside the package.
  */
 export function familyOf(
   { processes }: PackageModel,

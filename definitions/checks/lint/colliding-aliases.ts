@@ -1,10 +1,9 @@
 /**
- * Aliases whose values meet where they should not.
+ * Reports aliases whose values collide.
  *
- * A1 A value that is the same in every instance tells none apart. At a start a unique one means that only one instance
- *    may run, and with `multi` a message is for all: both are left alone.
- * A2 A unique value is held by one instance of the module, whatever its process; so the same name in two processes
- *    means two kinds of things. Within one process it is one kind, however the process starts.
+ * A value that is the same in every instance cannot tell instances apart. Two uses are intended, and not reported: a unique alias
+ * at a start lets only one instance run, and `multi` sends a message to all. Only one instance of a module can hold a unique
+ * value, whatever its process. So two processes should not share a name, while the starts of one process may.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
@@ -26,7 +25,7 @@ function constantsIn(process: ProcessDefinition): readonly Finding[] {
 
 function constantAt(process: ProcessDefinition, { node, alias, isAtStart }: RegisteredAlias): Finding | null {
   const { name, isUnique, isMulti, place, expression } = alias;
-  // What finds an instance later is said at the wait; a unique one there fails the second instance.
+  // A start's alias is reported at the wait that uses it. A constant unique alias at a wait fails the second instance.
   if (isAtStart || isMulti || !isSameEverywhere(process, node, alias)) return null;
   const label = `q:alias ${quoteText(name)} of ${labelOf(node)}`;
   const message = isUnique
@@ -70,7 +69,7 @@ function sharedIn(model: Parameters<LintCheck>[0]): readonly Finding[] {
       const { name, place } = alias;
       const other = first.get(name);
       if (other === undefined) first.set(name, process);
-      // A called process is of the caller's instance, which may hold its own value twice.
+      // A called process belongs to the caller's instance, which may register the same value twice.
       if (other === undefined || other === process || familyOf(model, process)?.includes(other) !== false)
         continue;
       const message = `The unique q:alias ${quoteText(name)} of ${labelOf(node)} is also that of process ${quoteText(other.id)}, so an instance of one refuses the start of the other under the same value; give one of them another name`;
@@ -80,7 +79,7 @@ function sharedIn(model: Parameters<LintCheck>[0]): readonly Finding[] {
   return findings;
 }
 
-/** Each name once. */
+/** Lists the unique aliases that can refuse a start, one for each name. */
 function uniqueStartsOf(process: ProcessDefinition): readonly RegisteredAlias[] {
   const unique = registeredAliasesOf(process).filter(
     ({ alias, isAtStart }) => isAtStart && alias.isUnique && alias.onConflict === 'reject',

@@ -1,27 +1,26 @@
 /**
- * Which places of a scope can have tokens at the same time. A place is a sequence flow or a flow node.
+ * Finds the places of a scope that can have tokens at the same time. A place is a sequence flow or a flow node.
  *
- * K1 If two places have tokens at once in any run, they are reported as concurrent, so the answer "not concurrent" is
- *    certain. Conditions and data are ignored, and every choice may go either way.
- * K2 More may be said than can be: pairs of places stand for whole distributions of tokens, and an inclusive or complex
- *    join lets each token pass by itself.
- * K3 Proof of K1: by induction over the moves of a run. A move takes tokens from its inputs and puts one on each of its
- *    outputs. Two tokens after it that both stood before were there together; two outputs are paired; and a token
- *    that stays stood together with every input, so it is paired with every output.
+ * The answer "not concurrent" is certain: conditions and data are ignored, and every choice may go either way. The answer
+ * "concurrent" may be wrong, because only pairs of places are tracked, and an inclusive or complex join lets each token pass.
  *
- * Source: the concurrency relation of Kovalyov and Esparza for free-choice nets, of which K3 needs only one half.
+ * The proof that no pair is missed is by induction over the moves of a run. A move takes tokens from its inputs and puts one on
+ * each output. Two tokens that both stay were already paired, and two outputs are paired. A token that stays was paired with
+ * every input, so it is paired with every output.
+ *
+ * Source: the concurrency relation of Kovalyov and Esparza for free-choice nets, of which the proof needs only one half.
  */
 import type { FlowNode } from '../../model/model.ts';
 import { boundariesOf, flowsOf, linkTargetsOf, type ScopeGraph } from './scope-graph.ts';
 
-/** The relation takes room and time in the square of the places: so many take about half a second. */
+/** Memory and time grow with the square of the number of places. This many take about half a second. */
 export const MAX_PLACES = 1_200;
 
 interface Move {
   readonly inputs: readonly number[];
-  /** One of these is chosen; of it every place gets a token. */
+  /** The move takes one of these lists, and puts a token on every place in it. */
   readonly choices: readonly (readonly number[])[];
-  /** It has been found that it can happen. */
+  /** The search has found that the move can happen. */
   isEnabled: boolean;
 }
 
@@ -33,7 +32,7 @@ export class Concurrency {
   /** Each pair is marked in both orders. A place that is paired with itself can hold two tokens. */
   readonly #pairs: Uint8Array;
   readonly #movesByInput: Move[][];
-  /** Places that have got a token, and pairs, whose consequences are not drawn yet. */
+  /** These two queues hold the newly marked places and pairs that the search has yet to follow. */
   readonly #places: number[] = [];
   readonly #newPairs: (readonly [number, number])[] = [];
 
@@ -72,7 +71,7 @@ export class Concurrency {
     return this.#hasToken[this.#number(flowPlace(flowId))] === 1;
   }
 
-  /** Whether a token can ever stand at the node; at a join: whether it can fire. */
+  /** Tells whether a token can ever be at the node. For a join, that means that it can fire. */
   canBeAt(nodeId: string): boolean {
     return this.#hasToken[this.#number(nodePlace(nodeId))] === 1;
   }
@@ -135,7 +134,7 @@ export class Concurrency {
     return this.#movesByInput[place] ?? [];
   }
 
-  /** The first time that the move can happen. */
+  /** Applies a move when it first becomes possible. */
   #enable(move: Move): void {
     const { inputs, choices } = move;
     if (move.isEnabled || !this.#canHappen(inputs)) return;
@@ -144,7 +143,7 @@ export class Concurrency {
     for (let other = 0; other < this.#size; other += 1) this.#extend(move, other);
   }
 
-  /** A token elsewhere may be there when the move happens, and then it stays. */
+  /** Pairs the place `other` with the move's outputs, if it can have a token while the move happens. */
   #extend(move: Move, other: number): void {
     if (!move.isEnabled) this.#enable(move);
     if (!move.isEnabled || !move.inputs.every((input) => this.#isPair(input, other))) return;

@@ -1,4 +1,4 @@
-/** Timers whose expression always gives the same value, and one that is not a time of their kind. */
+/** Reports a timer whose expression is constant and gives no valid time for that kind of timer. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { constantOf } from '../../model/constant-values.ts';

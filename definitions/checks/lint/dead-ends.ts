@@ -1,9 +1,8 @@
 /**
- * Paths that stop where nobody meant them to, and circles that nothing leaves.
+ * Reports dead ends, and loops without an exit.
  *
- * N1 A scope without end events may end anywhere: BPMN's implicit end. Only beside an end event is a stop a mistake.
- *    BPMN 2.0.2 §10.3 (sequence flow connections), §10.5.3.
- * N2 A boundary event without a flow is one everywhere; BPMN does not allow it. §10.5.4.
+ * A scope without end events may end anywhere, so a dead end is reported only in a scope that has one (BPMN 2.0.2 §10.3,
+ * §10.5.3). A boundary event without an outgoing flow is always reported, because BPMN forbids it (§10.5.4).
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { FlowNode } from '../../model/model.ts';
@@ -44,7 +43,7 @@ function isStop(node: FlowNode, hasEnds: boolean): boolean {
   return hasEnds && !isLink;
 }
 
-/** One finding for each circle is enough: the first of its nodes. */
+/** Reports each endless loop once, at its first node. */
 function endlessLoopsIn(scope: ScopeGraph): readonly Finding[] {
   const nodes = [...scope.nodes.values()];
   const reached = reachedIn(scope);

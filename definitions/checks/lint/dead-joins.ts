@@ -1,9 +1,8 @@
 /**
- * Parallel gateways that can never fire.
+ * Reports parallel gateways that can never fire.
  *
- * J1 Only what can be proved is reported (concurrency.ts, K1): some flow into the gateway never has a token, or two of
- *    them never have one together.
- * J2 A join that is dead only because another one is gets no finding of its own, unless there are very many.
+ * A finding needs proof (concurrency.ts): an incoming flow never has a token, or two never have one at the same time. A join that
+ * is dead only because another one is gets no finding of its own, unless there are very many.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
@@ -12,7 +11,7 @@ import { Concurrency } from './concurrency.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { scopesOf, type ScopeGraph } from './scope-graph.ts';
 
-/** To tell causes from consequences takes as long as the search itself, for each of them. */
+/** With more dead joins, causes are not told from consequences, because that repeats the whole search for each join. */
 const MAX_TOLD_APART = 20;
 
 export const checkDeadJoins: ProcessCheck = (process) => scopesOf(process).flatMap(deadJoinsIn);
@@ -31,7 +30,6 @@ function deadJoinsIn(scope: ScopeGraph): readonly Finding[] {
   return (causes.length > 0 ? causes : dead).flatMap((join) => describe(join, concurrency) ?? []);
 }
 
-/** Parallel gateways that join. */
 function joinsIn({ nodes }: ScopeGraph): readonly ParallelGateway[] {
   return [...nodes.values()].flatMap((node) =>
     node.kind === 'parallelGateway' && node.incoming.length > 1 ? [node] : [],

@@ -1,9 +1,8 @@
 /**
- * Whether of some conditions one always holds, as far as their text shows it.
+ * Tells from their text whether one of several conditions always holds.
  *
- * C1 Yes only for what an author can mean as a complete choice: a condition and its opposite, a truth value and
- *    false, one value held against numbers that leave no gap. Null, of which no comparison holds, is not thought of.
- * C2 Operands are the same when their trees are, wherever they stand in the text.
+ * Three forms count as complete: a condition and its opposite, a boolean and its comparison with false, and comparisons of one
+ * value with numbers that leave no gap. Null values are ignored. Two operands are the same if their trees are.
  */
 import {
   childExpressions,
@@ -20,7 +19,7 @@ export function isExhaustive(translated: readonly Expression[]): boolean {
   return conditions.some((condition) => oppositesOf(condition).some((text) => positive.has(text)));
 }
 
-/** A condition without the type conversions that the translation of JUEL put into it. */
+/** Removes the type conversions that the translation of JUEL has put into a condition. */
 function asWritten(expression: Expression): Expression {
   if (expression.kind === 'conjunction' || expression.kind === 'disjunction')
     return { ...expression, operands: expression.operands.map(asWritten) };
@@ -49,7 +48,7 @@ const opposites: Readonly<Record<ComparisonOperator, ComparisonOperator>> = {
   '<=': '>',
 };
 
-/** Forms give truth values as texts, in lower case or not. */
+/** Forms give booleans as strings, in upper or lower case. */
 const oppositeTexts: ReadonlyMap<string, string> = new Map([
   ['true', 'false'],
   ['false', 'true'],
@@ -57,7 +56,7 @@ const oppositeTexts: ReadonlyMap<string, string> = new Map([
   ['no', 'yes'],
 ]);
 
-/** Conditions that hold when this one does not, as `textOf` writes them. */
+/** Returns the canonical texts of the conditions that hold whenever this one does not. */
 function oppositesOf(condition: Expression): readonly string[] {
   if (condition.kind !== 'comparison') {
     const denied = deniedBy(condition);
@@ -214,7 +213,7 @@ function region(operand: Expression, ...intervals: readonly Interval[]): Region 
   return { operand: textOf(operand), intervals };
 }
 
-/** Rounded to a double: where that makes two numbers one, nothing is reported that was to be. */
+/** Reads a number literal as a double. If rounding makes two numbers equal, a finding may be missed, but none is invented. */
 function numberOf(expression: Expression): number | null {
   if (expression.kind === 'number') return Number(expression.text);
   if (expression.kind !== 'negation') return null;

@@ -1,4 +1,4 @@
-/** Attributes and keys that are accepted and do nothing where they stand. An author who wrote a dedup key on a wait relies on it in vain. */
+/** Reports attributes and keys that are accepted but have no effect at their place, such as a dedup key on a wait. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import {
@@ -13,7 +13,7 @@ import type { PackageModel } from '../../model/package-model.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import { warning, type LintCheck, type ProcessCheck } from './lint-check.ts';
 
-/** @param reasons false where one does not apply */
+/** Makes a warning of each reason. A reason that does not apply is given as false. */
 function idleAt(place: Place, ...reasons: readonly (string | false)[]): readonly Finding[] {
   return reasons.flatMap((reason) =>
     reason === false ? [] : [warning('SUTRA.LINT.ATTRIBUTE_WITHOUT_EFFECT', place, reason)],
@@ -64,7 +64,7 @@ function idleAtSources(
   lent: ReadonlySet<Place>,
 ): readonly Finding[] {
   const isCall = node.kind === 'serviceTask' || node.kind === 'businessRuleTask';
-  // Behind an instantiating gateway, an element may both start and wait.
+  // After an instantiating gateway, an element may both start an instance and wait.
   const isOnlyStart = isStart && node.kind === 'startEvent';
   return messageTriggersOf(node).flatMap(({ source, aliases }) => [
     ...idleAt(

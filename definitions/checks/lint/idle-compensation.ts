@@ -1,4 +1,4 @@
-/** Compensation that does nothing: a throw event with nothing to undo, and handlers that no event runs. */
+/** Reports compensation without effect: a throw event with nothing to undo, and handlers that no event runs. */
 import { enclosingIdsOf, type CompensationThrow } from '../../model/compensation.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import { Concurrency } from './concurrency.ts';
@@ -30,7 +30,7 @@ export const checkCompensation: ProcessCheck = (process) => {
   );
 };
 
-/** Follows the rules of the core, and says "nothing" only when that holds for every run. */
+/** Works out what a throw event can undo, by the rules of the core. It finds nothing only if that holds for every run. */
 class Reach {
   readonly #process: ProcessDefinition;
   readonly #scopes: ReadonlyMap<string, ScopeGraph>;
@@ -95,7 +95,7 @@ class Reach {
     );
   }
 
-  /** Whether the node, once completed, leaves something of `activityId` (null: of anything) to undo. */
+  /** Tells whether the completed node leaves work of `activityId` to undo. Null stands for any activity. */
   #leavesRecord(node: FlowNode, activityId: string | null): boolean {
     const wantedId = activityId === node.id ? null : activityId;
     // A handler on a sub-process takes the place of the handlers inside.
@@ -105,7 +105,7 @@ class Reach {
     );
   }
 
-  /** Answers as `#leavesRecord` does, for a sub-process that still runs or was interrupted. */
+  /** Does the same as `#leavesRecord`, for a sub-process that still runs or was interrupted. */
   #leavesRecordEarly(node: FlowNode, activityId: string | null): boolean {
     const wantedId = activityId === node.id ? null : activityId;
     const children = this.#childrenOf(node);

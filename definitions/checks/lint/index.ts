@@ -1,8 +1,8 @@
 /**
- * The checks of lint over a package that compiles: what is allowed, and hardly ever meant.
+ * Runs lint's checks on a package that compiles. They report constructs that are allowed but are likely mistakes.
  *
- * L1 A check says only what it is sure of: a correct model has no findings.
- * L2 All are warnings, and each says what to do. A deployment neither runs these checks nor logs what they find.
+ * A correct model must have no findings. Every finding is a warning that says what to do. A deployment neither runs these checks
+ * nor logs their findings.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
@@ -54,7 +54,7 @@ export function lintProcess(process: ProcessDefinition): readonly Finding[] {
   return processChecks.flatMap((check) => check(process)).map(inFlowWords);
 }
 
-/** All checks. In no order. */
+/** Runs all checks. The findings are not sorted. */
 export function lintModel(model: PackageModel, context: LintContext): readonly Finding[] {
   return [
     ...[...model.processes.values()].flatMap(lintProcess),

@@ -25,10 +25,10 @@ export interface LintContext {
 /** A check may return its findings in any order. */
 export type LintCheck = (model: PackageModel, context: LintContext) => readonly Finding[];
 
-/** Such a check needs nothing else of the package. */
+/** A process check needs only the process, and nothing else of its package. */
 export type ProcessCheck = (process: ProcessDefinition) => readonly Finding[];
 
-/** @param message one sentence without its end, that says what to do */
+/** @param message one sentence that says what to do, without its full stop */
 export function warning(code: LintCode, place: Place, message: string): Finding {
   return { code, severity: 'warning', message: `${message}.`, place };
 }

@@ -1,13 +1,11 @@
 /**
- * Waits that no message can end, and starts that no message can reach.
+ * Reports waits that no message can end, and starts that no message can reach.
  *
- * W1 A `pull` or `local` channel gets only the messages that the module's processes send. A worker's answer to a call on a
- *    pull channel goes to that call alone.
- * W2 A wait is found by an alias that has a value there, or by the key of something that the instance sent. Called
- *    processes are of the same instance. Where one of another package is called nothing is said; that one of
- *    another package calls, and sends first, is not thought of.
- * W3 An alias has a value at a wait when its expression gives one, or when the instance has registered one before
- *    under that name.
+ * A `pull` or `local` channel gets only the messages that the module's processes send. A worker's answer goes only to its call.
+ *
+ * A message finds a wait by an alias, or by the key of a message that the instance or one of its called processes has sent. The
+ * alias needs a value, from its expression or from an earlier registration of its name. Nothing is reported if a process of
+ * another package is called. A caller in another package that sends first is not considered.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
@@ -56,7 +54,7 @@ function findingAt(
     : warning('SUTRA.LINT.WAIT_WITHOUT_KEY', node.place, `No message finds ${labelOf(node)}: ${fault}`);
 }
 
-/** Why nothing comes on the channel, and what to do; null when something may. */
+/** Says why no message can arrive on the channel, and what to do about it. Returns null if one can. */
 function silenceOf({ channels }: PackageModel, name: string, uses: ChannelUses): string | null {
   const kind = transportKindOf(channels.get(name));
   if (kind === undefined || kind.isRemote || uses.isOpen || uses.told.has(name)) return null;
@@ -95,7 +93,7 @@ function isRegisteredElsewhere(
   return registeredAliasesOf(process).some(({ alias, node: other }) => alias.name === name && other !== node);
 }
 
-/** Whether the expression may give something at the wait, where there is no message yet. */
+/** Tells whether an alias's expression may have a value when the wait begins, before its message has come. */
 function mayHaveValue(
   { channels, schemas }: PackageModel,
   process: ProcessDefinition,

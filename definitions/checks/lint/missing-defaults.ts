@@ -1,7 +1,7 @@
 /**
- * Flow nodes that fail when no condition of their outgoing flows holds.
+ * Reports flow nodes that fail when no condition of their outgoing flows holds.
  *
- * One whose conditions leave nothing out needs no default (exhaustive-conditions.ts). BPMN 2.0.2 §10.6.2, §13.3.1.
+ * A node whose conditions cover every case needs no default (exhaustive-conditions.ts). BPMN 2.0.2 §10.6.2, §13.3.1.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';

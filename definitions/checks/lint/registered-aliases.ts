@@ -10,7 +10,7 @@ import {
 export interface RegisteredAlias {
   readonly node: FlowNode;
   readonly alias: AliasDefinition;
-  /** When the instance begins; else when it comes to a wait. */
+  /** The alias is registered when the instance starts. Otherwise it is registered at a wait. */
   readonly isAtStart: boolean;
 }
 

@@ -1,9 +1,8 @@
 /**
- * The flow nodes of one scope, a process or a sub-process, as a graph: where tokens begin and where they can go.
+ * Describes the flow nodes of one process or sub-process as a graph of where tokens begin and where they can go.
  *
- * G1 No flow crosses the border of a scope, so what its tokens can do is known from the scope alone.
- * G2 A boundary event follows its activity, a catching link event what throws to it.
- * G3 Compensation activities and event sub-processes have no place in it: no flow leads to them or from them.
+ * No flow leaves a scope, so each scope can be analysed alone. A boundary event follows its activity, and a catching link event
+ * follows the events that throw to it. Compensation activities and event sub-processes are left out, because they have no flows.
  */
 import { isActivity, type FlowNode, type ProcessDefinition, type SequenceFlow } from '../../model/model.ts';
 
@@ -12,7 +11,7 @@ export interface ScopeGraph {
   /** The process id, or the id of the sub-process. */
   readonly id: string;
   readonly nodes: ReadonlyMap<string, FlowNode>;
-  /** Each is a way to begin: the nodes that then get a token, all at once. */
+  /** Each entry is one way to start the scope, and lists the nodes that then get a token. */
   readonly begins: readonly (readonly string[])[];
   /** The scope's activities can begin any number of times, and beside each other. */
   readonly isAdHoc: boolean;

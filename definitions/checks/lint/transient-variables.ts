@@ -1,8 +1,8 @@
 /**
- * Expressions that read a transient variable when it can no longer be there.
+ * Reports expressions that read a transient variable after it has been dropped.
  *
- * Reported only when no turn that reads it can have written it before (turn-graph.ts, T3). A name that is local
- * anywhere is left alone: it may be another variable.
+ * A read is reported only if no turn that reaches it can have written the variable (turn-graph.ts). A name that is local anywhere
+ * is skipped, because it may be another variable.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';

@@ -1,10 +1,9 @@
 /**
  * This graph tells which parts of a process can run within one turn, from one wait to the next.
  *
- * T1 A node has two moments: when it is entered, and when it is done. Between those of a node that waits lies a turn's end.
- * T2 The graph has every step that can follow within a turn, and some that cannot. It does not work out whether an activity
- *    completes at once, where an error is caught, or which activities are compensated.
- * T3 Everything that one turn does is in `momentsFrom` of the moment at which it begins, in whatever order.
+ * A node has two moments: when it is entered, and when it is done. If the node waits, a turn ends between them. The graph has
+ * every step that can follow within a turn, and some that cannot: it does not work out whether an activity completes at once,
+ * where an error is caught, or which activities are compensated. So `momentsFrom` of a turn's first moment covers the whole turn.
  */
 import {
   isActivity,
@@ -89,7 +88,7 @@ export class TurnGraph {
     const { id } = node;
     if (passesAtOnce(node)) this.#add(entering(id), done(id));
     const targets = flowsOf(this.#process, node.outgoing).map(({ targetId }) => entering(targetId));
-    // The events behind the gateway wait as soon as it is reached.
+    // The events after an event-based gateway wait as soon as it is reached.
     const from = node.kind === 'eventBasedGateway' ? entering(id) : done(id);
     targets.forEach((target) => {
       this.#add(from, target);
@@ -119,7 +118,7 @@ export class TurnGraph {
   #addSubProcess(node: SubProcess): void {
     for (const startId of node.start) this.#add(entering(node.id), entering(startId));
     for (const moment of this.#handlerStarts(node.eventSubProcessIds)) this.#add(entering(node.id), moment);
-    // The end of an event sub-process may be that of the scope around it.
+    // The end of an event sub-process may also end the scope around it.
     if (node.variant.kind === 'event') this.#add(done(node.id), done(node.parentId));
     for (const childId of node.children) {
       const child = this.#process.nodes.get(childId);
@@ -130,7 +129,7 @@ export class TurnGraph {
     this.#addHandlers(node.eventSubProcessIds, node);
   }
 
-  /** Event sub-processes that something thrown in the scope may begin. */
+  /** Connects the event sub-processes that an event thrown in the scope may start. */
   #addHandlers(handlerIds: readonly string[], scope: SubProcess | null): void {
     for (const handlerId of handlerIds) {
       const handler = this.#process.nodes.get(handlerId);
@@ -166,7 +165,7 @@ export class TurnGraph {
     });
   }
 
-  /** Everything inside a sub-process, at any depth. */
+  /** Lists the nodes inside a sub-process, at any depth. */
   #inside(node: FlowNode): readonly FlowNode[] {
     if (node.kind !== 'subProcess') return [];
     return node.children.flatMap((id) => {
@@ -185,7 +184,7 @@ export class TurnGraph {
 /** Whether a token may leave the node in the turn in which it comes. */
 function passesAtOnce(node: FlowNode): boolean {
   if (node.kind === 'startEvent' || node.kind === 'boundaryEvent') return node.triggers.length === 0;
-  // A loop over nothing, and one that is tested before, do not run at all.
+  // A loop may not run at all, if its collection is empty or its condition is tested first.
   if (isActivity(node) && node.loop !== null) return true;
   if (node.kind === 'callActivity' || node.kind.endsWith('Gateway')) return node.kind !== 'eventBasedGateway';
   return !mayWait(node) || throwsCompensation(node);

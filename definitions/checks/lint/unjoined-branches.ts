@@ -1,25 +1,23 @@
 /**
- * Exclusive gateways at which parallel branches meet, so that what follows runs once for each branch.
+ * Reports exclusive gateways at which parallel branches meet, so that the following steps run once for each branch.
  *
- * B1 Certain to meet: from each of two branches of one split every path leads to the gateway, and they share nothing
- *    before it. Joins on the way take tokens of their own branch only.
- * B2 Certain to matter: on the one way from the gateway on there is something that is done or waited for before
- *    another gateway decides. Two tokens that only go to an end do no harm.
- * B3 A race is meant: where something behind the gateway ends the scope, or may be seen by an event that does,
- *    the later branch is given up.
+ * The branches must be certain to meet: every path of two branches of one split leads to the gateway, they share no node before
+ * it, and joins on the way take tokens of only one branch. The repetition must also matter: some work or wait follows the gateway
+ * before another gateway decides. An intended race is not reported: a later node ends the scope, or may trigger an event that
+ * does, so the slower branch is cancelled.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { ConditionalGateway, FlowNode, ProcessDefinition, SubProcess } from '../../model/model.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf, reachableFrom, scopesOf, successorsOf, thatReach, type ScopeGraph } from './scope-graph.ts';
 
-/** Steps of the search in one scope. Above it nothing is said; a guess at half a second. */
+/** A scope whose search needs more steps gets no findings. The number is a guess at half a second. */
 const MAX_WORK = 20_000_000;
 
 export const checkUnjoinedBranches: ProcessCheck = (process) =>
   scopesOf(process).flatMap((scope) => (isRace(scope) ? [] : findingsIn(scope)));
 
-/** Events that something inside the scope itself may trigger, and that end what runs there. */
+/** Tells whether a node inside the scope may trigger an event that interrupts the scope. */
 function isRace({ process, id }: ScopeGraph): boolean {
   const scope = process.nodes.get(id);
   const handlerIds = scope?.kind === 'subProcess' ? scope.eventSubProcessIds : process.eventSubProcessIds;
@@ -114,7 +112,7 @@ function isDisjoint(one: ReadonlySet<string>, other: ReadonlySet<string>): boole
   return [...one].every((id) => !other.has(id));
 }
 
-/** The first thing that is done or waited for behind the gateway, whatever the data; null: none. */
+/** Returns the first node after the gateway that works or waits whatever the data, or null if there is none. */
 function repeatedAfter(scope: ScopeGraph, merge: ConditionalGateway): FlowNode | null {
   const seen = new Set<string>();
   let node: FlowNode | undefined = merge;
@@ -149,7 +147,7 @@ function endsScope(scope: ScopeGraph, merge: ConditionalGateway): boolean {
 
 const ending: ReadonlySet<string> = new Set(['terminate', 'error', 'cancel', 'escalation']);
 
-/** Something inside may end what is around it. */
+/** Tells whether a node inside the sub-process may end a scope around it. */
 function mayThrow(process: ProcessDefinition, { children }: SubProcess): boolean {
   return children.some((id) => {
     const node = process.nodes.get(id);

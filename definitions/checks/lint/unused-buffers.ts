@@ -1,4 +1,4 @@
-/** Channels with a `buffer` on which nothing waits. A start event takes its message at once, and needs no buffer. */
+/** Reports channels with a `buffer` on which nothing waits. A start event takes its message at once, and needs no buffer. */
 import { quoteText } from '../../../base/quote-text.ts';
 import { messageWaitsOf } from '../../model/channel-uses.ts';
 import { messageTriggersOf } from '../../model/model.ts';

@@ -1,7 +1,7 @@
 /**
- * Channels of channels.yaml that no model uses.
+ * Reports channels of channels.yaml that no model uses.
  *
- * Where the data say to which channel is sent, any channel that takes messages out may be meant.
+ * If a model computes the channel of a send, every channel that can send counts as used.
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import { channelUsesOf } from '../../model/channel-uses.ts';

@@ -1,9 +1,8 @@
 /**
- * Variables that nothing reads.
+ * Reports variables that nothing reads.
  *
- * U1 Only declarations and the results of scripts and decisions are reported, because they have no other use. The payload
- *    of a message or an answer must go somewhere.
- * U2 A variable that may be passed on with all the others, seen by a person, or taken by a process that calls, is read.
+ * Only declarations and the results of scripts and decisions are reported, because a message's payload must go somewhere. A
+ * variable counts as read if it may be passed on with all the others, shown to a person, or returned to a calling process.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
@@ -40,7 +39,7 @@ function unusedDeclaration(
 
 function unusedResult(process: ProcessDefinition, node: FlowNode, read: ReadonlySet<string>): Finding | null {
   const name = resultOf(node);
-  // A process that begins by itself may be called, and its variables are its results.
+  // A process with a none start may be called, and then its variables are its results.
   if (name === null || read.has(name) || process.start.length > 0) return null;
   if (readsAndWrites(node).locals.includes(name)) return null;
   const message = `${labelOf(node)} writes the variable ${quoteText(name)}, and nothing in the process reads it; use it or take the element out`;

@@ -1,7 +1,7 @@
 /** This file tells at which nodes a token can wait, so that the turn ends. */
 import type { FlowNode } from '../../model/model.ts';
 
-/** Whether a token may wait at the node: for somebody, for a time, for other tokens or for what is inside. */
+/** Tells whether a token may wait at the node: for an outside party, a time, other tokens or inner elements. */
 export function mayWait(node: FlowNode): boolean {
   switch (node.kind) {
     case 'startEvent':
@@ -14,7 +14,7 @@ export function mayWait(node: FlowNode): boolean {
       return false;
     case 'endEvent':
     case 'intermediateThrowEvent':
-      // A compensation that is thrown is waited for.
+      // An event that throws compensation may wait for the handlers.
       return node.results.some(({ kind }) => kind === 'compensation');
     case 'intermediateCatchEvent':
       return node.triggers.some(({ kind }) => kind !== 'link');

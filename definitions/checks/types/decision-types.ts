@@ -1,4 +1,4 @@
-/** The type of what a decision gives to its task. The cells of a table often tell more than its declared types. */
+/** Works out the type of a decision's result. The cells of a table often tell more than its declared types. */
 import type { Decision } from '../../dmn/decisions.ts';
 import type { DecisionTable } from '../../dmn/model.ts';
 import type { ResultForm } from '../../feel/camunda/names.ts';

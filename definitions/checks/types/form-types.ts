@@ -1,4 +1,4 @@
-/** The variables that the form of a user task writes, by the rules of engine/codec/form-check.ts. */
+/** Finds the variables that the form of a user task writes, by the rules of engine/codec/form-check.ts. */
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import { anyType, listOf, simple, type StaticType } from '../../feel/check/static-type.ts';
 import type { UserTask } from '../../model/model.ts';
@@ -13,7 +13,7 @@ export interface Fields {
   readonly isOpen: boolean;
 }
 
-/** Each column copies the type of its row, so a row with more is left without a type. */
+/** A row with more columns gets no type, because adding a column copies the type of the row. */
 const MAX_COLUMNS = 200;
 
 export function fieldsOfTask({ details, listeners }: UserTask, forms: Forms): Fields {

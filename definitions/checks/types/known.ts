@@ -1,11 +1,11 @@
-/** What lint knows of a value, and how it combines the values that several writes may have left in one variable. */
+/** Describes lint's knowledge of a value, and combines the values that several writes may have left in one variable. */
 import { anyType, unionOf, type ContextType, type StaticType } from '../../feel/check/static-type.ts';
 
 export interface Known {
   readonly type: StaticType;
-  /** A schema, a form or a decision stands behind the type. Such a type outlasts a step that may write any variable. */
+  /** The type comes from a schema, a form or a decision. Such a type outlasts a step that may write any variable. */
   readonly isDeclared: boolean;
-  /** Such a step has run since, so the value may have gained fields. */
+  /** A writer that lint cannot see may have replaced the value, so it may have more fields. */
   readonly mayBeReplaced: boolean;
   /** The value was computed through this many expressions. */
   readonly depth: number;
@@ -33,7 +33,7 @@ export interface Field {
 }
 
 export const emptyContext: ContextType = { kind: 'context', entries: new Map(), others: 'impossible' };
-/** A longer path is written by no author, and would only deepen the recursion. */
+/** No author writes a longer path, and following one would only deepen the recursion. */
 const MAX_PATH_LENGTH = 20;
 
 /** Returns the type of a value in which the path may have been assigned. As at run time, null becomes a context. */

@@ -1,4 +1,4 @@
-/** The facts about a package that the types of all its variables rest on, and the bound on the work of following them. */
+/** Holds the facts about a package from which the types of its variables follow, and bounds the work of following them. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';

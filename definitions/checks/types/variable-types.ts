@@ -1,10 +1,9 @@
 /**
  * Follows types through a process: a variable has the types of the writes that can reach the place where it is read.
  *
- * T1 A type that comes from a schema, a form or a decision outlasts a step that may write any variable. Any other type does
- *    not, because an author often sets a first value that a worker replaces.
- * T2 Workers of Camunda's models commonly return whole variables, so there no type outlasts such a step.
- * T3 A value that depends on itself, as in a loop or a recursive call, is unknown while it is worked out.
+ * A type from a schema, a form or a decision outlasts a step that may write any variable. Other types do not, because an author
+ * often sets a first value that a worker replaces. In Camunda's models no type does, because their workers commonly return whole
+ * variables. A value that depends on itself, as in a loop or a recursive call, is unknown while it is worked out.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
@@ -39,7 +38,7 @@ export class VariableTypes {
   readonly #callers: () => readonly Caller[];
   readonly #startsWithAny: boolean;
   readonly #isOfCamunda: boolean;
-  /** The callers are being asked for these names, and a process may be its own caller. */
+  /** These names are being looked up in the callers. The set ends the recursion of a process that calls itself. */
   readonly #asking = new Set<string>();
   readonly #fields = new Map<PlacedWrite, Fields>();
   readonly #called = new Map<CallActivity, VariableTypes>();
@@ -143,7 +142,7 @@ export class VariableTypes {
     );
   }
 
-  /** Returns what the write sets, by paths that begin with a variable. */
+  /** Returns the fields that the write sets. Each path begins with the name of a variable. */
   fieldsOf(write: PlacedWrite): Fields {
     const known = this.#fields.get(write);
     if (known !== undefined) return known;
@@ -259,7 +258,7 @@ export class VariableTypes {
     return { writes, reachesStart: seen.has(graph.at(graph.process.id).begun) };
   }
 
-  /** Returns what each caller passes under the name. */
+  /** Returns the value that each caller passes under the name. */
   #given(name: string): readonly Variable[] {
     if (this.#asking.has(name)) return ['unlisted'];
     this.#asking.add(name);

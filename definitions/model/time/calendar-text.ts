@@ -1,4 +1,4 @@
-/** ISO-8601 texts that need a calendar: periods with months and years, and dates with a zone name. */
+/** Parses the ISO-8601 strings that need a calendar: periods with months and years, and dates with a zone name. */
 import { parseDuration, parseInstant } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { addMonths } from '../../feel/temporal/calendar.ts';
@@ -41,7 +41,7 @@ export function parseComputedPeriod(text: string): Period | string {
   return { ...period, ms: period.ms + Math.round(Number(fraction) * (UNIT_MS[unit] ?? 0)) };
 }
 
-/** Adds months and days to a time. A month that is too short gives its last day. Infinite beyond the calendar. */
+/** Adds months and days to a time. A month that is too short gives its last day. A result beyond the calendar is infinite. */
 export function plusDate(ms: number, months: number, days: number): number {
   if (months === 0) return ms + days * DAY_MS;
   const day = Math.floor(ms / DAY_MS);

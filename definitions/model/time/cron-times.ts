@@ -1,9 +1,9 @@
 /**
- * The next instant that a cron expression matches.
+ * Finds the next instant that a cron expression matches.
  *
- * Z1 An expression that names hours fires once for each matching local time. A time that the clocks skip is later by
- *    the length of the gap, and a time that they show twice fires the first time.
- * Z2 An expression that matches every hour follows the clocks as they are, so its intervals stay even.
+ * An expression that names hours fires once for each matching local time. A time that the clocks skip is later by the length of
+ * the gap, and a time that they show twice fires the first time. An expression that matches every hour follows the clocks as they
+ * are, so its intervals stay even.
  */
 import { civilDate, dayNumber, daysInMonth, weekday } from '../../feel/temporal/calendar.ts';
 import type { Cron } from './cron.ts';
@@ -12,19 +12,19 @@ import { DAY_MS, dayAndSecond, LAST_DUE_AT_MS, offsetAt, SECOND_MS, type Zone } 
 /** The rarest day that exists, 29 February on a given day of the week, comes at least every 40 years. */
 const HORIZON_YEARS = 41;
 
-/** The first match after `afterMs`; null when there is none. */
+/** Returns the first match after `afterMs`, or null if there is none. */
 export function nextCronTime(cron: Cron, afterMs: number): number | null {
   let fromMs = afterMs;
   for (;;) {
     const atMs = nextByNearbyOffsets(cron, fromMs);
     if (atMs === null || atMs > LAST_DUE_AT_MS) return null;
     if (cron.zone === null || atMs <= fromMs + DAY_MS) return atMs;
-    // The offset may be another by then: look again from shortly before.
+    // The zone's offset may have changed by that time, so the search is repeated from shortly before it.
     fromMs = atMs - DAY_MS / 2;
   }
 }
 
-/** Exact when the result is within a day. No zone changes its offset twice in two days. */
+/** The result is exact if it is within a day, because no zone changes its offset twice in two days. */
 function nextByNearbyOffsets(cron: Cron, afterMs: number): number | null {
   const zone = cron.zone ?? 0;
   const early = offsetAt(zone, afterMs - DAY_MS);
@@ -59,7 +59,7 @@ function nextAtOffset(cron: Cron, afterMs: number, offsetMs: number): number | n
   return null;
 }
 
-/** The numbers of the matching days, in order. */
+/** Yields the day numbers that the expression matches, in order. */
 function* daysFrom({ years, months, isOn }: Cron, firstDay: number): Generator<number> {
   const { year: firstYear } = civilDate(firstDay);
   for (const year of years ?? Array.from({ length: HORIZON_YEARS }, (_, index) => firstYear + index)) {

@@ -1,10 +1,9 @@
 /**
  * Reads cron expressions: five fields as in Unix, six as in Spring, six or seven as in Quartz, and an optional zone.
  *
- * C1 Quartz numbers the days of the week from 1 for Sunday, the others from 0. A number that could be either is
- *    refused, because a guess would run the process on the wrong day.
- * C2 When both day fields are restricted, a day must match both, as in Spring. With five fields it must match
- *    either, as in Unix.
+ * Quartz numbers the days of the week from 1 for Sunday, the others from 0. A number that could be either is refused, because a
+ * guess would run the process on the wrong day. When both day fields are restricted, a day must match both, as in Spring. With
+ * five fields it must match either, as in Unix.
  *
  * Source: crontab(5), Quartz's CronExpression, Spring's CronExpression.
  */
@@ -66,7 +65,7 @@ const MACROS: ReadonlyMap<string, string> = new Map([
   ['@HOURLY', '0 * * * *'],
 ]);
 
-/** Room for a list of every second and every minute. */
+/** This length leaves room for a list of every second and every minute. */
 const MAX_TEXT_LENGTH = 500;
 const SATURDAY = 6;
 
@@ -128,7 +127,7 @@ function readFields(fields: readonly string[], dialect: TimerDialect | null): Om
 
 type Numbering = 'unix' | 'spring' | 'quartz' | 'unknown';
 
-/** Quartz requires a `?` in one of the day fields, and Spring allows one (C1). */
+/** Tells whose numbering of weekdays applies. Quartz requires a `?` in one of the day fields, and Spring allows one. */
 function numberingOf(fieldCount: number, hasQuestionMark: boolean, dialect: TimerDialect | null): Numbering {
   if (fieldCount !== 6) return fieldCount === 5 ? 'unix' : 'quartz';
   if (dialect === 'camunda7') return hasQuestionMark ? 'quartz' : 'unknown';
@@ -151,7 +150,7 @@ function dayTest(text: string): DayTest {
   });
 }
 
-/** With `isWeekday`, the day from Monday to Friday of the same month that is nearest to the wanted one. */
+/** Matches the wanted day, or with `isWeekday` the nearest day from Monday to Friday in the same month. */
 function dayNear(wantedIn: (monthLength: number) => number, isWeekday: boolean): DayTest {
   return (day, weekday, monthLength) => {
     const wanted = wantedIn(monthLength);
@@ -195,7 +194,7 @@ function anyOf(text: string, testOf: (item: string) => DayTest): DayTest {
   return (...date) => tests.some((test) => test(...date));
 }
 
-/** A list of `*`, values and ranges, each with an optional step. A range may wrap around, as `22-2`. */
+/** Parses a list of `*`, values and ranges, each with an optional step. A range may wrap around, as in `22-2`. */
 function valuesOf(text: string, field: Field): readonly number[] {
   const values = new Set<number>();
   // Sunday is both 0 and 7, so that field wraps one value earlier.

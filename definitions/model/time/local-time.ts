@@ -1,6 +1,6 @@
 /**
- * Between instants and the times that the clocks of a zone show, in milliseconds. A local time counts from
- * 1970-01-01T00:00 on those clocks. The zone rules are FEEL's, so timers and expressions agree.
+ * Converts between instants and a zone's local times, in milliseconds. A local time counts from 1970-01-01T00:00 on that zone's
+ * clocks. The zone rules are FEEL's, so timers and expressions agree.
  */
 import { isKnownZone, offsetAtInstant, offsetAtLocal } from '../../feel/temporal/zones.ts';
 
@@ -21,7 +21,7 @@ export function isZoneName(name: string): boolean {
   return (name.length > 3 || /^(?:UTC|GMT|[CEMW]ET)$/i.test(name)) && isKnownZone(name);
 }
 
-/** Local time less UTC at an instant. */
+/** Returns the zone's offset from UTC at an instant, in milliseconds. */
 export function offsetAt(zone: Zone, atMs: number): number {
   return typeof zone === 'number' ? zone : offsetAtInstant(zone, ...dayAndSecond(atMs)) * SECOND_MS;
 }

@@ -7,7 +7,7 @@ import { nextCronTime } from './cron-times.ts';
 import { parseCron } from './cron.ts';
 import { DAY_MS } from './local-time.ts';
 
-/** For messages. */
+/** Error messages describe the valid times of each kind with these words. */
 export const WANTED_TIMES = {
   duration: 'an ISO-8601 duration such as PT5M or P1M',
   date: 'a date and time with an offset or a zone, such as 2026-05-01T09:30:00Z',
@@ -15,8 +15,8 @@ export const WANTED_TIMES = {
 } as const satisfies Record<TimerKind, string>;
 
 /**
- * Texts that are meant as a time, right or wrong, and not as FEEL. FEEL would read `2026-05-01` as a subtraction and
- * `R3/PT10S` as a division. A variable can start with `P` only before a small letter or `_`.
+ * These patterns match strings that are meant as a time, valid or not, and not as FEEL. FEEL would read `2026-05-01` as a
+ * subtraction and `R3/PT10S` as a division. A variable can start with `P` only before a small letter or `_`.
  */
 const WRITTEN = {
   duration: /^[+-]?P(?![a-z_])|^R\d*\/|^\d+(?:\.\d+)?\s*[A-Za-z]*$/,
@@ -30,7 +30,7 @@ export function isWrittenTime(kind: TimerKind, text: string, dialect: TimerDiale
   return WRITTEN[kind].test(text) || (kind === 'date' && dialect === 'camunda7' && /^PT?\d/.test(text));
 }
 
-/** The kind of timer that a text is by its form. */
+/** Tells from its form whether a string is a duration, a date or a cycle. */
 export function timerKindOf(text: string): TimerKind {
   if (/^R\d*\//.test(text) || (CRON.test(text) && !/^\d{4}-/.test(text))) return 'cycle';
   return /^[+-]?P/.test(text) ? 'duration' : 'date';
@@ -45,7 +45,7 @@ export function parseTimerText(
   return parse(kind, text, dialect, parsePeriod);
 }
 
-/** @returns as `parseTimerText`; null when the value has the wrong type. The sentence may quote the value. */
+/** Returns the time, or a sentence that says what is wrong and may quote the value, or null if the value has the wrong type. */
 export function timeOfValue(
   kind: TimerKind,
   value: Value,
@@ -64,7 +64,7 @@ export function timeOfValue(
   return typeof period === 'string' ? period : durationOf(period, value.text.startsWith('-') ? -1 : 1);
 }
 
-/** Whether a valid text gives a time of day without saying in which zone. */
+/** Tells whether a valid timer string gives a time of day without a zone. */
 export function assumesUtc(text: string, dialect: TimerDialect): boolean {
   if (!CRON.test(text)) return /\d{4}-\d\d-\d\d(?:T[\d:.]+)?(?:\/|$)/.test(text);
   const cron = parseCron(text, dialect);

@@ -1,10 +1,9 @@
 /**
- * When a timer fires: first, and again. The caller passes the time; nothing here reads a clock.
+ * Computes when a timer fires first, and when it fires again. The caller passes the time; nothing here reads a clock.
  *
- * T1 Times that passed unnoticed fire once together, and each counts as a repetition.
- * T2 The n-th time of a period is counted from its start, never from the time before. So a monthly cycle that starts
- *    on the 31st returns to the 31st after February, and a late firing shifts nothing.
- * T3 Months and days are those of the calendar in the zone of the start. Hours, minutes and seconds are exact.
+ * Missed times fire once together, and each counts as a repetition. The n-th time of a period is counted from its start, so a
+ * monthly cycle that starts on the 31st returns to the 31st after February, and a late firing shifts nothing. Months and days
+ * follow the calendar in the zone of the start. Hours, minutes and seconds are exact.
  */
 import { RecentMemo } from '../../feel/temporal/recent-memo.ts';
 import type {
@@ -27,24 +26,24 @@ export type Schedule =
       readonly kind: 'period';
       readonly period: Period;
       readonly start: ZonedTime;
-      /** The start is time 0. Null: without end. */
+      /** This is the index of the last time, where the start has the index 0. It is null if the cycle never ends. */
       readonly lastIndex: number | null;
       /** A cycle that is counted back from time 0 begins at this index, or with null has no beginning. The default is 0. */
       readonly firstIndex?: number | null;
     };
 
 export interface TimerTimes {
-  /** Milliseconds since the epoch. One in the past is due at once. */
+  /** The due time is in milliseconds since the epoch. A time in the past is due at once. */
   readonly dueAtMs: number;
-  /** How often it fires after that (null: without end), and how long until the next time. Null: it fires once. */
+  /** This is null if the timer fires once. `remaining` counts the later firings, and is null if they never end. */
   readonly cycle: { readonly remaining: number | null; readonly intervalMs: number } | null;
   /** Gives the later times of a cycle whose intervals differ. */
   readonly schedule?: Schedule;
 }
 
 /**
- * Which times of a calendar cycle count when the timer begins. `later`: those after now. `from-now`: also a start that
- * is exactly now. `catch-up`: also those that have passed, once together.
+ * Says which times of a calendar cycle count when the timer begins. `later` takes only future times, and `from-now` also a start
+ * that is exactly now. `catch-up` also fires once for all times that have passed.
  */
 export type FirstTime = 'later' | 'from-now' | 'catch-up';
 
@@ -76,7 +75,7 @@ export function firstTimesOf(time: TimerTime, nowMs: number, first: FirstTime): 
   return timesAfterInstant(schedule, nowMs);
 }
 
-/** The times after one that fires at `nowMs`; null when that was the last. */
+/** Returns the times that remain after a firing at `nowMs`, or null if that firing was the last. */
 export function nextTimesOf({ dueAtMs, cycle, schedule }: TimerTimes, nowMs: number): TimerTimes | null {
   if (cycle === null) return null;
   // A turn's time is the start of its transaction, which may be just before the timer came due.
@@ -116,10 +115,10 @@ function timesAt(schedule: Schedule, dueAtMs: number): TimerTimes {
   return { dueAtMs, cycle: { remaining: next.count, intervalMs: next.atMs - dueAtMs }, schedule };
 }
 
-/** The mean of the Gregorian calendar. */
+/** This is the mean length of a month in the Gregorian calendar. */
 const MONTH_MS = 30.436875 * DAY_MS;
 
-/** The first time after `afterMs`, and how many times there are from that one on (null: not counted). */
+/** Returns the first time after `afterMs`, and the number of times from that one on, which is null if they are not counted. */
 function timeAfter(schedule: Schedule, afterMs: number): { atMs: number; count: number | null } | null {
   if (schedule.kind === 'cron') {
     const atMs = nextCronTime(cronOf(schedule), afterMs);

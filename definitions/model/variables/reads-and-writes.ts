@@ -44,7 +44,7 @@ export interface WrittenNames {
   readonly isOpen: boolean;
 }
 
-/** Several checks ask about every node once for each variable. */
+/** The names are cached, because several checks ask about every node once for each variable. */
 const writtenNames = new WeakMap<FlowNode, WrittenNames>();
 
 /** Sums up a node's writes for checks that go by names alone. */

@@ -4,7 +4,7 @@
 export const ALL_VARIABLES = 'vars';
 /** The body of the last message, as text. */
 export const SOURCE_TEXT = 'sourceXml';
-/** The variable that takes what a task has rendered. */
+/** This variable receives the text that a task has rendered. */
 export const RENDERED_TEXT = 'responseBody';
-/** Among the names that a template mentions: its text may hold any part of a value. */
+/** This marker among a template's names says that its output may contain any part of a value. */
 export const ANY_PART = 'any:text';

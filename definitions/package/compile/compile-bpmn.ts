@@ -1,10 +1,9 @@
 /**
- * BPMN 2.0 XML to checked, immutable process models; and documents of other notations that say the same.
+ * Compiles BPMN 2.0 XML, and documents translated from other notations, to checked and immutable process models.
  *
- * P1 It never throws for bad input: every fault is a finding with a code, one sentence, and a place.
- * P2 It reports all faults of a file. Only a file that is not XML ends at its first few.
- * P3 A file with one error yields no process: a package is deployed whole or not at all.
- * P4 A file that yields a process holds nothing that would be ignored (check/structure.ts, check/q.ts).
+ * Bad input never throws: every mistake is a finding with a code, one sentence and a place. All mistakes of a file are reported,
+ * unless it is not XML. A file with an error yields no process, because a package is deployed whole or not at all. A file that
+ * yields a process has no content that would be ignored (check/structure.ts, check/q.ts).
  */
 import { deepFreeze } from '../../../base/deep-freeze.ts';
 import type { Finding } from '../../../base/engine-error.ts';
@@ -55,7 +54,7 @@ import { translateDialects, type TranslateOptions } from '../../vendors/translat
 export interface BpmnResult {
   /** This is empty if any finding is an error. */
   readonly processes: readonly ProcessDefinition[];
-  /** In the order of the file. */
+  /** The findings are in the order of the file. */
   readonly findings: readonly Finding[];
   readonly expressions: readonly ModelExpression[];
   /** Channels that the file uses by the names of messages, topics and job types, without declaring them. */
@@ -65,7 +64,7 @@ export interface BpmnResult {
 export interface BpmnOptions extends TranslateOptions {
   /** These are the package's decisions. By default it has none. */
   readonly decisions?: DecisionDirectory;
-  /** Default: it may have any. */
+  /** These are the package's templates. By default, any name of a template is accepted. */
   readonly templates?: TemplateDirectory;
   readonly isOriginalFormat?: boolean;
   /** This bounds all expressions of the file together. By default there is no limit. */
@@ -119,7 +118,7 @@ export function* bpmnSteps(
   };
 }
 
-/** Compiles a document, whatever notation it was made from; `found` is what was found in the file so far. */
+/** Compiles a document of any notation. `found` has the file's findings so far. */
 export function compileDocument(
   document: XmlDocument,
   found: readonly Finding[],

@@ -1,8 +1,8 @@
 /**
- * A flow to a checked, immutable process model, the way a BPMN file goes: the checks, codes and limits are the same.
+ * Compiles a flow to a process model, with the same checks, codes and limits as a BPMN file.
  *
- * C1 It never throws for bad input; every fault is a finding with its place in the YAML file.
- * C2 Faults of the notation come first: only a flow that could be read as a whole is compiled.
+ * Bad input never throws: every mistake is a finding with its place in the YAML file. Mistakes in the notation are reported
+ * first, because only a flow that could be read whole is compiled.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { PackageFile } from '../../data/package-file.ts';
@@ -24,7 +24,7 @@ export function compileFlow(file: PackageFile, options: FlowOptions = {}): BpmnR
     : compileFlowTree(flow, findings, options);
 }
 
-/** Compiles what was read; `found` is what reading has found. */
+/** Compiles a flow that has been read. `found` has the findings of the reader. */
 export function compileFlowTree(
   flow: Flow,
   found: readonly Finding[] = [],

@@ -1,8 +1,8 @@
 /**
- * From one notation to the other: what `sutra convert` does, without files.
+ * Converts between flows and BPMN for `sutra convert`, without touching files.
  *
- * C1 Only what is without fault is converted, and what comes out is without fault: it was read back.
- * C2 Decisions are not in the file; that their names are right is a matter of the package.
+ * Only a model without errors is converted, and the result is read back to check it. The names of decisions are not checked,
+ * because decisions are in other files of the package.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { PackageFile } from '../../data/package-file.ts';
@@ -33,7 +33,7 @@ export interface BpmnConversion {
   readonly findings: readonly Finding[];
 }
 
-/** A flow as the text of a BPMN file, without a diagram. */
+/** Converts a flow to the text of a BPMN file, without a diagram. */
 export function flowToBpmn(file: PackageFile): BpmnConversion {
   const { flow, findings: read } = readFlow(file);
   if (flow === null) return { text: null, findings: read };
@@ -53,12 +53,12 @@ export interface FlowText {
 }
 
 export interface FlowConversion {
-  /** One for each executable process; empty when a finding is an error. */
+  /** There is one flow for each executable process, and none if a finding is an error. */
   readonly flows: readonly FlowText[];
   readonly findings: readonly Finding[];
 }
 
-/** The processes of a BPMN file, of a modeler's dialect too, as the texts of flows. */
+/** Converts the processes of a BPMN file, which may be in another engine's dialect, to the texts of flows. */
 export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): FlowConversion {
   const xml = readBpmnXml(file);
   if (xml.document === null) return { flows: [], findings: xml.findings };
@@ -90,7 +90,7 @@ export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): 
 const NOTE: FlowCode = 'SUTRA.FLOWS.CONVERSION_NOTE';
 const NOT_CONVERTIBLE: FlowCode = 'SUTRA.FLOWS.NOT_CONVERTIBLE';
 
-/** A flow cannot say what only other engines' files can. The number of retries it leaves to the channel. */
+/** Reports the features of other engines that a flow cannot express. The number of retries is left to the channel. */
 function lostSemantics(document: XmlDocument, element: XmlElement): readonly Finding[] {
   if (element.namespace !== SEMANTICS_NAMESPACE) {
     return element.children.flatMap((child) => lostSemantics(document, child));

@@ -1,5 +1,5 @@
 /** The library has no types of its own. */
 declare module 'bpmn-auto-layout' {
-  /** Adds a diagram to a BPMN file: the file as text, read and written anew. */
+  /** Parses the text of a BPMN file, and returns it written anew with a diagram. */
   export function layoutProcess(xml: string): Promise<string>;
 }

@@ -1,9 +1,9 @@
 /**
- * A diagram for a BPMN file that was written from a flow.
+ * Draws a diagram for a BPMN file that was generated from a flow.
  *
- * L1 Only the diagram is taken from the library. The model stays the text that was written, to the letter.
- * L2 Sub-processes are drawn open: the parts of a flow are read together with what is around them.
- * L3 The library does not draw the associations of compensation, so this file does.
+ * Only the diagram is taken from the library, so the model's text stays unchanged. Sub-processes are drawn expanded, because a
+ * flow's blocks are read together with the steps around them. The library omits compensation associations, so this file draws
+ * them.
  */
 import { layoutProcess } from 'bpmn-auto-layout';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
@@ -18,7 +18,7 @@ const START = '<bpmn:definitions ';
 const END = '</bpmn:definitions>';
 const DIAGRAM = /<bpmndi:BPMNDiagram[\s\S]*<\/bpmndi:BPMNDiagram>/;
 
-/** `text`, as `writeBpmn` gives it, with a diagram; null when the library fails to draw one. */
+/** Adds a diagram to the output of `writeBpmn`. Returns null if the library cannot draw one. */
 export async function layoutBpmn(text: string): Promise<string | null> {
   const prefixes = NAMESPACES.map(([prefix, uri]) => `xmlns:${prefix}="${uri}"`).join(' ');
   const declared = text.replace(START, () => `${START}${prefixes} `);
@@ -57,7 +57,7 @@ function elementsIn(text: string): readonly XmlElement[] {
   return document === null ? [] : inside(document.root);
 }
 
-/** A diagram that says of each sub-process that it is open, which the library asks for. */
+/** Builds a diagram that only marks each sub-process as expanded, which is how the library is told to draw it so. */
 function openParts(elements: readonly XmlElement[]): string {
   const process = elements.find(({ localName }) => localName === 'process');
   const shapes = elements
@@ -73,9 +73,8 @@ function openParts(elements: readonly XmlElement[]): string {
 type ListingOrder = (flowIds: readonly string[]) => readonly string[];
 
 /**
- * The library goes along the outgoing flows of a gateway in the order in which they are listed, and fails when one that
- * leads straight to a join comes before others; of large flows with many exits, one in some hundred also needs them
- * the other way round.
+ * Returns the orders in which to try a gateway's outgoing flows. The library follows them as listed, and fails if one that leads
+ * straight to a join comes before others. One in some hundred large flows also needs the reverse order.
  */
 function listingOrders(elements: readonly XmlElement[]): readonly ListingOrder[] {
   const flows = elements.filter(({ localName }) => localName === 'sequenceFlow');
@@ -142,7 +141,7 @@ function boundsOf(diagram: string, id: string): Bounds | null {
     : { x, y, width, height };
 }
 
-/** Down from the event, and to the side of what undoes. */
+/** Routes an association down from the boundary event, and then to the side of the compensation activity. */
 function waypoints(from: Bounds, to: Bounds): readonly (readonly [number, number])[] {
   const x = from.x + from.width / 2;
   const middle = to.y + to.height / 2;

@@ -15,14 +15,14 @@ import { layoutBpmn } from './layout-bpmn.ts';
 export const MAX_LAID_OUT_NODES = 300;
 
 export interface ProcessDiagram {
-  /** A BPMN file with diagram interchange. Null: the process has no diagram, and none could be laid out. */
+  /** This is a BPMN file with diagram interchange. It is null if the process has no diagram and none could be laid out. */
   readonly xml: string | null;
   readonly isLaidOut: boolean;
 }
 
 const NO_DIAGRAM: ProcessDiagram = { xml: null, isLaidOut: false };
 
-/** @param files of the package that has the process */
+/** @param files the files of the process's package */
 export async function diagramOf(
   process: ProcessDefinition,
   files: readonly PackageFile[],
@@ -52,7 +52,7 @@ function hasShapeOf(element: XmlElement, process: ProcessDefinition): boolean {
     : element.children.some((child) => hasShapeOf(child, process));
 }
 
-/** The layout has no place for these. `writeBpmn` lists a node's sequence flows itself. */
+/** The layout does not draw these elements. `writeBpmn` lists a node's sequence flows itself. */
 const NOT_DRAWN =
   /^(?:extensionElements|documentation|incoming|outgoing|laneSet|textAnnotation|group|data.*)$/;
 

@@ -1,9 +1,8 @@
 /**
- * All findings of one file of a package that the file alone can show.
+ * Lints one file without the rest of its package.
  *
- * F1 Nothing is said that another file could put right: no channel, schema, decision, called process or label is missed,
- *    and no payload is held against a schema. Where `package.yaml` decides, its defaults hold.
- * F2 A finding names the file as it was given, and is about that file.
+ * Nothing is reported that another file could correct, such as a missing channel, schema, decision, called process or label.
+ * Payloads are not checked against schemas, and `package.yaml` has its defaults. Each finding names the file as it was given.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { runAtOnce } from '../../../base/steps.ts';
@@ -21,7 +20,7 @@ import { CHANNELS_FILE } from '../layout.ts';
 import { standardFileName } from '../standard-names.ts';
 import { sortFindings } from './lint.ts';
 
-/** @param beside files that the file needs to be read: decision models that it imports */
+/** @param beside other files that this one may import, which are decision models */
 type Lint = (file: PackageFile, beside: readonly PackageFile[]) => readonly Finding[];
 
 const kinds: readonly { readonly isOf: (path: string) => boolean; readonly lint: Lint }[] = [
@@ -34,13 +33,13 @@ const kinds: readonly { readonly isOf: (path: string) => boolean; readonly lint:
 
 export const lintedFiles = `.bpmn, .dmn, ${CHANNELS_FILE}, ${PACKAGE_FILE}, and flows in .yaml`;
 
-/** Sorted by line and column; null when its name is not that of a file that is checked alone. */
+/** Returns the findings by line and column, or null if a file of this name cannot be checked alone. */
 export function lintFile(file: PackageFile, beside: readonly PackageFile[] = []): readonly Finding[] | null {
   const kind = kinds.find(({ isOf }) => isOf(file.path));
   return kind === undefined ? null : sortFindings(markNewCodes(null, kind.lint(file, beside)));
 }
 
-/** A scenario says nothing without its package. */
+/** A scenario cannot be checked without its package. */
 function isScenario(path: string): boolean {
   return path.split('/').slice(0, -1).includes(SCENARIOS_FOLDER);
 }
@@ -75,7 +74,7 @@ const nothingElse: CheckedParts = {
 
 function lintDecisions(file: PackageFile, beside: readonly PackageFile[]): readonly Finding[] {
   const { findings } = compileDecisions([file, ...beside]);
-  // The model that it imports may be in another folder of the package.
+  // An imported model may be in another folder of the package.
   return findings.filter(
     ({ code, place }) => place.file === file.path && code !== 'SUTRA.DMN.IMPORT_UNKNOWN',
   );
@@ -88,7 +87,7 @@ function lintChannels(file: PackageFile): readonly Finding[] {
   const { channels, expressions, findings } = readChannels(file, unknownIdentity, null, undefined, {
     environment: 'any',
   });
-  // An address that is written has the labels in it.
+  // A written address contains the labels, which are not known here.
   const ofFile = findings.filter(({ code }) => code !== 'SUTRA.CHANNELS.BIND_INVALID');
   return [...ofFile, ...runAtOnce(checkUses({ ...nothingElse, channels, channelExpressions: expressions }))];
 }

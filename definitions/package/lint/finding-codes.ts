@@ -1,4 +1,4 @@
-/** The codes that findings have, of all parts that read a package, for those who print them with their remedies. */
+/** Collects the codes of all findings about a package, so that they can be printed with their remedies. */
 import type { CodeTable } from '../../../base/engine-error.ts';
 import { lintCodes } from '../../checks/lint/codes.ts';
 import { definitionsCodes } from '../../codes.ts';

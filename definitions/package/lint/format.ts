@@ -1,18 +1,17 @@
 /**
- * Findings as text, for people, and as JSON, for programs. SARIF is in sarif.ts.
+ * Formats findings as text for people, and as JSON for programs. SARIF is in sarif.ts.
  *
- * T1 A finding is one line that editors can read, `file:line:column severity code message`; what a message holds
- *    cannot begin another one.
- * T2 Nothing in a text controls a terminal, but the colours that were asked for.
+ * A finding is one line that editors can read: `file:line:column severity code message`. A message can neither begin another line
+ * nor control the terminal.
  */
 import type { CodeTable, Finding } from '../../../base/engine-error.ts';
 import { lintCodes } from '../../checks/lint/codes.ts';
 import { flowRemedy, isAboutFlowModel } from '../../notations/flows/flow-words.ts';
 
 export interface TextOptions {
-  /** With them a remedy follows each finding that has one of its own, on a line that is indented. */
+  /** If the codes are given, a finding's remedy follows it on an indented line. */
   readonly codes?: CodeTable;
-  /** Default: false. */
+  /** The text has no colours by default. */
   readonly isColoured?: boolean;
 }
 
@@ -31,7 +30,7 @@ export function formatFindings(
   return [...lines, summary].join('\n');
 }
 
-/** Shape: docs/reference/lint.md. A finding has its remedy, or null. */
+/** Formats the findings as docs/reference/lint.md describes. Each has its remedy, or null. */
 export function formatFindingsJson(findings: readonly Finding[], codes: CodeTable): string {
   const listed = findings.map(({ code, severity, message, place, isAdvice }) => {
     return { code, severity, message, remedy: remedyOf(code, codes, place), place, isAdvice };
@@ -47,7 +46,7 @@ export function countFindings(findings: readonly Finding[]): {
   return { errorCount, warningCount: findings.length - errorCount };
 }
 
-/** The table is written for those who deploy: this much of a remedy says nothing to those who read a file with its findings. */
+/** Remedies are written for a refused deployment. These parts of them tell a reader of lint's output nothing. */
 const SAID_ALREADY = [
   /^Nothing was deployed\. /,
   /^Correct the \w+ at the (?:named|reported) line and column\b.*$/,
@@ -61,7 +60,7 @@ export function remedyOf(code: string, codes: CodeTable, place: Finding['place']
   return isAboutFlowModel({ code, place }) ? flowRemedy(remedy) : remedy;
 }
 
-/** Each sentence of lint's own checks says what to do itself. */
+/** Tells whether the message already contains the remedy. The messages of lint's own checks always do. */
 function isSaidBy({ code, message }: Finding, remedy: string): boolean {
   const said = remedy.replace(/\.$/, '').toLowerCase();
   return Object.hasOwn(lintCodes, code) || message.toLowerCase().includes(said);
@@ -82,7 +81,7 @@ function formatFinding({ code, severity, message, place }: Finding, isColoured: 
   return `${onOneLine(position)} ${shown} ${code}${onOneLine(`${element} ${message}`)}`;
 }
 
-/** T1, T2 */
+/** Replaces line breaks and control characters, so that a message cannot forge a line or control the terminal. */
 function onOneLine(text: string): string {
   return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ');
 }

@@ -1,4 +1,4 @@
-/** All checks of a deployment, and those of lint alone, for an author at a terminal: findings in the order of the files. */
+/** Runs the checks of a deployment and lint's own checks, and sorts the findings by file. */
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
 import { runAtOnce } from '../../../base/steps.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';

@@ -1,10 +1,8 @@
 /**
- * Findings as SARIF 2.1.0, which code scanners and editors read.
+ * Formats findings as SARIF 2.1.0, which code scanners and editors read.
  *
- * S1 Each code that occurs is one rule, and each finding names its rule by id and index.
- * S2 Each finding has one location: its file, else the package.
- * S3 Files are URIs: relative to the working directory, or `file:` for an absolute path. Nothing else of the machine
- *    is in it.
+ * Each code that occurs is a rule, which a finding names by id and index. A finding's location is its file, or else the package.
+ * A file's URI is relative to the working directory, or `file:` for an absolute path. Nothing else about the machine is included.
  *
  * Source: OASIS, Static Analysis Results Interchange Format (SARIF) 2.1.0.
  */
@@ -19,7 +17,7 @@ export interface SarifOptions {
 
 const SCHEMA = 'https://json.schemastore.org/sarif-2.1.0.json';
 
-/** SARIF's own words. */
+/** This maps each severity to its SARIF level. */
 const levels = { error: 'error', warning: 'warning' } as const satisfies Record<Finding['severity'], string>;
 
 export function formatFindingsSarif(findings: readonly Finding[], options: SarifOptions): string {
@@ -41,7 +39,7 @@ export function formatFindingsSarif(findings: readonly Finding[], options: Sarif
   return JSON.stringify({ $schema: SCHEMA, version: '2.1.0', runs: [run] }, null, 2);
 }
 
-/** @param place of its first finding: the remedy is worded for that kind of file */
+/** @param place the place of the code's first finding, for whose kind of file the remedy is worded */
 function ruleOf(code: string, place: Place, codes: CodeTable): unknown {
   const row = Object.hasOwn(codes, code) ? codes[code] : undefined;
   const remedy = remedyOf(code, codes, place);
@@ -73,7 +71,7 @@ function locationOf({ file, line, column, elementId }: Place): unknown {
   };
 }
 
-/** S3. A path is with `/`, as everywhere in a package. */
+/** Converts a path with `/` separators to a relative URI, or to a `file:` URI if it is absolute. */
 function uriOf(path: string): string {
   const uri = path.split('/').map(encodeURIComponent).join('/');
   if (path.startsWith('/')) return `file://${uri}`;

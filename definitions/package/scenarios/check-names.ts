@@ -1,4 +1,4 @@
-/** Holds a scenario against the package: what it does not have, or what a channel is not, cannot happen in it. */
+/** Checks that the package has every name that a scenario uses, and that each channel can be used in that way. */
 import type { Place } from '../../../base/engine-error.ts';
 import { nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
@@ -66,10 +66,7 @@ function checkAnswer({ outcome, place }: Answer, answerer: Answerer, refuse: Ref
   only('retry-after', outcome.retryAfterMs, 'a worker', 'a function');
 }
 
-/**
- * A code that no event catches fails the instance: it is taken for a slip of the pen unless the scenario expects an
- * instance to fail so.
- */
+/** Reports an error code that no event catches as a typo, unless the scenario expects an instance to fail because of it. */
 function checkBpmnErrors({ answers, steps, expect }: Scenario, names: Names): void {
   if ([expect, ...expect.others].some(({ failure }) => failure?.value === UNCAUGHT)) return;
   const listed = [...answers.values()].flatMap((ofChannel) => ofChannel.answers);
@@ -129,7 +126,7 @@ class Names {
     this.#known('channel', name, [...this.#model.channels.keys(), ...this.#registered], place);
   }
 
-  /** Only what is pulled or dialled can be answered. */
+  /** Checks that a worker or a remote service can answer on the channel. */
   answered(name: string, place: Place): void {
     if (this.#model.channels.has(ANY_JOB_TYPE) && !this.#model.channels.has(name)) return;
     const channels = [...this.#model.channels.values()].filter((channel) => {
@@ -173,7 +170,7 @@ export function registeredNamesOf(model: PackageModel): readonly string[] {
   return [...new Set([...model.processes.values()].flatMap(registeredIn))];
 }
 
-/** The codes of the BPMN errors that events of the package catch; null: every one. */
+/** Lists the codes of the BPMN errors that the package's events catch. Null stands for an event that catches all. */
 function caughtCodesOf(model: PackageModel): readonly (string | null)[] {
   return [...model.processes.values()].flatMap(({ nodes }) =>
     [...nodes.values()].flatMap((node) =>

@@ -1,4 +1,4 @@
-/** `workers:`, what is answered on each channel: one answer for all, or a list that is used up in order. */
+/** Reads `workers:`, which gives each channel one answer for all requests, or a list of answers that are used in order. */
 import { isSeq } from 'yaml';
 import { parseDuration } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';

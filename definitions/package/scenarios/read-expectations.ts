@@ -1,4 +1,4 @@
-/** `expect:`, what must be true in the end. */
+/** Reads `expect:`, which says what must be true at the end of a scenario. */
 import type { Place } from '../../../base/engine-error.ts';
 import type { Value } from '../../data/values/value.ts';
 import { METHOD_HEADER, URL_HEADER } from '../../model/connector.ts';

@@ -1,8 +1,8 @@
 /**
- * The files of `scenarios/` to scenarios. The format is docs/reference/testing.md.
+ * Reads the files of `scenarios/`, whose format is in docs/reference/testing.md.
  *
- * S1 Every fault of a file is found, with line and column; a file with one yields no scenario.
- * S2 A name that the package does not have is a fault of the scenario, found before anything runs.
+ * Every mistake is reported with its line and column before anything runs, including a name that the package does not have. A
+ * file with a mistake yields no scenario.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
@@ -24,10 +24,10 @@ const yamlCodes = {
   valueInvalid: 'SUTRA.SCENARIO.VALUE_INVALID',
 } as const satisfies YamlCodes & Readonly<Record<string, ScenarioCode>>;
 
-/** Bodies nest below some keys of the format. */
+/** The limit on nesting leaves room for a message's body below the format's own keys. */
 const MAX_DEPTH = 40;
 
-/** A Monday morning: always the same, so that what a scenario finds does not depend on the day it is run. */
+/** A scenario starts on this fixed Monday morning, so that its result does not depend on the day on which it runs. */
 export const DEFAULT_START = '2030-01-07T09:00:00Z';
 
 export interface ScenariosReading {
@@ -51,7 +51,7 @@ export function readScenarios(files: readonly PackageFile[], model: PackageModel
   return { scenarios, findings };
 }
 
-/** At most one scenario. */
+/** Reads one file, which yields at most one scenario. */
 export function readScenario(file: PackageFile, model: PackageModel): ScenariosReading {
   const yaml = new YamlFile(file, yamlCodes, { maxDepth: MAX_DEPTH });
   const root = yaml.root('the scenario');

@@ -152,7 +152,7 @@ function readComplete(entry: YamlEntry): CompleteStep {
   return { kind: 'complete', element: requireText(entry, 'element'), variables, place: entry.place };
 }
 
-/** Notes the key when it is missing; its text, or the empty one in a file that will not be run. */
+/** Returns the key's string. A missing key is reported and gives an empty string, since the file will not run. */
 export function requireText(entry: YamlEntry, key: string): string {
   if (!entry.has(key)) entry.missing(key);
   return entry.text(key) ?? '';

@@ -1,4 +1,4 @@
-/** A scenario as it was written: what comes in, what workers answer, what must be true in the end. */
+/** These types describe a scenario: its inputs, its workers' answers and its expectations. */
 import type { Place } from '../../../base/engine-error.ts';
 import type { Context, Value } from '../../data/values/value.ts';
 import type { CompiledExpression } from '../../feel.ts';
@@ -24,7 +24,7 @@ export interface SendStep {
   readonly channel: string;
   readonly contentType: string;
   readonly body: Uint8Array;
-  /** Names in lower case. */
+  /** The names of the headers are in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   /** This is the expected outcome of the message. A refusal names its code. */
   readonly becomes: 'accepted' | 'buffered' | 'duplicate' | { readonly refused: string };
@@ -61,7 +61,7 @@ export interface AnswerStep extends Answer {
 
 export interface AfterStep {
   readonly kind: 'after';
-  /** Added first, on the calendar of UTC. Absent: none. */
+  /** These months are added before `durationMs`, on the calendar of UTC. */
   readonly months?: number;
   readonly durationMs: number;
   readonly place: Place;
@@ -75,9 +75,9 @@ export interface ChannelAnswers {
 }
 
 export interface Answer {
-  /** Over `body`, `headers`, `attempt`, `element`, `method` and `url`. Null: always. */
+  /** The answer applies if this is null or true. It can read `body`, `headers`, `attempt`, `element`, `method` and `url`. */
   readonly when: CompiledExpression | null;
-  /** How many tasks or calls it answers; null: any number. */
+  /** The answer is used at most this often. Null means no limit. */
   readonly times: number | null;
   readonly outcome: AnswerOutcome;
   readonly place: Place;
@@ -93,7 +93,7 @@ export type AnswerOutcome =
   | {
       readonly kind: 'failure';
       readonly message: string;
-      /** The budget that is left; null: one less. */
+      /** The task has this many retries left after the failure. Null means one fewer than before. */
       readonly retries: number | null;
       /** With null, the channel's delay applies. */
       readonly retryAfterMs: number | null;
@@ -110,7 +110,7 @@ export type AnswerOutcome =
 /** The work has ended in an error that the model knows. */
 export interface BpmnErrorOutcome {
   readonly kind: 'bpmn-error';
-  /** 1 to 255 characters. */
+  /** The code has 1 to 255 characters. */
   readonly code: string;
   readonly codePlace: Place;
   readonly message: string | null;

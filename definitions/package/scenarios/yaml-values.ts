@@ -1,8 +1,8 @@
 /**
- * Values in a scenario: YAML as the JSON that it stands for.
+ * Reads the YAML values of a scenario as JSON.
  *
- * V1 Exact: a number keeps the digits that were written, and what JSON cannot say (`.inf`, `0x1F`) is refused.
- * V2 Null is a value: it is told from a key that is not there.
+ * A number keeps the digits that were written, and a value that JSON cannot express (`.inf`, `0x1F`) is refused. Null is a value,
+ * which differs from a missing key.
  */
 import { isMap, isScalar, isSeq } from 'yaml';
 import type { ParsedNode, Scalar } from 'yaml';
@@ -19,7 +19,7 @@ export interface YamlValue {
   readonly json: string;
 }
 
-/** The value under `key`; undefined: there is none, or it is noted as wrong. */
+/** Returns the value under `key`, or undefined if it is missing or has been reported as wrong. */
 export function valueOf(entry: YamlEntry, key: string): YamlValue | undefined {
   const node = entry.node(key);
   if (node === undefined) return undefined;
@@ -45,7 +45,7 @@ export function contextOf(entry: YamlEntry, key: string): Context | undefined {
   return undefined;
 }
 
-/** Names to text, for headers. */
+/** Reads a mapping of header names to strings, and puts the names in lower case. */
 export function textsOf(entry: YamlEntry, key: string): Readonly<Record<string, string>> {
   const texts = entry.entry(key, `${key} of ${entry.what}`);
   if (texts === undefined) return {};
@@ -58,7 +58,7 @@ export function textsOf(entry: YamlEntry, key: string): Readonly<Record<string, 
   );
 }
 
-/** One mapping, or a list of them. */
+/** Reads a key that has one mapping or a list of mappings. */
 export function entriesOf(entry: YamlEntry, key: string, describe: (index: number) => string): YamlEntry[] {
   const node = entry.node(key);
   if (isMap(node)) return [new YamlEntry(entry.file, node, describe(0))];
@@ -75,7 +75,7 @@ export interface PlacedText {
   readonly offset: number;
 }
 
-/** A list of texts, or one text. Undefined: there is no such key. */
+/** Reads a key that has one string or a list of strings. Returns undefined if the key is missing. */
 export function listOf(entry: YamlEntry, key: string): readonly PlacedText[] | undefined {
   const node = entry.node(key);
   if (node === undefined) return undefined;
