@@ -11,7 +11,7 @@ export const cliCodes = {
   'SUTRA.CLI.ANSWER_UNEXPECTED': {
     httpStatus: 502,
     retry: 'after-change',
-    meaning: 'What answered at the address is no engine: it did not answer JSON.',
+    meaning: 'The server at the address is not an engine: its response was not JSON.',
     remedy: 'Check --url, and whether a proxy answers in place of the engine.',
   },
   'SUTRA.CLI.KEY_MISSING': {
@@ -24,12 +24,12 @@ export const cliCodes = {
     httpStatus: 400,
     retry: 'after-change',
     meaning: 'A file that the command line names cannot be read.',
-    remedy: 'Check the path and the rights; the message has the reason of the system.',
+    remedy: 'Check the path and the permissions; the message has the error of the operating system.',
   },
   'SUTRA.CLI.FILE_KIND_UNKNOWN': {
     httpStatus: 400,
     retry: 'after-change',
-    meaning: 'A file that is to be checked is none that can be checked by itself.',
+    meaning: 'Lint cannot check a file of this kind by itself.',
     remedy: 'Name a file of a kind that the message lists, or the folder of the package.',
   },
   'SUTRA.CLI.IMPORT_INVALID': {
@@ -41,7 +41,7 @@ export const cliCodes = {
   'SUTRA.CLI.INPUT_INVALID': {
     httpStatus: 400,
     retry: 'after-change',
-    meaning: 'The input of a decision, or the context of an expression, is no JSON object.',
+    meaning: 'The input of a decision, or the context of an expression, is not a JSON object.',
     remedy: 'Write {"name of an input": value, …}; the message says where it is not JSON.',
   },
   'SUTRA.CLI.INPUT_UNKNOWN': {
@@ -65,14 +65,15 @@ export const cliCodes = {
   'SUTRA.CLI.FOLDER_NOT_EMPTY': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning: 'A package is to be made in a folder that has something in it; nothing was written.',
+    meaning: 'The folder for the new package is not empty; nothing was written.',
     remedy: 'Choose another name, or empty the folder.',
   },
   'SUTRA.CLI.FOLDER_UNWRITABLE': {
     httpStatus: 400,
     retry: 'after-change',
     meaning: 'The files of a package cannot be written; some of them may have been.',
-    remedy: 'Check the path, the rights and the space; the message has the reason of the system.',
+    remedy:
+      'Check the path, the permissions and the free space; the message has the error of the operating system.',
   },
   'SUTRA.CLI.PACKAGE_NOT_FOUND': {
     httpStatus: 400,
@@ -103,14 +104,15 @@ export const cliCodes = {
   'SUTRA.CLI.FILE_EXISTS': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning: 'A file that is to be written is there already; nothing was written.',
+    meaning: 'The output file exists already; nothing was written.',
     remedy: 'Choose another one, or delete it. `sutra convert` overwrites it with --force.',
   },
   'SUTRA.CLI.FILE_UNWRITABLE': {
     httpStatus: 400,
     retry: 'after-change',
     meaning: 'A file cannot be written.',
-    remedy: 'Check the path, the rights and the space; the message has the reason of the system.',
+    remedy:
+      'Check the path, the permissions and the free space; the message has the error of the operating system.',
   },
   'SUTRA.CLI.OUTPUT_AMBIGUOUS': {
     httpStatus: 400,
@@ -122,14 +124,14 @@ export const cliCodes = {
   'SUTRA.CLI.COMMAND_NOT_FOUND': {
     httpStatus: 400,
     retry: 'after-change',
-    meaning: 'The command that is to do the work is not there, or cannot be executed; no task was fetched.',
+    meaning: 'The command of --exec does not exist, or cannot be executed; no task was fetched.',
     remedy: 'Check the path, its rights and its first line, or PATH.',
   },
   'SUTRA.CLI.CREDENTIAL_MISSING': {
     httpStatus: 401,
     retry: 'after-change',
     meaning:
-      'What a --header refers to, or a part of the client credentials, is not there; nothing was sent.',
+      'A secret that --header refers to, or a part of the client credentials, is missing; nothing was sent.',
     remedy: 'Set the option, variable or secret that the message names.',
   },
   'SUTRA.CLI.TIMER_UNCLEAR': {

@@ -9,7 +9,7 @@ export function configCommand(): Command {
       '-c, --config <file>',
       'configuration file (default: $SUTRA_CONFIG, else sutra.yaml if there is one)',
     )
-    .option('--json', 'for programs')
+    .option('--json', 'print JSON')
     .action((options: { config?: string; json?: boolean }) => {
       const loaded = loadSettings(options.config === undefined ? {} : { configFile: options.config });
       for (const warning of loaded.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);

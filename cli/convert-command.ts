@@ -26,11 +26,11 @@ const MODEL = /\.bpmn$|(?:\.bpmn(?:20)?)?\.xml$/i;
 export function convertCommand(): Command {
   return new Command('convert')
     .description(
-      'Turn a flow into a BPMN file with a diagram, or a BPMN file into flows. Exit code 1 when something cannot be said in the other notation; nothing is written then.',
+      'Turn a flow into a BPMN file with a diagram, or a BPMN file into flows. Exit code 1 when something cannot be expressed in the other notation; nothing is written then.',
     )
     .argument('<file>', 'a flow (.yaml, .yml) or a BPMN file (.bpmn, .xml)')
-    .option('-o, --output <file>', 'what to write; without it a file of the same name beside it')
-    .option('--force', 'overwrite a file that is there')
+    .option('-o, --output <file>', 'the file to write (default: beside the input, with the other extension)')
+    .option('--force', 'overwrite an existing file')
     .action(convert);
 }
 

@@ -10,7 +10,7 @@ export function createCommand(): Command {
     .argument('<name>', 'a new folder; its last part is the name of the package and of its process')
     .option('--bpmn', 'the process as a BPMN model with a diagram, not as a flow in YAML')
     .option('--typescript', 'a project around the package, with a typed worker and a test')
-    .option('--tenant <label>', 'for whom the package is', 'main')
+    .option('--tenant <label>', 'the tenant that owns the package', 'main')
     .action(async (folder: string, options: { bpmn?: true; typescript?: true; tenant: string }) => {
       const notation = options.bpmn === true ? 'bpmn' : 'flow';
       const isProject = options.typescript === true;

@@ -55,7 +55,7 @@ function subcommand(name: string): Command {
       '-c, --config <file>',
       'configuration file (default: $SUTRA_CONFIG, else sutra.yaml if there is one)',
     )
-    .option('--json', 'for programs');
+    .option('--json', 'print JSON');
 }
 
 async function run(options: DbOptions, migration: Migration | null): Promise<void> {

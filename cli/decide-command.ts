@@ -27,7 +27,7 @@ interface Outcome {
 export function decideCommand(): Command {
   return new Command('decide')
     .description(
-      'Evaluate the decisions of a DMN file and print what they give, as JSON. Exit code 1 when the model or a decision has an error.',
+      'Evaluate the decisions of a DMN file and print their results as JSON. Exit code 1 when the model or a decision has an error.',
     )
     .argument('<file>', 'the decision model; the models that it imports are looked for in its folder')
     .addOption(
@@ -36,9 +36,9 @@ export function decideCommand(): Command {
         'a JSON object: the inputs by name; one that is left out is null',
       ).conflicts('inputFile'),
     )
-    .option('--input-file <file>', 'the same in a file')
+    .option('--input-file <file>', 'read the inputs from this file')
     .option('--decision <name>', 'name or id of the only decision, service or knowledge model to evaluate')
-    .option('--json', 'for programs: findings, and for each decision its value and its problems')
+    .option('--json', 'print the findings, and the value and problems of each decision, as JSON')
     .action(decide);
 }
 

@@ -15,7 +15,7 @@ export function deployCommand(): Command {
   return withEngineOptions(new Command('deploy'))
     .description('Send a package to a running engine.')
     .argument('<package>', 'the package folder')
-    .option('--watch', 'go on, and deploy it again after each change')
+    .option('--watch', 'keep running, and deploy again after each change')
     .action(async (folder: string, options: EngineOptions & { readonly watch?: true }) => {
       if (options.watch) return watch(folder, options);
       const answer = await send(folder, options);

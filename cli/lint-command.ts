@@ -30,12 +30,12 @@ type Format = keyof typeof formats;
 export function lintCommand(): Command {
   return new Command('lint')
     .description(
-      'Check packages as a deployment would, and what it would let through; list every finding with its place and a remedy. Exit code 1 when there is one.',
+      'Report deployment errors and likely mistakes, each with its place and a remedy. Exit code 1 when there is a finding.',
     )
     .argument('<path...>', 'package folders, or files of a package: these are checked by themselves')
     .addOption(new Option('--format <format>', 'how to print').choices(Object.keys(formats)).default('text'))
-    .option('--max-warnings <number>', 'exit code 0 for up to so many warnings', wholeNumber, 0)
-    .option('-c, --config <file>', "an engine's configuration: packages are held against its ceilings")
+    .option('--max-warnings <number>', 'exit code 0 for up to this many warnings', wholeNumber, 0)
+    .option('-c, --config <file>', "an engine's configuration: packages are checked against its ceilings")
     .action(lint);
 }
 

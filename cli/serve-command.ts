@@ -23,7 +23,7 @@ export function serveCommand(): Command {
     )
     .option(
       '--processes <count>',
-      'run so many replicas behind the port; auto: one for each core',
+      'run this many replicas behind the port; auto: one for each core',
       processCount,
     )
     .addOption(new Option('--supervised', 'this is one of the processes of --processes').hideHelp())

@@ -5,8 +5,8 @@ export const configCodes = {
   'SUTRA.CONFIG.INVALID': {
     httpStatus: 500,
     retry: 'after-change',
-    meaning: 'The engine did not boot because its configuration has faults; all of them are listed.',
-    remedy: 'Nothing was started or changed. Correct every listed fault and start again.',
+    meaning: 'The engine did not start because its configuration has errors; all of them are listed.',
+    remedy: 'Nothing was started or changed. Correct every listed error and start again.',
   },
   'SUTRA.CONFIG.FILE_UNREADABLE': {
     httpStatus: 500,
@@ -18,8 +18,8 @@ export const configCodes = {
     httpStatus: 500,
     retry: 'after-change',
     meaning:
-      'The configuration file is not plain YAML: a syntax fault, an alias, a list, or too deep or large.',
-    remedy: 'Go to the line and column that the fault names. The file is maps of keys with single values.',
+      'The configuration file is not plain YAML: it has a syntax error, an alias or a misplaced list, or is too deep or too large.',
+    remedy: 'Go to the line and column that the error names. The file is maps of keys with single values.',
   },
   'SUTRA.CONFIG.KEY_UNKNOWN': {
     httpStatus: 500,
@@ -31,19 +31,19 @@ export const configCodes = {
     httpStatus: 500,
     retry: 'after-change',
     meaning: 'The file sets one key twice, perhaps once nested and once dotted.',
-    remedy: 'Remove one of the two places that the fault names.',
+    remedy: 'Remove one of the two places that the error names.',
   },
   'SUTRA.CONFIG.VALUE_INVALID': {
     httpStatus: 500,
     retry: 'after-change',
     meaning: 'A value is of the wrong form or outside the bounds of its key.',
-    remedy: 'Write a value within the bounds that the fault names, or remove it to take the default.',
+    remedy: 'Write a value within the bounds that the error names, or remove it to take the default.',
   },
   'SUTRA.CONFIG.CONTRADICTION': {
     httpStatus: 500,
     retry: 'after-change',
     meaning: 'Two values are each valid but cannot hold together.',
-    remedy: 'Change one of the two. A default counts as well: it may be the one to set.',
+    remedy: 'Change one of the two. One of them may be a default, which you must then set explicitly.',
   },
   'SUTRA.CONFIG.PROCESSES_UNAVAILABLE': {
     httpStatus: 500,
@@ -55,7 +55,7 @@ export const configCodes = {
   'SUTRA.CONFIG.SECRET_UNRESOLVED': {
     httpStatus: 500,
     retry: 'after-change',
-    meaning: 'A reference `env:NAME` or `secret:NAME` leads to nothing, or to an empty value.',
+    meaning: 'A reference `env:NAME` or `secret:NAME` names a variable or file that is missing or empty.',
     remedy: 'Set the environment variable, or mount the secret as /run/secrets/NAME.',
   },
 } as const satisfies CodeTable;

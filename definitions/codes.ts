@@ -14,13 +14,13 @@ export const definitionsCodes = {
   'SUTRA.FEEL.NAME_UNKNOWN': {
     ...refused,
     meaning:
-      'A FEEL expression names a variable that is not there: of a message, or of a process in which nothing makes one.',
+      'A FEEL expression names a variable that the message does not have, or that nothing in the process sets.',
     remedy:
       'Correct the name, or make the variable before it is used. As a warning it refuses nothing; the name is null.',
   },
   'SUTRA.FEEL.FUNCTION_UNKNOWN': {
     ...refused,
-    meaning: 'A FEEL expression calls something that is no function.',
+    meaning: 'A FEEL expression calls something that is not a function.',
     remedy: 'Use a built-in function; the finding names the nearest one.',
   },
   'SUTRA.FEEL.TYPE_UNKNOWN': {
@@ -30,27 +30,27 @@ export const definitionsCodes = {
   },
   'SUTRA.FEEL.PATH_UNKNOWN': {
     ...refused,
-    meaning: 'A FEEL expression takes a property of a value that has none of that name.',
+    meaning: 'A FEEL expression reads a property that the value does not have.',
     remedy:
       'Correct the property, or declare it in the schema of the channel. As a warning it refuses nothing: the value may have more properties than those that are declared.',
   },
   'SUTRA.FEEL.ARGUMENTS_INVALID': {
     ...refused,
     meaning:
-      'A FEEL expression calls a function with another number of arguments, or other names, than it has.',
+      'A FEEL expression calls a function with the wrong number of arguments, or with an unknown parameter name.',
     remedy: 'Call it with the parameters that the finding names.',
   },
   'SUTRA.FEEL.TYPE_MISMATCH': {
     ...refused,
     meaning:
-      'Kinds of values in a FEEL expression can never go together: a number compared with a string, a condition that is no boolean.',
+      'A FEEL expression mixes incompatible types. For example, it compares a number with a string, or a condition is not a boolean.',
     remedy:
-      'Compare and compute values of one kind; read a text with number(), date() or duration(), and write a value with string(). As a warning it refuses nothing: it holds if variables are what they seem.',
+      'Compare and compute values of one kind; parse a string with number(), date() or duration(), and write a value with string(). As a warning it refuses nothing: it relies on the inferred types of variables.',
   },
   'SUTRA.FEEL.VALUE_INVALID': {
     ...refused,
     meaning:
-      'Something that is written in a FEEL expression has no value: a date that does not exist, a pattern that is none, a key that a context has twice.',
+      'A FEEL expression has an invalid literal, such as an impossible date, a malformed pattern or a context with a duplicate key.',
     remedy: 'Correct what is written at the named line and column.',
   },
   'SUTRA.FEEL.CONDITION_CONSTANT': {
@@ -174,8 +174,8 @@ export const definitionsCodes = {
   },
   'SUTRA.PACKAGE.LABEL_MISMATCH': {
     ...refused,
-    meaning: "A warning: the folder's name says otherwise than package.yaml.",
-    remedy: 'Rename the folder; package.yaml is what holds.',
+    meaning: "A warning: the folder's name contradicts the labels in package.yaml.",
+    remedy: 'Rename the folder; the engine uses the labels in package.yaml.',
   },
   'SUTRA.PACKAGE.MEANING_CHANGED': {
     ...refused,
@@ -186,7 +186,7 @@ export const definitionsCodes = {
   },
   'SUTRA.PACKAGE.PATH_UNSAFE': {
     ...refused,
-    meaning: 'A file of the package would lie, or leads, outside of it.',
+    meaning: 'A path or a link in the package leads outside the package.',
     remedy: 'Remove the file or link, or rename it.',
   },
   'SUTRA.PACKAGE.PATH_DUPLICATE': {
@@ -216,7 +216,7 @@ export const definitionsCodes = {
   },
   'SUTRA.PACKAGE.ARCHIVE_INVALID': {
     ...refused,
-    meaning: 'The archive is no .zip file, is damaged or is empty.',
+    meaning: 'The archive is not a .zip file, is damaged or is empty.',
     remedy: 'Pack the folder again.',
   },
   'SUTRA.PACKAGE.INPUT_MISMATCH': {
@@ -228,7 +228,7 @@ export const definitionsCodes = {
   'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED': {
     ...refused,
     meaning:
-      'A warning that never counts: following the types of all variables would take too long, so some expressions were checked without them.',
+      'A warning that never affects the exit code: following the types of all variables would take too long, so some expressions were checked without them.',
     remedy: 'Split the largest process into processes that call each other.',
   },
   'SUTRA.PACKAGE.MODEL_MISSING': {
@@ -291,13 +291,12 @@ export const definitionsCodes = {
     ...refused,
     meaning:
       'A warning: a model uses a channel by the name of a message, a topic or a job type, and channels.yaml does not declare it.',
-    remedy:
-      'Leave it, when the channel that the finding names is what is meant, or declare it in channels.yaml.',
+    remedy: 'Declare the channel in channels.yaml, unless the default that the finding describes suits you.',
   },
   'SUTRA.PACKAGE.FORM_INVALID': {
     ...refused,
     meaning:
-      'A file in `forms/` is no form of the Camunda Modeler and no JSON Schema of an object, or two forms have one id.',
+      'A file in `forms/` is neither a form of the Camunda Modeler nor a JSON Schema of an object, or two forms have one id.',
     remedy: 'Correct the file, or remove it.',
   },
   'SUTRA.PACKAGE.FORM_UNKNOWN': {

@@ -86,7 +86,7 @@ const byValue = {
     'text',
     'Value',
     '--value <text>',
-    'Only with this value in a variable, or as the business key or an alias. With `variable`, only there. A page may be short or empty before the last one.',
+    'Only with this value in a variable, or as the business key or a correlation key. With `variable`, only there. A page may be short or empty before the last one.',
   ),
 };
 
@@ -104,12 +104,22 @@ export const instances = {
   ...created,
   aliasName: filter(
     'text',
-    'Alias name',
+    'Correlation key name',
     null,
     'Only with an alias of this name; needs `aliasValue`. An instance that has ended has none.',
   ),
-  aliasValue: filter('text', 'Alias value', null, 'Only with this value of the alias; needs `aliasName`.'),
-  key: filter('text', 'Key', '--key <value>', 'Only with this business key, or with an alias of this value.'),
+  aliasValue: filter(
+    'text',
+    'Correlation key value',
+    null,
+    'Only with this value of the alias; needs `aliasName`.',
+  ),
+  key: filter(
+    'text',
+    'Key',
+    '--key <value>',
+    'Only with this business key, or with a correlation key of this value.',
+  ),
   elementId: filter(
     'text',
     'At element',
@@ -138,7 +148,7 @@ export const tasks = {
     ['open', 'failed', 'blocked', 'terminal', 'locked', 'held', 'waiting'],
     'State',
     '--state <state>',
-    'Only in this state; `failed` is `terminal`, and `open` includes `locked`, `held` and `waiting`.',
+    'Only in this state; `failed` and `terminal` both mean out of attempts, and `open` includes `locked`, `held` and `waiting`.',
   ),
   instanceId,
   deploymentId,
@@ -203,7 +213,7 @@ export const deliveries = {
     ['open', 'poisoned'],
     'State',
     '--state <state>',
-    'Only in this state; `poisoned` waits for a person.',
+    'Only in this state; `poisoned` means out of attempts.',
   ),
   channel,
   instanceId,

@@ -25,7 +25,8 @@ export const httpChannelCodes = {
   'SUTRA.HTTP_CHANNEL.PATH_AMBIGUOUS': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning: 'Channels of different modules are bound to this path, so the message has no one place to go.',
+    meaning:
+      'Channels of different modules are bound to this path, so the message has no single destination.',
     remedy: 'Give each of the channels in the attributes its own path and deploy again.',
   },
 } as const satisfies CodeTable;

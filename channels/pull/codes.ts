@@ -40,9 +40,9 @@ export const pullCodes = {
   'SUTRA.EXTERNAL_TASK.TERMINAL': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning: 'The task spent its failure budget; it is kept with its last error and takes no result.',
+    meaning: 'The task is out of attempts; it is kept with its last error and takes no result.',
     remedy:
-      'Nothing was changed. See the incident and the last error, remove the cause, then re-arm the task (POST /admin/external-tasks/{id}/retries) or discard it (DELETE /admin/external-tasks/{id}).',
+      'Nothing was changed. See the incident and the last error, remove the cause, then retry the task (POST /admin/external-tasks/{id}/retries) or discard it (DELETE /admin/external-tasks/{id}).',
   },
   'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN': {
     httpStatus: 409,
@@ -50,21 +50,21 @@ export const pullCodes = {
     meaning:
       'An incident: a task with effect: once lost its lock, failed with an unknown outcome, or returned an invalid result. Its effect may have happened.',
     remedy:
-      'Look the idempotency key up at the target. If the effect happened, record its result (POST /admin/external-tasks/{id}/resolve). If not, re-arm the task (POST /admin/external-tasks/{id}/retries).',
+      'Look the idempotency key up at the target. If the effect happened, record its result (POST /admin/external-tasks/{id}/resolve). If not, retry the task (POST /admin/external-tasks/{id}/retries).',
   },
   'SUTRA.EXTERNAL_TASK.SECRET_OUTPUT': {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'The output had a value in a field that its schema marks x-secret or writeOnly.',
     remedy:
-      'Nothing of the output was stored, and the task is terminal. Change the worker so that it never returns the field, then resolve or re-arm the task.',
+      'Nothing of the output was stored, and the task is out of attempts. Change the worker so that it never returns the field, then resolve or retry the task.',
   },
   'SUTRA.EXTERNAL_TASK.OUTPUT_UNCHECKED': {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'The search for secret fields in the output took too long, so the output was rejected.',
     remedy:
-      'Nothing of the output was stored, and the task is terminal. Simplify the patterns or recursion of the schema, or return less; then resolve or re-arm the task.',
+      'Nothing of the output was stored, and the task is out of attempts. Simplify the patterns or recursion of the schema, or return less; then resolve or retry the task.',
   },
   'SUTRA.EXTERNAL_TASK.BLOCKED': {
     httpStatus: 409,
@@ -77,7 +77,7 @@ export const pullCodes = {
     retry: 'never',
     meaning: "The task's contract has replay: forbidden, so it gets no further attempt.",
     remedy:
-      'Nothing was changed. Record its outcome (POST /admin/external-tasks/{id}/resolve), or cancel its step or instance.',
+      'Nothing was changed. Record its outcome (POST /admin/external-tasks/{id}/resolve), or cancel its job or instance.',
   },
   'SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS': {
     httpStatus: 409,
@@ -85,14 +85,14 @@ export const pullCodes = {
     meaning:
       "The contract of the task's channel rules the change out: other retries, an unlock without the token, or discarding a task that has suspended its instance.",
     remedy:
-      'Nothing was changed. Re-arm a terminal task (POST /admin/external-tasks/{id}/retries), or record its result (POST /admin/external-tasks/{id}/resolve).',
+      'Nothing was changed. Retry a task that is out of attempts (POST /admin/external-tasks/{id}/retries), or record its result (POST /admin/external-tasks/{id}/resolve).',
   },
   'SUTRA.EXTERNAL_TASK.NOT_TERMINAL': {
     httpStatus: 409,
     retry: 'never',
-    meaning: 'Only a terminal task can be re-armed or resolved, and this one still has its budget.',
-    remedy:
-      'Nothing was changed. The task is fetched, or waits for its lock or its retry time, without help.',
+    meaning:
+      'Only a task that is out of attempts can be retried or resolved, and this one has attempts left.',
+    remedy: 'Nothing was changed. The engine hands the task out by itself when it is due.',
   },
   'SUTRA.EXTERNAL_TASK.NOT_LOCKABLE': {
     httpStatus: 409,
@@ -105,9 +105,9 @@ export const pullCodes = {
   'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'The engine refused the result on the inbound path; attributes.causeCode says why.',
+    meaning: 'The engine refused the result; attributes.causeCode says why.',
     remedy:
-      'The task is kept and stays locked for a short grace. If attributes.retryable is true, send the same result again; otherwise correct it, or report a failure.',
+      'The task is kept and stays locked for a short time. If attributes.retryable is true, send the same result again; otherwise correct it, or report a failure.',
   },
   'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT': {
     httpStatus: 409,

@@ -26,7 +26,7 @@ export function withEngineOptions(command: Command): Command {
     )
     .option(
       '--header <header>',
-      "sent to the engine with each call, as 'Authorization: Bearer env:NAME'; may be there for several names",
+      "sent to the engine with each call, as 'Authorization: Bearer env:NAME'; may be repeated",
       (text: string, before: readonly string[] | undefined) => [...(before ?? []), text],
     )
     .hook('preAction', () => {

@@ -40,7 +40,7 @@ export function auditCommands(): readonly Command[] {
     operateCommand('audit verify')
       .name('verify')
       .description('Find changed, inserted and missing entries. Exit code 1 if there is one.')
-      .option('--anchor <anchor>', 'what an earlier check printed: it must still be in the chain')
+      .option('--anchor <anchor>', 'the anchor that an earlier check printed; it must still be in the chain')
       .action(running(verify)),
     addFilters(operateCommand('audit export').name('export'), filtersOf(lists.auditEntries))
       .description('Print the entries as JSON lines, oldest first.')

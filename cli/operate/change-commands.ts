@@ -58,7 +58,7 @@ const retry: ChangeCommand = {
 };
 const retryTask: ChangeCommand = {
   name: 'task retry',
-  description: 'Give terminal tasks a new failure budget, so that workers fetch them again.',
+  description: 'Give new attempts to tasks that are out of attempts, so that workers fetch them again.',
   noun: 'task',
   idField: 'taskId',
   send: (client, id, { retries }) =>
@@ -74,7 +74,7 @@ const retryTask: ChangeCommand = {
 };
 const requeueDelivery: ChangeCommand = {
   name: 'delivery requeue',
-  description: 'Have poisoned deliveries tried again at once.',
+  description: 'Retry deliveries that are out of attempts.',
   noun: 'delivery',
   idField: 'deliveryId',
   send: (client, id) => client.post(`/admin/deliveries/${id}/requeue`),
@@ -93,7 +93,7 @@ const foundDeadLetters: ChangeCommand['found'] = {
 };
 const replay: ChangeCommand = {
   name: 'dead-letter replay',
-  description: 'Take dead letters in as if they came now, once the cause is gone.',
+  description: 'Retry dead letters as if they had just arrived. Remove the cause first.',
   noun: 'dead letter',
   idField: 'deadLetterId',
   send: (client, id) => client.post(`/admin/dead-letters/${id}/replay`),
@@ -101,7 +101,7 @@ const replay: ChangeCommand = {
 };
 const discardDeadLetter: ChangeCommand = {
   name: 'dead-letter discard',
-  description: 'Remove dead letters for good.',
+  description: 'Remove dead letters permanently.',
   noun: 'dead letter',
   idField: 'deadLetterId',
   send: (client, id) => client.delete(`/admin/dead-letters/${id}`),
@@ -122,7 +122,7 @@ const discardMessage: ChangeCommand = {
 };
 const cancel: ChangeCommand = {
   name: 'instance cancel',
-  description: 'End instances where they are; their tasks, timers and deliveries go with them.',
+  description: 'End instances where they are; their tasks, timers and deliveries are removed.',
   noun: 'instance',
   idField: 'instanceId',
   send: (client, id, { reason }) =>
@@ -132,14 +132,15 @@ const cancel: ChangeCommand = {
 };
 const discardTask: ChangeCommand = {
   name: 'task discard',
-  description: 'Remove tasks for good, whatever their state; their instances keep waiting.',
+  description: 'Remove tasks permanently, whatever their state; their instances keep waiting.',
   noun: 'task',
   idField: 'taskId',
   send: (client, id) => client.delete(`/admin/external-tasks/${id}`),
 };
 const discardDelivery: ChangeCommand = {
   name: 'delivery discard',
-  description: 'Remove poisoned deliveries for good; an instance that waits for an answer keeps waiting.',
+  description:
+    'Permanently remove deliveries that are out of attempts; an instance that waits for an answer keeps waiting.',
   noun: 'delivery',
   idField: 'deliveryId',
   send: (client, id) => client.delete(`/admin/deliveries/${id}`),
@@ -147,16 +148,16 @@ const discardDelivery: ChangeCommand = {
 
 export function changeCommands(): readonly Command[] {
   return [
-    changeCommand(retry).option('--reason <text>', 'why, for the history'),
+    changeCommand(retry).option('--reason <text>', 'the reason, which the history records'),
     changeCommand(retryTask)
-      .option('--retries <number>', 'the budget (default: as configured)', count)
+      .option('--retries <number>', 'the number of new attempts (default: as configured)', count)
       .option(
         '--include-once',
         'let a filter find tasks with effect: once too; it leaves them out otherwise',
       ),
     changeCommand(requeueDelivery),
     changeCommand(replay),
-    changeCommand(cancel).option('--reason <text>', 'why, for the history'),
+    changeCommand(cancel).option('--reason <text>', 'the reason, which the history records'),
     changeCommand(discardTask),
     changeCommand(discardDelivery),
     changeCommand(discardDeadLetter),
@@ -179,18 +180,18 @@ export function changeCommand(change: ChangeCommand): Command {
 export function withSetOptions(command: Command, { found, preview, operation }: ChangeCommand): Command {
   if (found === undefined) return command;
   addFilters(command, found.filters)
-    .option('--all', 'all that there are, when there is no other filter')
-    .option('--limit <number>', 'so many at most, of what the filter finds', count)
+    .option('--all', 'select everything; needed when there is no id or filter')
+    .option('--limit <number>', 'change at most this many of the matches', count)
     .option(
       '--dry-run',
       preview === undefined
         ? 'change nothing; only say what would be done'
         : 'only say what would happen to each',
     );
-  command.option('--concurrency <number>', 'so many at once', concurrency, DEFAULT_CONCURRENCY);
+  command.option('--concurrency <number>', 'change this many at once', concurrency, DEFAULT_CONCURRENCY);
   if (operation === undefined) return command;
   return command
-    .option('--stop-when-failing', 'pause when nearly all of what a filter finds fail')
+    .option('--stop-when-failing', 'pause when nearly all of the selected instances fail')
     .option('--detach', "print the operation's id, and do not wait for it");
 }
 

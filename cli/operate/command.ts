@@ -36,7 +36,7 @@ const unreachable: ReadonlySet<string> = new Set<CliCode>([
 export function operateCommand(name: string): Command {
   return withEngineOptions(bareCommand(name)).option(
     '--json',
-    "one JSON document with the names of the engine's routes",
+    'print one JSON document, with the field names of the HTTP API',
   );
 }
 

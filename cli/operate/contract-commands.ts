@@ -28,7 +28,9 @@ export function contractCommands(): readonly Command[] {
 
 function resolveCommand(): Command {
   const command = operateCommand('task resolve')
-    .description('End a terminal task with the outcome that you found at its target; it is not run again.')
+    .description(
+      'End a task that is out of attempts, with the outcome that you found in the other system. It is not run again.',
+    )
     .argument('<id>', 'the task', uuid)
     .addOption(
       new Option('--result <json>', 'the result that its worker would have sent')
@@ -37,7 +39,7 @@ function resolveCommand(): Command {
     )
     .option('--error-code <code>', 'a BPMN error to throw instead')
     .option('--error-message <text>', 'the message of that error')
-    .option('--reason <text>', 'why, for the history');
+    .option('--reason <text>', 'the reason, which the history records');
   return command.action((id: string, options: ResolveOptions) => {
     const { result, errorCode, errorMessage, reason } = options;
     if (result === undefined && errorCode === undefined)
@@ -72,7 +74,7 @@ function resolveCallCommand(): Command {
         .conflicts('letGo'),
     )
     .option('--let-go', 'there is nothing to undo')
-    .option('--reason <text>', 'why, for the history');
+    .option('--reason <text>', 'the reason, which the history records');
   return command.action((id: string, call: string, options: ResolveCallOptions) => {
     const { undo, letGo, reason } = options;
     if (undo === undefined && letGo === undefined) command.error('error: give --undo or --let-go');
@@ -99,7 +101,7 @@ function blockCommand(): Command {
   return operateCommand('instance block')
     .description('Stop an instance permanently and end the locks of its tasks. This cannot be undone.')
     .argument('<id>', 'the instance', uuid)
-    .requiredOption('--reason <text>', 'why; kept with the block')
+    .requiredOption('--reason <text>', 'the reason, which is stored with the block')
     .action((id: string, options: OperateOptions & { readonly reason: string }) =>
       runAgainstEngine(options, async (client) => {
         const answer = await client.post(`/admin/instances/${id}/block`, { reason: options.reason });

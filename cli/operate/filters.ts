@@ -44,7 +44,7 @@ function helpOf({ type, meaning }: lists.ListFilter): string {
 const byAlias: Filter = {
   option: new Option(
     '--alias <name=value>',
-    'only with this alias; an instance that has ended has none',
+    'only with this correlation key; an instance that has ended has none',
   ).argParser(alias),
   query: (value) => {
     const [aliasName, aliasValue] = splitAlias(String(value));

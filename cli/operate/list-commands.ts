@@ -91,7 +91,7 @@ const commands: readonly ListCommand[] = [
   },
   {
     name: 'task list',
-    description: 'List external tasks, oldest first.',
+    description: 'List the tasks for workers, oldest first.',
     route: taskList,
     filters: filtersOf(lists.tasks),
     columns: taskColumns,
@@ -105,7 +105,7 @@ const commands: readonly ListCommand[] = [
   },
   {
     name: 'incident list',
-    description: 'List what waits for a person, oldest first.',
+    description: 'List the failures that wait for a person, oldest first.',
     route: incidentList,
     filters: filtersOf(lists.incidents),
     columns: incidentColumns,
@@ -114,21 +114,21 @@ const commands: readonly ListCommand[] = [
       'The id is what these take, once the cause is gone:',
       '  instance-failed    sutra instance show|retry|cancel',
       '  task-terminal      sutra task show|retry|resolve|discard',
-      '  delivery-poisoned  sutra delivery requeue|discard',
-      '  dead-letter        sutra dead-letter show|replay|discard',
+      '  delivery-poisoned  sutra delivery retry|discard',
+      '  dead-letter        sutra dead-letter show|retry|discard',
       '  outcome-unknown    sutra instance show|resolve',
     ].join('\n'),
   },
   {
     name: 'delivery list',
-    description: 'List deliveries that have not left, oldest first.',
+    description: 'List the outgoing messages that have not been delivered, oldest first.',
     route: deliveryList,
     filters: filtersOf(lists.deliveries),
     columns: deliveryColumns,
   },
   {
     name: 'dead-letter list',
-    description: 'List what could not be processed at all, oldest first.',
+    description: 'List the inputs that the engine could not process, oldest first.',
     route: deadLetterList,
     filters: filtersOf(lists.deadLetters),
     columns: deadLetterColumns,
@@ -142,7 +142,7 @@ const commands: readonly ListCommand[] = [
   },
   {
     name: 'run list',
-    description: 'List runs, newest first.',
+    description: 'List jobs by their runs, newest first. A job that was enqueued alone has a run of its own.',
     route: { path: '/sutra/runs', field: 'runs' },
     filters: filtersOf(lists.runs),
     columns: runColumns,
@@ -205,9 +205,12 @@ interface ListOptions extends OperateOptions, Readonly<Record<string, unknown>> 
 export function listCommands(): readonly Command[] {
   return commands.map((list) => {
     const command = addFilters(operateCommand(list.name).description(list.description), list.filters)
-      .option('--limit <number>', 'so many rows at most', count, DEFAULT_LIMIT)
+      .option('--limit <number>', 'list at most this many rows', count, DEFAULT_LIMIT)
       .addOption(new Option('--all', 'all rows, however many').conflicts('limit'))
-      .option('--cursor <text>', '`nextCursor` of a JSON answer: the rows after it, with the same filters')
+      .option(
+        '--cursor <text>',
+        'continue from the `nextCursor` of an earlier --json output; give the same filters',
+      )
       .action((options: ListOptions) =>
         options.summary === true
           ? runSummary(list, options)
@@ -215,7 +218,7 @@ export function listCommands(): readonly Command[] {
       );
     for (const verb of list.verbs?.() ?? []) command.addCommand(verb);
     if (list.summary === undefined) return command;
-    const summary = new Option('--summary', 'how many by kind, code, process and element, most first');
+    const summary = new Option('--summary', 'count by kind, code, process and element, largest group first');
     return command.addOption(summary.conflicts(['limit', 'all', 'cursor']));
   });
 }

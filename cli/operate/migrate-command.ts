@@ -41,7 +41,7 @@ export function migrateCommand(): Command {
       'the id of a deployment of the same module, or latest for its active one',
     )
     .option('--map <old=new>', 'an element that has another id there; may be repeated', mapping)
-    .option('--reason <text>', 'why, for the history');
+    .option('--reason <text>', 'the reason, which the history records');
 }
 
 /** Replaces `latest` by the active deployment of the one module that the ids or filters mean. */

@@ -52,10 +52,10 @@ export function moveCommand(): Command {
     .description(move.description)
     .argument('[id]', 'the instance', uuid)
     .requiredOption('--from <element>', 'the element where the token is')
-    .requiredOption('--to <element>', 'the element that it is to begin at')
+    .requiredOption('--to <element>', 'the element at which it continues')
     .option('--token <number>', 'which token, when several are there', count)
     .option('--variables <json>', 'variables of the process that are written first', variables)
-    .option('--reason <text>', 'why, for the history');
+    .option('--reason <text>', 'the reason, which the history records');
   const refuse = (message: string): never => command.error(`error: ${message}`);
   return withSetOptions(command, move).action((id: string | undefined, options: MoveOptions) => {
     if (id === undefined) return runChange(move, [], options, refuse);

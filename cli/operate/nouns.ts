@@ -105,7 +105,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
     verbs: { list: 'services', policy: 'service-policy', pause: 'pause', resume: 'resume' },
   },
   contract: {
-    description: 'The schemas and rules of tasks.',
+    description: 'The schemas and task options of channels.',
     verbs: { list: 'contracts', publish: 'publish-contract', test: 'test-contract' },
   },
   worker: {

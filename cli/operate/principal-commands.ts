@@ -36,7 +36,7 @@ const WHO = ['<principal>', 'its name or id'] as const;
 
 export function principalCommands(): readonly Command[] {
   const whoami = operateCommand('whoami')
-    .description('Show the principal that the engine takes you for.')
+    .description('Show the principal that your key or token belongs to.')
     .action((options: OperateOptions) =>
       runAndShow(
         options,

@@ -57,7 +57,7 @@ export function runCommands(): readonly Command[] {
   const show = operateCommand('run show')
     .description('Show a run with its jobs, or one job with its attempts and its result.')
     .argument('<id>', 'the run', uuid)
-    .argument('[step]', 'one of its steps', uuid)
+    .argument('[step]', 'one of its jobs', uuid)
     .action((id: string, step: string | undefined, options: OperateOptions) =>
       step === undefined
         ? runAndShow(options, (client) => readRun(client, id), formatRun)
@@ -68,7 +68,7 @@ export function runCommands(): readonly Command[] {
           ),
     );
   const finish = operateCommand('run finish')
-    .description('Say that a run gets no further step.')
+    .description('Say that a run gets no further job.')
     .argument('<id>', 'the run', uuid)
     .action((id: string, options: OperateOptions) =>
       runAndShow(
@@ -78,9 +78,9 @@ export function runCommands(): readonly Command[] {
       ),
     );
   const cancel = operateCommand('run cancel')
-    .description('Cancel all open jobs of a run, or one. They can be replayed.')
+    .description('Cancel all open jobs of a run, or one. `sutra task replay` revives a cancelled job.')
     .argument('<id>', 'the run', uuid)
-    .argument('[step]', 'one of its steps', uuid)
+    .argument('[step]', 'one of its jobs', uuid)
     .action((id: string, step: string | undefined, options: OperateOptions) => {
       const path = `/sutra/runs/${id}${step === undefined ? '' : `/steps/${step}`}/cancel`;
       return runAndShow(
@@ -106,7 +106,7 @@ function enqueueCommand(): Command {
     .description('Add a job. Without --run, it gets a run of its own.')
     .addOption(new Option('--run <id>', 'the run').argParser(uuid).conflicts(['tenant', 'module']))
     .option('--idempotency-key <text>', 'repeating the command with this key adds nothing')
-    .option('--after <step>', 'wait until this step of the run has succeeded', uuid)
+    .option('--after <step>', 'wait until this job of the run has succeeded', uuid)
     .option('--delay <duration>', 'wait this long, such as PT1H')
     .addOption(
       new Option('--run-at <time>', 'wait until then, such as 2027-05-01T09:30:00Z').conflicts('delay'),
@@ -174,7 +174,7 @@ function retryCommand(): Command {
   return operateCommand('run retry')
     .description('Give new attempts to the jobs of a run that are out of attempts, or to one job.')
     .argument('<id>', 'the run', uuid)
-    .argument('[step]', 'one of its steps; a job with effect: once must be named', uuid)
+    .argument('[step]', 'one of its jobs; a job with effect: once must be named', uuid)
     .action((id: string, step: string | undefined, options: OperateOptions) =>
       runAndShow(
         options,
@@ -202,7 +202,7 @@ async function retryJobs(client: EngineClient, runId: string, stepId: string | u
 
 function scheduleCommands(): readonly Command[] {
   const pathOf = (name: string): string => `/sutra/schedules/${encodeURIComponent(name)}`;
-  const set = withInput(operateCommand('schedule set').argument('<name>', 'of the schedule'))
+  const set = withInput(operateCommand('schedule set').argument('<name>', 'the name of the schedule'))
     .description('Create or replace a schedule, which adds a job at each time of a cron expression.')
     .requiredOption('--cron <expression>', 'such as "0 2 * * *"')
     .option('--time-zone <name>', 'such as Europe/Berlin (default: UTC)')
@@ -217,7 +217,7 @@ function scheduleCommands(): readonly Command[] {
     });
   const remove = withModule(operateCommand('schedule delete'))
     .description('Delete a schedule. The jobs that it has added go on.')
-    .argument('<name>', 'of the schedule')
+    .argument('<name>', 'the name of the schedule')
     .action((name: string, { tenant, module, ...options }: ModuleOptions) => {
       const query = new URLSearchParams({ ...(tenant && { tenant }), ...(module && { module }) });
       const format = (row: Row): string =>
@@ -230,12 +230,12 @@ function scheduleCommands(): readonly Command[] {
 function replayCommand(): Command {
   return operateCommand('task replay')
     .description(
-      'Preview the replay of an exhausted or cancelled task. With --acknowledge-duplicate-risk, replay it.',
+      'Preview the retry of a task that is out of attempts or cancelled. With --acknowledge-duplicate-risk, retry it.',
     )
-    .argument('<id>', 'the task or step', uuid)
+    .argument('<id>', 'the task or job', uuid)
     .option('--acknowledge-duplicate-risk', 'you have checked that doing the work again is safe')
     .option('--max-attempts <number>', 'further attempts (default: 1)', count)
-    .option('--to <version>', 'upgrade it to this version of its contract')
+    .option('--to <version>', 'upgrade it to this version of its channel')
     .option('--acknowledge-version-change', 'you have checked what that version does')
     .action((id: string, options: ReplayOptions) => {
       const path = `/admin/external-tasks/${id}/replay`;
@@ -257,7 +257,7 @@ function replayCommand(): Command {
 
 function contractCommands(): readonly Command[] {
   const publish = withModule(operateCommand('contract publish'))
-    .description('Publish a contract without a package. A tenant or module in the file goes first.')
+    .description('Publish a contract without a package. A tenant or module in the file overrides the option.')
     .argument('<file>', 'JSON, as POST /admin/contracts takes it', contractFile)
     .action((contract: Row, { tenant, module, ...options }: ModuleOptions) =>
       runAndShow(

@@ -38,7 +38,7 @@ interface PolicyOptions extends ServiceOptions {
 
 export function serviceCommands(): readonly Command[] {
   const pause = ofService('service pause', 'Stop handing out the tasks of a service. Locked ones may finish.')
-    .option('--reason <text>', 'why, for other operators')
+    .option('--reason <text>', 'the reason, which other operators see')
     .action((name: string, options: ServiceOptions) =>
       showAfter(options, (client) => client.post(pathOf(name, 'pause', options), { reason: options.reason })),
     );
@@ -122,7 +122,7 @@ function policyCommand(): Command {
     .option('--per-minute <number>', 'the most tasks that are handed out in any minute', limit)
     .option(
       '--circuit <failures,open-for>',
-      'stop after so many failures in a row, such as 5,PT1M',
+      'stop after this many failures in a row, such as 5,PT1M',
       circuitOf,
     )
     .addOption(retryOption(retryOf).conflicts('backoff'))

@@ -17,8 +17,8 @@ export function setCommand(): Command {
       `variables with their values, such as amount=90 or 'speed="standard"'`,
       withVariable,
     )
-    .option('--token <number>', 'write as this token would, and not to the process itself', count)
-    .option('--reason <text>', 'why, for the history')
+    .option('--token <number>', 'set the variables as seen from this token, such as one inside a loop', count)
+    .option('--reason <text>', 'the reason, which the history records')
     .action((id: string, variables: Row, options: SetOptions) =>
       runAndShow(
         options,

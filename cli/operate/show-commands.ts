@@ -33,7 +33,7 @@ export function instanceCommand(): Command {
   return operateCommand('instance show')
     .description('Show one instance: where it stands, what it waits for, why it failed, and its history.')
     .argument('<id>', 'the instance', uuid)
-    .option('--limit <number>', 'so many entries of the history, the latest', count, DEFAULT_ENTRIES)
+    .option('--limit <number>', 'show this many of the latest history entries', count, DEFAULT_ENTRIES)
     .addOption(new Option('--all', 'the whole history').conflicts('limit'))
     .option('--newest', 'the history begins with the latest entry')
     .action((id: string, options: InstanceOptions) =>
@@ -109,7 +109,7 @@ async function readHistory(client: EngineClient, id: string, limit: number | nul
 
 export function taskCommand(): Command {
   return operateCommand('task show')
-    .description('Show one external task with its request and its last error.')
+    .description('Show one task with its input and its last error.')
     .argument('<id>', 'the task', uuid)
     .action((id: string, options: OperateOptions) =>
       runAgainstEngine(options, async (client) => {
@@ -136,7 +136,7 @@ export function deadLetterCommand(): Command {
           return;
         }
         print(formatDeadLetter(letter, client.nowMs, terminalWidth()));
-        note(`\nOnce the cause is gone:\n  sutra dead-letter replay ${id}`);
+        note(`\nOnce the cause is gone:\n  sutra dead-letter retry ${id}`);
       }),
     );
 }

@@ -17,7 +17,7 @@ export function fireTimerCommand(): Command {
     .description('Fire a timer of an instance now, whenever it is due.')
     .argument('<id>', 'the instance', uuid)
     .argument('[timer]', "its element, or the number of its wait; default: the instance's only timer")
-    .option('--reason <text>', 'why, for the history')
+    .option('--reason <text>', 'the reason, which the history records')
     .action((id: string, wanted: string | undefined, options: FireOptions) => {
       const path = `/sutra/instances/${id}`;
       const fire = async (client: EngineClient): Promise<Row> => {

@@ -56,22 +56,26 @@ export function workCommand(): Command {
         .argParser(httpUrl)
         .conflicts(['exec', 'output', 'contentType', 'killGrace']),
     )
-    .option('--concurrency <number>', 'so many tasks at once', upTo(MAX_CONCURRENCY), 1)
-    .option('--timeout <duration>', 'how long one run may take (default: as long as it takes)', duration)
+    .option('--concurrency <number>', 'the most tasks that run at once', upTo(MAX_CONCURRENCY), 1)
+    .option('--timeout <duration>', 'the time limit of one attempt (default: none)', duration)
     .addOption(
       new Option('--output <kind>', 'how the standard output of a command is read')
         .choices(outputKinds)
         .default('auto'),
     )
-    .option('--content-type <type>', 'of the result of a command (default: as the output is)', mediaType)
+    .option(
+      '--content-type <type>',
+      'the content type of the result (default: derived from the output)',
+      mediaType,
+    )
     .option(
       '--max-output <bytes>',
-      'the most that a result may have',
+      'the largest size of a result',
       upTo(MAX_OUTPUT_BYTES),
       DEFAULT_OUTPUT_BYTES,
     )
     .addOption(
-      new Option('--kill-grace <duration>', 'between SIGTERM and SIGKILL, when a command is stopped')
+      new Option('--kill-grace <duration>', 'the time between SIGTERM and SIGKILL, when a command is stopped')
         .argParser(duration)
         .default(durationOf('PT5S'), 'PT5S'),
     );
@@ -84,7 +88,7 @@ export function workCommand(): Command {
 
 function engineOptions(command: Command): Command {
   return withEngineOptions(command)
-    .option('--worker-id <id>', 'as which tasks are locked (default: a random one)', workerId)
+    .option('--worker-id <id>', 'the id under which tasks are locked (default: a random one)', workerId)
     .option('--release <digest>', 'register under this admitted release', workerId)
     .option(
       '--lock-duration <duration>',
@@ -92,7 +96,7 @@ function engineOptions(command: Command): Command {
       duration,
     )
     .addOption(
-      new Option('--drain-timeout <duration>', 'how long runs may go on after SIGTERM')
+      new Option('--drain-timeout <duration>', 'how long running tasks may continue after SIGTERM')
         .argParser(duration)
         .default(durationOf('PT30S'), 'PT30S'),
     );
@@ -101,12 +105,12 @@ function engineOptions(command: Command): Command {
 const HELP = `
 A command gets the body on standard input, ids and headers as SUTRA_… in its environment, and gives the result on
 standard output. Exit code 0 completes, 75 fails with a retry, 65 fails permanently, any other fails with a retry.
-On file descriptor 3 it may say, one JSON object a line:
+It can report more on file descriptor 3, as one JSON object on each line:
 
   echo '{"progress": 0.4}' >&3
   echo '{"bpmnError": {"code": "NO_STOCK"}}' >&3
 
-docs/reference/cli.md has all of it, and what the answers of an endpoint mean.`;
+docs/reference/cli.md has the details, and explains the responses of an endpoint.`;
 
 async function run(
   channels: readonly string[],

@@ -20,13 +20,13 @@ export const apiRows = {
     field: 'compat.camunda7',
     kind: 'boolean',
     default: 'false',
-    meaning: 'Serve what clients of Camunda 7 call, under `/engine-rest`.',
+    meaning: 'Serve the Camunda 7 REST API under `/engine-rest`.',
   },
   'sutra.compat.camunda8': {
     field: 'compat.camunda8',
     kind: 'boolean',
     default: 'false',
-    meaning: 'Serve what clients of the Camunda 8 REST API call, under `/v2`.',
+    meaning: 'Serve the Camunda 8 REST API under `/v2`.',
   },
   'sutra.compat.weave': {
     field: 'compat.weave',

@@ -26,7 +26,7 @@ export const limitRows = {
     min: 1,
     max: 1_000_000,
     meaning:
-      'The most messages that this replica has taken in and not yet committed. Over it: 429 with Retry-After. ' +
+      'The most messages that this replica has taken in and not yet committed. Further ones get 429 with Retry-After. ' +
       'Completions, timers and commands are refused at twice as many.',
   },
   'sutra.intake.max-wait': {
@@ -42,7 +42,7 @@ export const limitRows = {
     field: 'tenants.messagesPerMinute',
     ...forEachTenant,
     meaning:
-      'The most messages, starts, signals and jobs that a tenant may send in a minute, to all replicas together. Over it: 429 with Retry-After.',
+      'The most messages, starts, signals and jobs that a tenant may send in a minute, to all replicas together. Further ones get 429 with Retry-After.',
   },
   'sutra.tenants.max-live-instances': {
     field: 'tenants.liveInstances',
@@ -62,7 +62,7 @@ export const limitRows = {
     min: 100_000,
     max: 2_000_000_000,
     meaning:
-      'What the expressions, decisions and elements of one turn may cost together, in units of 20 to 40 ns. Nothing ' +
+      'The most work that an instance may do between two waits, for all expressions, decisions and elements, in units of 20 to 40 ns. Nothing ' +
       'else runs meanwhile. Over it the instance fails with SUTRA.CORE.COST_LIMIT, and can be retried.',
   },
   'sutra.feel.max-cost': {
@@ -71,7 +71,7 @@ export const limitRows = {
     default: '5000000',
     min: 10_000,
     max: 2_000_000_000,
-    meaning: 'What one expression or decision may cost, in the same units.',
+    meaning: 'The most work for one expression or decision, in the units of `sutra.feel.max-turn-cost`.',
   },
   'sutra.feel.max-iterations': {
     field: 'feel.iterations',
@@ -97,7 +97,7 @@ export const limitRows = {
     default: '256',
     min: 10,
     max: 500,
-    meaning: 'How deep lists and contexts may nest in what an expression gives.',
+    meaning: 'How deep lists and contexts may nest in the result of an expression.',
   },
   'sutra.codec.max-payload-bytes': {
     field: 'codec.maxPayloadBytes',

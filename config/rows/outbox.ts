@@ -42,6 +42,6 @@ export const outboxRows = {
     min: 1,
     max: 1_000_000,
     meaning:
-      'After so many attempts a delivery is poisoned: kept and shown, never tried by itself. Unset: for ever.',
+      'After this many attempts, the engine gives up on an outgoing message and raises an incident. Unset: no limit.',
   },
 } as const satisfies SettingRows;

@@ -9,7 +9,7 @@ export const retentionRows = {
     minMs: 1,
     maxMs: SPAN_MAX_MS,
     meaning:
-      'How long a dedup key, its outcome and a completion receipt are kept. A repeat after that runs again.',
+      'How long the engine remembers the idempotency keys of messages and the receipts of completions. A message that is repeated later counts as new.',
   },
   'sutra.instance.retention': {
     field: 'instance.retentionMs',
@@ -35,7 +35,7 @@ export const retentionRows = {
     default: 'PT1H',
     minMs: 1,
     maxMs: TIMER_MAX_MS,
-    meaning: 'How often what is past its retention is deleted.',
+    meaning: 'How often the engine deletes data whose retention has ended.',
   },
   'sutra.run.retention': {
     field: 'run.retentionMs',
@@ -55,7 +55,7 @@ export const retentionRows = {
     minMs: 1,
     maxMs: SPAN_MAX_MS,
     meaning:
-      'How long a run that has failed, or was never finished, is kept after its last change. One with a step that workers can ' +
+      'How long a run that has failed, or was never finished, is kept after its last change. A run with a job that workers can ' +
       'get is kept regardless.',
   },
   'sutra.history.retention': {
@@ -83,8 +83,7 @@ export const retentionRows = {
     min: 0,
     max: 1_048_576,
     meaning:
-      'The largest payload that `q:audit` writes into the history, in bytes of its JSON. Of a larger one only the ' +
-      'size is written.',
+      'The largest payload that `q:audit` writes into the history, in bytes of its JSON. For a larger payload, only the size is written.',
   },
   'sutra.dead-letter.max-count': {
     field: 'deadLetter.maxCount',
@@ -93,7 +92,7 @@ export const retentionRows = {
     min: 0,
     max: 1_000_000,
     meaning:
-      'The most dead letters that are kept. Over it nothing more is kept; the log and `sutra_dead_letters_dropped_total` say so.',
+      'The most dead letters that are kept. Further ones are dropped; the log and `sutra_dead_letters_dropped_total` say so.',
   },
   'sutra.dead-letter.retention': {
     field: 'deadLetter.retentionMs',

@@ -72,7 +72,7 @@ export const serverRows = {
     field: 'deployments.dir',
     kind: 'path',
     default: null,
-    meaning: 'A folder of packages that is watched: what appears in it is deployed.',
+    meaning: 'A folder that the engine watches. It deploys each package that appears there.',
   },
   'sutra.deployments.poll-interval': {
     field: 'deployments.pollIntervalMs',

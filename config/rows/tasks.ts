@@ -9,7 +9,7 @@ export const taskRows = {
     minMs: 1,
     maxMs: SPAN_MAX_MS,
     meaning:
-      'How long a task is locked when the worker names no duration, and the grace after a refused completion.',
+      'How long a task is locked when the worker names no duration, and how long it stays locked after a refused completion.',
   },
   'sutra.external-task.max-lock-duration': {
     field: 'externalTask.maxLockDurationMs',
@@ -17,7 +17,8 @@ export const taskRows = {
     default: 'PT1H',
     minMs: 1,
     maxMs: SPAN_MAX_MS,
-    meaning: 'The longest lock that a worker may ask for. A worker that dies costs at most this time.',
+    meaning:
+      'The longest lock that a worker may ask for. A worker that dies delays its task by at most this time.',
   },
   'sutra.external-task.max-async-response-timeout': {
     field: 'externalTask.maxAsyncResponseTimeoutMs',
@@ -41,7 +42,8 @@ export const taskRows = {
     default: '3',
     min: 1,
     max: 1_000_000,
-    meaning: 'The failure budget of a freshly parked task: so many failures make it terminal.',
+    meaning:
+      'The number of attempts, including the first, of a call that has no `retry`. Jobs have [other defaults](../failures.md#the-defaults).',
   },
   'sutra.external-task.max-retries': {
     field: 'externalTask.maxRetries',
@@ -49,7 +51,7 @@ export const taskRows = {
     default: '1000',
     min: 1,
     max: 1_000_000,
-    meaning: 'The largest failure budget that a worker, an operator or a channel may set.',
+    meaning: 'The largest number of attempts that a worker, an operator or a channel may set.',
   },
   'sutra.external-task.retry-timeout': {
     field: 'externalTask.retryTimeoutMs',
@@ -57,7 +59,7 @@ export const taskRows = {
     default: 'PT10S',
     minMs: 0,
     maxMs: SPAN_MAX_MS,
-    meaning: 'How long a failed task waits until it can be fetched again, when the worker names no time.',
+    meaning: 'The delay between the attempts of a call that has no `retry`, unless the worker names another.',
   },
   'sutra.external-task.max-retry-timeout': {
     field: 'externalTask.maxRetryTimeoutMs',
@@ -82,8 +84,7 @@ export const taskRows = {
     min: 1,
     max: 1_000_000,
     meaning:
-      'A task whose lock has run out so often in a row without an outcome turns terminal instead of being handed out ' +
-      'once more: it seems to kill its workers. Unset: never.',
+      'After this many expired locks in a row, a task is out of attempts, because it seems to crash its workers. Unset: no limit.',
   },
   'sutra.run.refuse-misplaced-jobs': {
     field: 'run.refusesMisplacedJobs',

@@ -11,6 +11,10 @@ function decided(meaning: string, remedy: string): CodeRow {
   return { httpStatus: 422, retry: 'after-change', meaning, remedy };
 }
 
+function warning(meaning: string, remedy: string): CodeRow {
+  return { ...row(meaning, remedy), remedy };
+}
+
 const CORRECT = 'Correct the file at the reported line and column, then deploy again.';
 
 export const dmnCodes = {
@@ -24,11 +28,11 @@ export const dmnCodes = {
     'Use the namespace of the root element, or its prefix.',
   ),
   'SUTRA.DMN.TOO_MANY_FINDINGS': row(
-    'A DMN file has more faults than are listed.',
+    'A DMN file has more errors than are listed.',
     'Correct the listed ones first.',
   ),
   'SUTRA.DMN.TOO_MANY_EXPRESSIONS': row(
-    'A DMN file has more expressions and unary tests than are compiled.',
+    'A DMN file has more expressions and unary tests than the limit allows.',
     'Split the model into several files.',
   ),
 
@@ -45,7 +49,7 @@ export const dmnCodes = {
   // These codes concern names and references.
   'SUTRA.DMN.ID_DUPLICATE': row('Two elements of a DMN file have the same id.', CORRECT),
   'SUTRA.DMN.NAME_DUPLICATE': row(
-    'Two things that are known by their names in the same place have the same name.',
+    'Two elements in the same scope of a decision model have the same name.',
     'Rename one of them.',
   ),
   'SUTRA.DMN.REFERENCE_INVALID': row(
@@ -70,31 +74,34 @@ export const dmnCodes = {
     'An expression takes its text from another file.',
     'Write the values into the expression.',
   ),
-  'SUTRA.DMN.IMPORT_UNREAD': row(
-    'A warning: a model imports something that is no decision model, and it is not read.',
+  'SUTRA.DMN.IMPORT_UNREAD': warning(
+    'A warning: a model imports something other than a decision model, and the import is ignored.',
     'Take the import away, or write what it has as item definitions.',
   ),
 
   // These codes concern expressions.
   'SUTRA.DMN.EXPRESSION_MISSING': row('An expression that is needed is missing or blank.', CORRECT),
-  'SUTRA.DMN.LOGIC_MISSING': row(
+  'SUTRA.DMN.LOGIC_MISSING': warning(
     'A warning: a decision or a business knowledge model has no logic, so its value is null.',
     'Write its expression, or make it an input.',
   ),
   'SUTRA.DMN.CONTEXT_RESULT_MISPLACED': row(
-    'A context has an entry without a name that is not its last: that would be its result.',
+    'An entry of a context has no name. Only the last entry, which is the result, may lack one.',
     'Give the entry a name, or move it to the end.',
   ),
-  'SUTRA.DMN.RELATION_ROW_INVALID': row('A row of a relation has not as many cells as columns.', CORRECT),
+  'SUTRA.DMN.RELATION_ROW_INVALID': row(
+    'A row of a relation does not have one cell for each column.',
+    CORRECT,
+  ),
 
   // These codes concern decision tables.
   'SUTRA.DMN.RULE_INVALID': row(
-    'A rule of a decision table has not one entry for each input and each output.',
+    'A rule of a decision table does not have one entry for each input and each output.',
     CORRECT,
   ),
-  'SUTRA.DMN.RULES_MISSING': row(
+  'SUTRA.DMN.RULES_MISSING': warning(
     'A warning: a decision table has no rules, so it never decides.',
-    'Add rules.',
+    'Add rules to the table.',
   ),
   'SUTRA.DMN.OUTPUT_NAME_MISSING': row(
     'A decision table has several outputs, and one without a name.',
@@ -110,15 +117,18 @@ export const dmnCodes = {
     'A type reference names no type of FEEL, of the model or of what it imports.',
     'Add the item definition, or use the nearest name that the finding shows.',
   ),
-  'SUTRA.DMN.TYPE_CYCLIC': row('An item definition stands, through others, only for itself.', CORRECT),
+  'SUTRA.DMN.TYPE_CYCLIC': row(
+    'An item definition refers to itself through a cycle of type references.',
+    CORRECT,
+  ),
   'SUTRA.DMN.TYPE_NAME_RESERVED': row('An item definition has the name of a type of FEEL.', 'Rename it.'),
   'SUTRA.DMN.ITEM_DEFINITION_INVALID': row(
-    'An item definition says in more than one way what it stands for: a type, components, a function.',
+    'An item definition has more than one of these: a type reference, components and a function.',
     'Keep one of them.',
   ),
   'SUTRA.DMN.ALLOWED_VALUES_INVALID': row(
     'Allowed values or a type constraint name something other than the value, ?, and functions of FEEL.',
-    'Write values, ranges and conditions on ?; texts stand in quotes.',
+    'Write values, ranges and conditions on ?; put strings in quotes.',
   ),
 
   // These codes arise when a package's models are compiled together.
@@ -145,7 +155,7 @@ export const dmnCodes = {
     'Correct the data, or the type in the model.',
   ),
   'SUTRA.DMN.VALUE_NOT_ALLOWED': decided(
-    'An input, an argument or a result is none of the values that the decision model allows.',
+    'An input, an argument or a result is not among the values that the decision model allows.',
     'Correct the data, or the allowed values in the model.',
   ),
   'SUTRA.DMN.HIT_POLICY_VIOLATED': decided(

@@ -4,7 +4,7 @@ export const deploymentCodes = {
   'SUTRA.DEPLOYMENT.INVALID': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'The package has faults; nothing was deployed.',
+    meaning: 'The package has errors; nothing was deployed.',
     remedy:
       'Correct every finding listed in attributes.findings; `sutra lint <package>` shows the same list.',
   },
@@ -127,7 +127,8 @@ export const deploymentCodes = {
   'SUTRA.PROCESS.NO_START': {
     httpStatus: 422,
     retry: 'never',
-    meaning: 'The process has no start event that its id could begin at; nothing was started.',
+    meaning:
+      'The process cannot be started by its id, because it has no suitable start event; nothing was started.',
     remedy: 'Send its message or throw its signal, or give the process a start event without a trigger.',
   },
   'SUTRA.SERVICE.POLICY_KEPT': {

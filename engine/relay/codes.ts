@@ -8,7 +8,7 @@ export const relayCodes = {
     meaning:
       'A delivery failed as often as sutra.outbox.retry.max-attempts allows. It is kept, and is not tried again by itself.',
     remedy:
-      'The incident names the last error. Bring the receiver back, then requeue the delivery; the receiver sees the same idempotency key.',
+      'The incident names the last error. Bring the receiver back, then retry the delivery; the receiver sees the same idempotency key.',
   },
   'SUTRA.OUTBOX.REFUSED': {
     httpStatus: 502,
@@ -16,6 +16,6 @@ export const relayCodes = {
     meaning:
       'The receiver answered that it will never take this delivery. It is kept, and is not tried again by itself.',
     remedy:
-      'The incident names what the receiver said. Correct the channel or the receiver, then requeue the delivery, or cancel the instance.',
+      'The incident names what the receiver said. Correct the channel or the receiver, then retry the delivery, or cancel the instance.',
   },
 } as const satisfies CodeTable;

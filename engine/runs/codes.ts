@@ -11,45 +11,45 @@ export const runCodes = {
   'SUTRA.RUN.STEP_NOT_FOUND': {
     httpStatus: 404,
     retry: 'never',
-    meaning: 'The run has no step with this id.',
-    remedy: 'Nothing was changed. A step can wait only for a step of its own run.',
+    meaning: 'The run has no job with this id.',
+    remedy: 'Nothing was changed. A job can wait only for a job of its own run.',
   },
   'SUTRA.RUN.FINISHED': {
     httpStatus: 409,
     retry: 'never',
-    meaning: 'The run was finished or cancelled, and takes no further steps.',
-    remedy: 'Nothing was changed. Add the step to a new run.',
+    meaning: 'The run was finished or cancelled, and takes no further jobs.',
+    remedy: 'Nothing was changed. Add the job to a new run.',
   },
   'SUTRA.RUN.FULL': {
     httpStatus: 409,
     retry: 'never',
-    meaning: 'The run has as many steps as a run may have.',
-    remedy: 'Nothing was changed. Finish it, and add the step to a new run.',
+    meaning: 'The run has the most jobs that a run may have.',
+    remedy: 'Nothing was changed. Finish it, and add the job to a new run.',
   },
   'SUTRA.RUN.ENDED': {
     httpStatus: 409,
     retry: 'never',
-    meaning: 'The run or step to cancel has succeeded, or the step was skipped.',
+    meaning: 'The run or job to cancel has succeeded, or the job was skipped.',
     remedy: 'Nothing was changed. Read it to see its result.',
   },
   'SUTRA.RUN.BUSY': {
     httpStatus: 503,
     retry: 'safe',
-    meaning: 'A step to cancel stayed locked by another transaction.',
-    remedy: 'The other steps are cancelled. Repeat the call.',
+    meaning: 'A job to cancel stayed locked by another transaction.',
+    remedy: 'The other jobs are cancelled. Repeat the call.',
   },
   'SUTRA.RUN.INPUT_INVALID': {
     httpStatus: 422,
     retry: 'never',
     meaning:
-      "The input of a step does not satisfy the input schema of its channel's contract, or gives the channel's expressions no priority, fairness key or concurrency key.",
+      "The input of a job does not satisfy the input schema of its channel's contract, or gives the channel's expressions no priority, fairness key or concurrency key.",
     remedy: 'Nothing was changed. The message names the place in the input.',
   },
   'SUTRA.RUN.CHANNEL_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      "A step's channel is not a pull channel, has a name that no channel can have, or is a contract whose package has retired.",
+      "A job's channel is not a pull channel, has a name that no channel can have, or is a contract whose package has retired.",
     remedy: 'Nothing was changed. Name another channel, or deploy or publish the contract again.',
   },
   'SUTRA.RUN.CHANNEL_ELSEWHERE': {

@@ -30,7 +30,7 @@ export const intakeCodes = {
   'SUTRA.INBOUND.DEDUP_KEY_INVALID': {
     httpStatus: 400,
     retry: 'after-change',
-    meaning: 'The dedup key is no text of 1 to 255 storable characters; nothing was kept.',
+    meaning: 'The idempotency key is not a string of 1 to 255 storable characters; nothing was kept.',
     remedy: 'Send a shorter Idempotency-Key, or correct the dedup-key expression.',
   },
   'SUTRA.INBOUND.CAPABILITY_MISMATCH': {
@@ -90,7 +90,7 @@ export const intakeCodes = {
     retry: 'after-change',
     meaning: 'A buffered message expired before an instance waited for it. It is now a dead letter.',
     remedy:
-      'Replay the dead letter when the instance waits, or discard it. If this is common, use a longer buffer.',
+      'Retry the dead letter when the instance waits, or discard it. If this is common, use a longer buffer.',
   },
   'SUTRA.BUFFER.NOT_FOUND': {
     httpStatus: 404,
@@ -120,7 +120,7 @@ export const intakeCodes = {
     httpStatus: 422,
     retry: 'never',
     meaning:
-      'A BPMN error for a task that comes from a sent message: no call waits for it, so nothing can throw.',
+      'A worker reported a BPMN error for a job, or for a task that a send created. Only a call can throw one.',
     remedy: 'The task is kept. Complete it or report a failure; make it a channel call if its errors matter.',
   },
   'SUTRA.INTAKE.CAPACITY': {
@@ -176,27 +176,28 @@ export const intakeCodes = {
   'SUTRA.INTAKE.TURN_FAILED': {
     httpStatus: 500,
     retry: 'safe',
-    meaning: 'A bug of the engine or an unexpected answer of the database; this message changed nothing.',
+    meaning:
+      'The engine has hit a bug, or got an unexpected answer from the database. This message changed nothing.',
     remedy: 'Look for the error in the log and report it. Other work goes on.',
   },
   'SUTRA.DEAD_LETTER.NOT_FOUND': {
     httpStatus: 404,
     retry: 'never',
-    meaning: 'There is no dead letter of that id: it was replayed or discarded, or its retention has passed.',
+    meaning: 'There is no dead letter of that id: it was retried or discarded, or its retention has passed.',
     remedy: 'Nothing was changed. List them with GET /admin/dead-letters.',
   },
   'SUTRA.DEAD_LETTER.NOT_A_MESSAGE': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'The replay brought a correction, and the dead letter is a signal or a timer.',
-    remedy: 'Nothing was changed. Replay it without a correction, once the cause is gone.',
+    meaning: 'The retry has a corrected body, but the dead letter is a signal or a timer.',
+    remedy: 'Nothing was changed. Retry it without a correction, once the cause is gone.',
   },
   'SUTRA.DEAD_LETTER.START_GONE': {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
       'No active deployment of the module has the start event that the signal or the timer was for; the letter is kept.',
-    remedy: 'Deploy a version that has it and replay again, or discard the letter.',
+    remedy: 'Deploy a version that has it and retry, or discard the letter.',
   },
   'SUTRA.ERASURE.MENTION_NOT_FOUND': {
     httpStatus: 404,

@@ -259,7 +259,7 @@ describe('an instance', () => {
     assert.deepEqual(instanceAdvice(instance), [
       'sutra instance retry 018f0001-0000-7000-8000-000000000001',
       'sutra task retry t-1',
-      'sutra delivery requeue d-1',
+      'sutra delivery retry d-1',
     ]);
     assert.deepEqual(instanceAdvice({ id: 'x', status: 'running', openTasks: [], deliveries: [] }), []);
   });

@@ -253,7 +253,7 @@ describe("the operators' commands", () => {
     assert.equal(listed.deadLetters.length, 3);
     const incidents = await run(['incidents', '--kind', 'dead-letter']);
     assert.deepEqual(incidents.stdout.match(/^dead-letter +\S+/gm)?.length, 3);
-    assert.match(incidents.stderr, /sutra dead-letter show\|replay\|discard/);
+    assert.match(incidents.stderr, /sutra dead-letter show\|retry\|discard/);
 
     const shown = await run(['dead-letter', one]);
     for (const line of [
@@ -264,7 +264,7 @@ describe("the operators' commands", () => {
     ]) {
       assert.match(shown.stdout, line);
     }
-    assert.match(shown.stderr, new RegExp(`sutra dead-letter replay ${one}`));
+    assert.match(shown.stderr, new RegExp(`sutra dead-letter retry ${one}`));
     assert.equal(((await json(['dead-letter', one])) as { id: string }).id, one);
 
     const started = { variables: { payload: { id: 'R-1' } } };

@@ -26,7 +26,7 @@ export const elementNotes: Readonly<Record<string, string>> = {
   boundaryEvent: 'on any activity; an association to a compensation activity instead of sequence flows',
   timeDuration: 'ISO-8601, or FEEL',
   timeDate: 'ISO-8601 with an offset or a zone name, or FEEL',
-  timeCycle: '`R[n]/[<start>/]<duration>` or cron, or FEEL that yields such a text',
+  timeCycle: '`R[n]/[<start>/]<duration>` or cron, or FEEL that yields such a string',
   condition: 'FEEL; evaluated when variables change',
   compensateEventDefinition:
     'without `activityRef`, compensates the whole scope in reverse order of completion',

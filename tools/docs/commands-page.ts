@@ -2,15 +2,12 @@
 import { Help, type Command } from 'commander';
 import { listedCommands } from '../../cli/command-loaders.ts';
 import { nouns } from '../../cli/operate/nouns.ts';
-import { GENERATED, line } from './markdown.ts';
+import { GENERATED, line, prose } from './markdown.ts';
 
 const INTRODUCTION = `\`sutra help <command> [verb]\` prints the same. [The command line](cli.md) explains filters, output and exit codes.
-A _former name_ is that of releases 0.1.0 and 0.2.0. It keeps working, with the same options.`;
+A _former name_ is a command's older spelling. It keeps working, with the same options.`;
 
 const help = new Help();
-/** Outside code spans, Markdown would take `<id>` for a tag and `*` for emphasis. */
-const prose = (text: string): string =>
-  text.replaceAll(/`[^`]*`|[<*]/g, (found) => (found.length === 1 ? `\\${found}` : found));
 const table = (rows: readonly string[]): string[] =>
   rows.length === 0 ? [] : [[line('argument or option', 'meaning'), line('---', '---'), ...rows].join('\n')];
 
@@ -46,7 +43,7 @@ export async function commandsPage(): Promise<string> {
     const isConnecting = sharedCount >= shared.length - 1;
     const lacked = shared
       .filter((row) => !rows.includes(row))
-      .map((row) => `, but for ${row.split(' | ')[0]?.slice(2) ?? ''}`);
+      .map((row) => `, except ${row.split(' | ')[0]?.slice(2) ?? ''}`);
     return [
       `## ${name}`,
       [

@@ -11,9 +11,10 @@ import type { SettingRow } from '../../config/rows/row.ts';
 import { environmentName, settingRows } from '../../config/schema.ts';
 import { metricTable, type MetricRow } from '../../engine/telemetry/metric-table.ts';
 import { bpmnPage } from './bpmn-page.ts';
-import { readCodeTables, ROOT_DIR } from './code-tables.ts';
+import { ROOT_DIR } from './code-tables.ts';
 import { commandsPage } from './commands-page.ts';
 import { editionsPage } from './editions-page.ts';
+import { errorsPage } from './errors-page.ts';
 import { feelPage } from './feel-page.ts';
 import { flowKeysPage } from './flow-keys-page.ts';
 import { flowSchemaText } from './flow-schema.ts';
@@ -64,7 +65,14 @@ function configPage(): string {
       row.meaning,
     ),
   );
-  const rules = contradictions.map(({ keys }) => `- ${keys.map((key) => `\`${key}\``).join(' and ')}`);
+  const pairs = contradictions.filter(({ keys }) => keys.length > 1);
+  const rules = pairs.map(
+    ({ keys }) =>
+      `- ${keys
+        .toSorted()
+        .map((key) => `\`${key}\``)
+        .join(' and ')}`,
+  );
   return (
     [
       '# Configuration',
@@ -73,7 +81,7 @@ function configPage(): string {
 setting with its value and its source.
 
 The file is YAML. The engine reads the file that \`SUTRA_CONFIG\` names, else \`sutra.yaml\` or \`sutra.yml\` in the working
-directory if it exists. A \`sutra.yml\` without settings of the engine, such as a Compose file, is passed over with a warning.
+directory if it exists. A \`sutra.yml\` without settings of the engine, such as a Compose file, is ignored with a warning.
 Keys can be nested or dotted:
 
 \`\`\`yaml
@@ -98,9 +106,9 @@ or two values that contradict each other. It reports all errors at once.`,
         line('---', '---', '---', '---', '---'),
         ...rows,
       ].join('\n'),
-      '## Pairs that are checked against each other',
+      '## Settings that are checked against each other',
       `Defaults are checked too. If you lower a ceiling below the default of its partner, lower that setting as well.`,
-      rules.join('\n'),
+      [...new Set(rules)].join('\n'),
     ].join('\n\n') + '\n'
   );
 }
@@ -141,33 +149,6 @@ function metricsPage(): string {
       `\`GET /metrics\` responds in the Prometheus text format, with these metrics and the usual \`process_*\` and \`nodejs_*\`. No label contains an id.
 The \`route\` label is the route's path template, or \`http-channel\` for the path of a channel. [Monitoring](monitoring.md) has alert rules and a dashboard.`,
       [line('name', 'kind', 'labels', 'meaning'), line('---', '---', '---', '---'), ...rows].join('\n'),
-    ].join('\n\n') + '\n'
-  );
-}
-
-const RETRY_WORDS = { safe: 'yes', never: 'no', 'after-change': 'after a change' } as const;
-
-async function errorsPage(): Promise<string> {
-  const sections = (await readCodeTables()).map(({ folder, rows }) =>
-    [
-      `## ${folder}`,
-      '',
-      line('code', 'status', 'same again?', 'what happened', 'what to do'),
-      line('---', '---', '---', '---', '---'),
-      ...rows.map(([code, row]) =>
-        line(`\`${code}\``, String(row.httpStatus), RETRY_WORDS[row.retry], row.meaning, row.remedy),
-      ),
-    ].join('\n'),
-  );
-  return (
-    [
-      '# Error codes',
-      GENERATED,
-      `Every error response is \`application/problem+json\` and has one of these codes. So do lint findings, refused deployments and
-failed instances. Codes are stable, so match on them and never on the message. Each section is a part of the engine.
-
-*Same again?* says whether repeating the request can help: yes, no, or after the change that the last column describes.`,
-      ...sections,
     ].join('\n\n') + '\n'
   );
 }

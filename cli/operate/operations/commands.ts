@@ -35,7 +35,7 @@ export function operationCommands(): readonly Command[] {
     )
       .option('--keep-going', 'it no longer pauses itself when nearly all instances fail')
       .option(...WAIT),
-    command('cancel', 'End an operation; what it has done stays done.', (client, path) =>
+    command('cancel', 'End an operation. The changes that it has made are not undone.', (client, path) =>
       client.post(`${path}/cancel`),
     ),
   ];

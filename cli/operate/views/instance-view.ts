@@ -174,7 +174,7 @@ export function instanceAdvice(instance: Row): readonly string[] {
   return [
     ...(isRetriable ? [`sutra instance retry ${id}`] : []),
     ...tasks.slice(0, 3).flatMap(taskAdvice),
-    ...deliveries.slice(0, 3).map((delivery) => `sutra delivery requeue ${shown(delivery, 'id')}`),
+    ...deliveries.slice(0, 3).map((delivery) => `sutra delivery retry ${shown(delivery, 'id')}`),
   ];
 }
 

@@ -12,11 +12,11 @@ export const lintCodes = {
     'Set `default` to one of the flows, or write conditions of which one always holds.',
   ),
   'SUTRA.LINT.DEAD_END': row(
-    'A path stops at a flow node that is no end event, beside paths that end at one; or a boundary event leads nowhere.',
+    'A path stops at a flow node that is not an end event, although other paths have one; or a boundary event leads nowhere.',
     'Lead a sequence flow from it to what comes next, or to an end event.',
   ),
   'SUTRA.LINT.LOOP_ENDLESS': row(
-    'Flow nodes lead to each other in a circle that has no way out and in which nothing waits: the turn that gets there fails at its limit.',
+    'A loop has no exit, and nothing in it waits. An instance that enters it fails at the limit on steps.',
     'Lead a flow out of the loop, or let it wait for a timer or a message.',
   ),
   'SUTRA.LINT.JOIN_NEVER_FIRES': row(
@@ -28,7 +28,7 @@ export const lintCodes = {
     'Join the branches with a parallel gateway.',
   ),
   'SUTRA.LINT.BOUNDARY_NEVER_OCCURS': row(
-    'A boundary event waits for what cannot happen at its activity: it is done at once, or can throw nothing of the kind.',
+    'A boundary event can never occur, because its activity finishes at once or cannot throw such an event.',
     'Attach the event to the activity that waits or throws, or remove it.',
   ),
   'SUTRA.LINT.COMPENSATION_EMPTY': row(
@@ -40,7 +40,7 @@ export const lintCodes = {
     'Ask for compensation where the failure is handled.',
   ),
   'SUTRA.LINT.TIMER_VALUE': row(
-    'An expression of a timer always gives the same value, and that is no ISO-8601 time of its kind.',
+    'An expression of a timer always gives the same value, which is not the ISO 8601 duration, date or cycle that the timer needs.',
     'Write a duration as PT5M, a date with an offset as 2026-05-01T09:30:00Z, a cycle as R3/PT10S.',
   ),
   'SUTRA.LINT.NOTHING_ARRIVES': row(
@@ -48,19 +48,19 @@ export const lintCodes = {
     'Send to the channel, or take the messages from one that others can reach.',
   ),
   'SUTRA.LINT.WAIT_WITHOUT_KEY': row(
-    'A wait for a message can be found by nothing: no alias has a value there, and the instance sends nothing whose key could be echoed.',
+    'No message can reach a wait. The instance has no correlation key (alias) there, and has sent no request whose key a response could repeat.',
     'Give the wait a `q:alias`, and register its value when the instance starts.',
   ),
   'SUTRA.LINT.ALIAS_CONSTANT': row(
     'An alias has the same value in every instance.',
-    'Make its expression of what tells instances apart; or write `multi="true"`, if a message is for all that wait.',
+    'Compute it from a value that differs between instances; or write `multi="true"`, if a message is for all that wait.',
   ),
   'SUTRA.LINT.ALIAS_SHARED': row(
     'Two processes of the module register a unique alias of the same name, so a value that one holds refuses the start of the other.',
     'Give each process a name of its own for its alias.',
   ),
   'SUTRA.LINT.TRANSIENT_LOST': row(
-    'An expression reads a transient variable where it is never there any more: the instance has waited since it was written.',
+    'An expression reads a transient variable after a wait, which has dropped its value.',
     'Read it before the wait, or do not make it transient.',
   ),
   'SUTRA.LINT.BUFFER_UNUSED': row(
@@ -72,7 +72,7 @@ export const lintCodes = {
     'Remove it, or move it to the place that the finding names.',
   ),
   'SUTRA.LINT.CHANNEL_UNUSED': row(
-    'channels.yaml declares a channel that no model uses. A pull channel with `task` options is taken for one of jobs.',
+    'channels.yaml declares a channel that no model uses. A pull channel with `task` options is assumed to be for jobs, and gets no warning.',
     'Use the channel or remove it.',
   ),
   'SUTRA.LINT.SENSITIVE_VALUE_SHOWN': row(

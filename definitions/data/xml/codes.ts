@@ -6,7 +6,7 @@ const refused = { httpStatus: 422, retry: 'after-change' } as const;
 export const xmlCodes = {
   'SUTRA.XML.TOO_LARGE': {
     ...refused,
-    meaning: 'An XML file has more bytes than are read.',
+    meaning: 'An XML file has more bytes than the limit allows.',
     remedy: 'Nothing was deployed. Split the file, or take pictures and other embedded data out of it.',
   },
   'SUTRA.XML.EMPTY': {
@@ -43,17 +43,17 @@ export const xmlCodes = {
   },
   'SUTRA.XML.TOO_DEEP': {
     ...refused,
-    meaning: 'The elements of an XML file are nested deeper than are read.',
+    meaning: 'The elements of an XML file are nested deeper than the limit allows.',
     remedy: 'Nothing was deployed. No modeler writes such a file; check where it comes from.',
   },
   'SUTRA.XML.TOO_MANY_ELEMENTS': {
     ...refused,
-    meaning: 'An XML file has more elements, or one element more attributes, than are read.',
+    meaning: 'An XML file has more elements, or one element more attributes, than the limit allows.',
     remedy: 'Nothing was deployed. Split the model into several files.',
   },
   'SUTRA.XML.VALUE_TOO_LONG': {
     ...refused,
-    meaning: 'A name, an attribute or a text in an XML file is longer than is read.',
+    meaning: 'A name, an attribute or a text in an XML file is longer than the limit allows.',
     remedy: 'Nothing was deployed. Shorten the value at the reported place.',
   },
   'SUTRA.XML.UNREADABLE': {

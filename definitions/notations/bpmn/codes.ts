@@ -6,8 +6,12 @@ function row(meaning: string, remedy: string): CodeRow {
   return { httpStatus: 422, retry: 'after-change', meaning, remedy: `Nothing was deployed. ${remedy}` };
 }
 
+function warning(meaning: string, remedy: string): CodeRow {
+  return { ...row(meaning, remedy), remedy };
+}
+
 const CORRECT = 'Correct the file at the reported line and column, then deploy again.';
-const NOT_YET = 'Remodel it with what is executed; the message of the finding says with what.';
+const NOT_YET = 'Replace it with the alternative that the finding names.';
 
 export const bpmnCodes = {
   // The file as a whole.
@@ -16,16 +20,16 @@ export const bpmnCodes = {
     'A BPMN file has no process.',
     'Add a process or take the file out of the package.',
   ),
-  'SUTRA.BPMN.PROCESS_NOT_EXECUTABLE': row(
+  'SUTRA.BPMN.PROCESS_NOT_EXECUTABLE': warning(
     'A warning: a process says isExecutable="false", so it is documentation and was not compiled.',
     'To run it, set isExecutable="true".',
   ),
   'SUTRA.BPMN.TOO_MANY_FINDINGS': row(
-    'A file has more faults than are listed.',
+    'A file has more errors than are listed.',
     'Correct the listed ones first.',
   ),
   'SUTRA.BPMN.TOO_MANY_EXPRESSIONS': row(
-    'A file has more expressions than are compiled.',
+    'A file has more expressions than the limit allows.',
     'Split the model into several files.',
   ),
 
@@ -68,18 +72,18 @@ export const bpmnCodes = {
 
   // These codes are for elements that lack something which they need in order to run.
   'SUTRA.BPMN.IMPLEMENTATION_MISSING': row(
-    'A service task or business rule task says in no way we know what it does.',
+    'A service task or business rule task has no implementation that Sutra recognises.',
     'Set implementation="channel:<name>" or "registered:<name>", of a business rule task also "decision:<id or name>", or give it data associations.',
   ),
   'SUTRA.BPMN.IMPLEMENTATION_UNSUPPORTED': row(
-    'The implementation of a task is of no kind that is executed there.',
+    'The implementation of a task is not supported for that type of task.',
     'Use "channel:<name>" or "registered:<name>", or of a business rule task "decision:<id or name>".',
   ),
   'SUTRA.BPMN.DECISION_UNKNOWN': row(
     'A business rule task names a decision that no decision model in rules/ has, or a business knowledge model.',
     'Add the decision, or use the nearest id or name that the finding shows.',
   ),
-  'SUTRA.BPMN.DECISION_ELSEWHERE': row(
+  'SUTRA.BPMN.DECISION_ELSEWHERE': warning(
     'A warning: a business rule task calls a decision that the package does not have.',
     'Deploy the decision model to the same tenant, or correct the id.',
   ),
@@ -88,7 +92,7 @@ export const bpmnCodes = {
     'Name the decision by an id or a name that only one has, or rename one.',
   ),
   'SUTRA.BPMN.DECISION_INPUT_UNKNOWN': row(
-    'A q:param of a business rule task is named as no input of its decision.',
+    'A q:param of a business rule task matches no input of its decision.',
     'Use the name of an input, or remove the q:param.',
   ),
   'SUTRA.BPMN.SOURCE_MISSING': row(
@@ -102,14 +106,14 @@ export const bpmnCodes = {
     'Write it in FEEL, and take the language or scriptFormat attribute away or set it to FEEL.',
   ),
   'SUTRA.BPMN.ASSIGNMENT_INVALID': row(
-    'A data assignment lacks from or to, or to is no variable name or dotted path.',
+    'A data assignment lacks `from` or `to`, or its `to` is neither a variable name nor a dotted path.',
     CORRECT,
   ),
   'SUTRA.BPMN.DATA_ASSOCIATION_INVALID': row(
     'A data association does not say clearly what it moves, or reads or writes at the wrong end of its activity.',
     CORRECT,
   ),
-  'SUTRA.BPMN.DATA_ASSOCIATION_DRAWN': row(
+  'SUTRA.BPMN.DATA_ASSOCIATION_DRAWN': warning(
     'A warning: a data association names no source or no target, so it is a drawing and moves nothing.',
     'To move data, give it sourceRef and targetRef, or an assignment.',
   ),
@@ -130,7 +134,7 @@ export const bpmnCodes = {
     'Set calledElement to the id of a process, or add q:dispatch with a q:case.',
   ),
   'SUTRA.BPMN.CALLED_ELEMENT_INVALID': row(
-    'What a call activity calls is no id of a process, is a global task, or is said twice.',
+    'The target of a call activity is not a process id, is a global task, or is given twice.',
     CORRECT,
   ),
   'SUTRA.BPMN.ERROR_CODE_MISSING': row(
@@ -153,7 +157,7 @@ export const bpmnCodes = {
     'Two boundary events of one activity, or two event sub-processes of one scope, catch the same escalation, cancellation or compensation.',
     CORRECT,
   ),
-  'SUTRA.BPMN.TIMER_MISSING': row('A timer has not exactly one duration, date or cycle.', CORRECT),
+  'SUTRA.BPMN.TIMER_MISSING': row('A timer does not have exactly one duration, date or cycle.', CORRECT),
   'SUTRA.BPMN.TIMER_INVALID': row(
     'The duration, date or cycle of a timer cannot be read.',
     'Write a duration as PT5M, a date as 2026-05-01T09:30:00Z, a cycle as R3/PT10S or 0 2 * * * Europe/Berlin, or FEEL after "=".',
@@ -197,10 +201,10 @@ export const bpmnCodes = {
     'Draw an association to the activity that undoes, and give that isForCompensation="true".',
   ),
   'SUTRA.BPMN.COMPENSATION_HANDLER_INVALID': row(
-    'What is associated with a compensation boundary event is not one activity with isForCompensation in the same scope.',
+    'A compensation boundary event is not associated with exactly one activity with isForCompensation in the same scope.',
     CORRECT,
   ),
-  'SUTRA.BPMN.COMPENSATION_HANDLER_UNUSED': row(
+  'SUTRA.BPMN.COMPENSATION_HANDLER_UNUSED': warning(
     'A warning: an activity with isForCompensation is associated with no compensation boundary event, so it never runs.',
     'Draw the association or remove the activity.',
   ),
@@ -220,7 +224,7 @@ export const bpmnCodes = {
 
   // The graph.
   'SUTRA.BPMN.START_MISSING': row(
-    'A process has no start event and nothing to which no sequence flow leads, so it can never begin.',
+    'A process has no start event and no element without an incoming sequence flow, so it can never begin.',
     CORRECT,
   ),
   'SUTRA.BPMN.START_AMBIGUOUS': row(
@@ -232,7 +236,7 @@ export const bpmnCodes = {
     'Give it one start event without a trigger, or none and an activity to which no sequence flow leads.',
   ),
   'SUTRA.BPMN.EVENT_SUB_PROCESS_START_INVALID': row(
-    'An event sub-process has not exactly one start event with a trigger.',
+    'An event sub-process does not have exactly one start event with a trigger.',
     CORRECT,
   ),
   'SUTRA.BPMN.EVENT_SUB_PROCESS_JOINED': row(
@@ -255,14 +259,14 @@ export const bpmnCodes = {
   'SUTRA.BPMN.END_EVENT_OUTGOING': row('A sequence flow leaves an end event.', CORRECT),
   'SUTRA.BPMN.BOUNDARY_EVENT_INCOMING': row('A sequence flow leads into a boundary event.', CORRECT),
   'SUTRA.BPMN.BOUNDARY_EVENT_HOST_INVALID': row(
-    'A boundary event is attached to something that is no activity of its own scope.',
+    'A boundary event is attached to something that is not an activity of its own scope.',
     CORRECT,
   ),
   'SUTRA.BPMN.FLOW_CROSSES_BORDER': row(
     'A sequence flow crosses the border of a sub-process.',
     'Lead the flow to the sub-process itself, or out of its boundary or end.',
   ),
-  'SUTRA.BPMN.FLOW_LISTING_MISMATCH': row(
+  'SUTRA.BPMN.FLOW_LISTING_MISMATCH': warning(
     'A warning: incoming or outgoing of a flow node lists a sequence flow that does not join it. Only sourceRef and targetRef count.',
     'Export the model again.',
   ),
@@ -289,14 +293,14 @@ export const bpmnCodes = {
     'An event-based gateway has no outgoing flow: a token would wait there for ever.',
     CORRECT,
   ),
-  'SUTRA.BPMN.NODE_UNREACHABLE': row(
+  'SUTRA.BPMN.NODE_UNREACHABLE': warning(
     'A warning: no sequence of flows leads from a start event to a flow node.',
     'Connect or remove it.',
   ),
 
   // The q: vocabulary.
   'SUTRA.Q.NAMESPACE_UNKNOWN': row(
-    'A namespace starts with urn:sutra: but is none that is read.',
+    'A namespace starts with urn:sutra: but is not one that this release knows.',
     'Declare xmlns:q="urn:sutra:q:1.0".',
   ),
   'SUTRA.Q.ELEMENT_UNKNOWN': row('An element of the q namespace does not exist.', CORRECT),
@@ -325,7 +329,7 @@ export const bpmnCodes = {
     'A q:retry contradicts itself: it allows one attempt, its longest delay is shorter than its first, or it mixes the settings of a task with those of a whole call.',
     CORRECT,
   ),
-  'SUTRA.Q.HEADER_RESERVED': row(
+  'SUTRA.Q.HEADER_RESERVED': warning(
     'A warning: a header with a reserved name has no effect.',
     'Choose a name that does not start with sutra-park-.',
   ),

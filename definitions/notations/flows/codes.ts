@@ -16,23 +16,23 @@ export const flowsCodes = {
   ),
   'SUTRA.FLOWS.KEY_MISSING': row('A flow lacks a key that it needs.', 'Add the named key.'),
   'SUTRA.FLOWS.VALUE_INVALID': row(
-    'A value in a flow has the wrong type, or is none that its key can have.',
+    'A value in a flow has the wrong type, or is not allowed for its key.',
     'Write a value as the finding describes it.',
   ),
   'SUTRA.FLOWS.VERB_MISSING': row(
-    'A step of a flow does not say what it does, or says several things.',
+    'A step of a flow has no verb, or has several.',
     'Give each step exactly one verb; the rest of its keys are options of it.',
   ),
   'SUTRA.FLOWS.ID_NEEDED': row(
-    'Two steps of a flow come to the same id, or a step comes to none.',
+    'Two steps of a flow would get the same id, or no id can be derived for a step.',
     'Give one of them an id of its own, as the finding proposes. Leave the one alone that is deployed already: instances wait under its id.',
   ),
   'SUTRA.FLOWS.ID_TAKEN': row(
-    'An id in a flow is used twice, or is that of a gateway or an event that another step brings along.',
+    'An id in a flow is used twice, or is that of a gateway or an event that is generated for another step.',
     'Choose another id.',
   ),
   'SUTRA.FLOWS.UNREACHABLE': row(
-    'A step of a flow stands behind one that never goes on.',
+    'A step of a flow comes after a step that always ends the path.',
     'Remove the step, or let a way lead to it.',
   ),
   'SUTRA.FLOWS.EMPTY': row(
@@ -43,7 +43,7 @@ export const flowsCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      'A BPMN process holds something that flows have no way to say; or a flow, something that XML cannot carry.',
+      'A BPMN process has something that flows cannot express, or a flow has something that XML cannot hold.',
     remedy:
       'Nothing was written. Change the model as the finding says, or keep it in the notation that it has.',
   },
@@ -51,7 +51,7 @@ export const flowsCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      'A warning: something of a BPMN file is left out of the flow, or has another id or form there. It runs as before unless the warning says otherwise.',
+      'A warning: a part of a BPMN file is left out of the flow, or has another id or form there. It runs as before unless the warning says otherwise.',
     remedy:
       'Nothing, unless instances of the process are running: those keep the version that they were started with.',
   },

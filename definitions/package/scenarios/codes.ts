@@ -21,7 +21,7 @@ export const scenarioCodes = {
   },
   'SUTRA.SCENARIO.KEY_CONFLICT': {
     ...refused,
-    meaning: 'A scenario has two keys of which only one can hold, or one that means nothing there.',
+    meaning: 'A scenario has two keys that exclude each other, or a key that has no effect where it stands.',
     remedy: 'Keep the key that is meant.',
   },
   'SUTRA.SCENARIO.VALUE_INVALID': {
@@ -54,7 +54,7 @@ export const scenarioCodes = {
   },
   'SUTRA.SCENARIO.ANSWER_REFUSED': {
     ...refused,
-    meaning: 'The engine refused what the scenario has a worker answer.',
+    meaning: 'The engine refused the answer that the scenario gives for a worker.',
     remedy: 'Correct the answer: the message has the code of the refusal and what it says.',
   },
   'SUTRA.SCENARIO.NOT_WAITING': {
@@ -65,7 +65,7 @@ export const scenarioCodes = {
   },
   'SUTRA.SCENARIO.NEVER_AT_REST': {
     ...refused,
-    meaning: 'The engine went on and on, or a timer came due more often than a scenario may see.',
+    meaning: 'The process never stopped to wait, or a timer fired more often than a scenario allows.',
     remedy: 'Look for a loop in the model or in the answers, or let less time pass.',
   },
   'SUTRA.SCENARIO.EXPECTATION_FAILED': {

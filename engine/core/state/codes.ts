@@ -99,9 +99,9 @@ export const coreCodes = {
   'SUTRA.CORE.SUSPENDED': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning: 'A terminal task of a channel with on-terminal: suspend has stopped its instance.',
+    meaning: 'A task with on-terminal: suspend is out of attempts, and has stopped its instance.',
     remedy:
-      'Results that arrive meanwhile are kept. Find the task by its incident, then re-arm it (POST /admin/external-tasks/{id}/retries) or record its result (POST /admin/external-tasks/{id}/resolve).',
+      'Results that arrive meanwhile are kept. Find the task by its incident, then retry it (POST /admin/external-tasks/{id}/retries) or record its result (POST /admin/external-tasks/{id}/resolve).',
   },
   'SUTRA.CORE.BLOCKED': {
     httpStatus: 409,
@@ -126,7 +126,7 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      "The priority of a channel (task: priority), or that of a vendor's file, gave the task of an element no whole number of 32 bits.",
+      "The priority of a channel (task: priority), or that of a vendor's file, is not a whole number of 32 bits.",
     remedy:
       'The instance is kept at the element, and nothing was sent. Correct what the expression reads and retry it, or deploy a package in which it always gives a number.',
   },
@@ -363,7 +363,8 @@ export const coreCodes = {
   'SUTRA.CORE.MOVE_TOKEN_COMPENSATES': {
     httpStatus: 409,
     retry: 'never',
-    meaning: 'The token runs compensation, or is at a compensation handler: it has no way on in the flow.',
+    meaning:
+      'The token runs compensation, or is at a compensation handler: no sequence flow leads on from there.',
     remedy: 'Nothing was changed. Repair or retry the handler, or move a token inside it.',
   },
   'SUTRA.CORE.MOVE_OVERLAP': {
@@ -377,7 +378,8 @@ export const coreCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning: 'The process has no flow node with the id to which a token was to be moved.',
-    remedy: 'Nothing was changed. Give the id of an activity, event or gateway; a sequence flow is none.',
+    remedy:
+      'Nothing was changed. Give the id of an activity, event or gateway; a sequence flow cannot be a target.',
   },
   'SUTRA.CORE.MOVE_SCOPE_DIFFERS': {
     httpStatus: 409,
@@ -413,7 +415,7 @@ export const coreCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'The instance cannot go on with the model of the other deployment as it is: `reasons` says what is in the way, element by element.',
+      'The instance cannot go on with the model of the other deployment as it is: `reasons` lists the obstacles for each element.',
     remedy:
       'Nothing was changed. Map the elements that have other ids, move the tokens that have no place there, or correct the new model.',
   },
@@ -429,7 +431,7 @@ export const coreCodes = {
     meaning:
       'One turn executed 10,000 flow nodes, and 10 more for each parallel instance that it began, without coming to rest: most likely a loop without a wait.',
     remedy:
-      'The instance is kept where it was stopped. A retry goes on for as many again; correct the model otherwise.',
+      'The instance is kept where it was stopped. A retry runs the same number of further nodes. If the loop is a mistake, correct the model.',
   },
   'SUTRA.CORE.COST_LIMIT': {
     httpStatus: 422,
@@ -437,7 +439,7 @@ export const coreCodes = {
     meaning:
       'One turn did more work than it may: its expressions go through too much data, or too many nodes were executed.',
     remedy:
-      'The instance is kept where it was stopped. A retry has as much again; otherwise put a wait into the loop, or let the expressions go through less.',
+      'The instance is kept where it was stopped. A retry gets the same allowance again. Otherwise put a wait into the loop, or give the expressions less data.',
   },
   'SUTRA.CORE.JOIN_STUCK': {
     httpStatus: 422,
@@ -459,7 +461,7 @@ export const coreCodes = {
     meaning:
       'No answer came to a channel call within its q:timeout, and no boundary event catches this code.',
     remedy:
-      'The request was withdrawn. Look at the workers or the peer of the channel; a retry sends a fresh request.',
+      'The request was withdrawn. Look at the workers or the remote service of the channel; a retry sends a fresh request.',
   },
   'SUTRA.CORE.CALL_NOT_RETRIED': {
     httpStatus: 409,

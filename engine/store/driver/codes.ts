@@ -70,7 +70,7 @@ export const storeCodes = {
     retry: 'safe',
     meaning:
       'A transaction was to be committed although one of its statements had failed; it was rolled back.',
-    remedy: 'Nothing was changed. This is a fault in the engine: report it with the log around it.',
+    remedy: 'Nothing was changed. This is a bug in the engine: report it with the log around it.',
   },
   'SUTRA.STORE.MIGRATION_CHANGED': {
     httpStatus: 503,

@@ -6,26 +6,26 @@ export const compatCodes = {
     httpStatus: 400,
     retry: 'after-change',
     meaning:
-      'A field or a query parameter of a request to a facade is missing, of the wrong type, malformed or not supported.',
-    remedy: 'Nothing was changed. The message names the field, the value and what is taken.',
+      'A field or a query parameter of a request to a Camunda API is missing, of the wrong type, malformed or not supported.',
+    remedy: 'Nothing was changed. The message names the field, the value and the accepted values.',
   },
   'SUTRA.COMPAT.ROUTE_UNKNOWN': {
     httpStatus: 404,
     retry: 'never',
-    meaning: 'The facade does not serve this path of the other system.',
+    meaning: 'Sutra does not serve this path of the Camunda API.',
     remedy:
-      'docs/reference/camunda-operations.md lists what is served. What is not has a counterpart below /sutra or none.',
+      'docs/reference/camunda-operations.md lists the paths that are served. For the others, look for a counterpart below /sutra.',
   },
   'SUTRA.COMPAT.METHOD_NOT_ALLOWED': {
     httpStatus: 405,
     retry: 'never',
-    meaning: 'The facade serves this path, but not for this method.',
+    meaning: 'The Camunda API serves this path, but not for this method.',
     remedy: 'Use one of the methods that the message names.',
   },
   'SUTRA.COMPAT.MEDIA_TYPE': {
     httpStatus: 415,
     retry: 'after-change',
-    meaning: 'The content type of the request is not the one that this route of the facade takes.',
+    meaning: 'The content type of the request is not the one that this route of the Camunda API takes.',
     remedy: 'Nothing was changed. Send the content type that the message names.',
   },
   'SUTRA.COMPAT.NOT_FOUND': {

@@ -5,7 +5,7 @@ export const serverCodes = {
   'SUTRA.INTERNAL': {
     httpStatus: 500,
     retry: 'safe',
-    meaning: 'The engine met a fault of its own. What the request asked was rolled back.',
+    meaning: 'The engine has hit a bug of its own. The changes of the request were rolled back.',
     remedy: 'Find the log line with the errorId of the answer and report it.',
   },
   'SUTRA.SHUTTING_DOWN': {
@@ -197,15 +197,16 @@ export const serverCodes = {
   'SUTRA.DELIVERY.NOT_FOUND': {
     httpStatus: 404,
     retry: 'never',
-    meaning: 'There is no delivery of that id: it has left, or was withdrawn or discarded.',
-    remedy: 'Nothing was changed. List what is on its way with GET /sutra/deliveries.',
+    meaning: 'There is no delivery of that id: it was delivered, withdrawn or discarded.',
+    remedy: 'Nothing was changed. List the open deliveries with GET /sutra/deliveries.',
   },
   'SUTRA.DELIVERY.NOT_POISONED': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning: 'Only a poisoned delivery can be requeued or discarded, and this one is still being tried.',
+    meaning:
+      'Only a delivery that is out of attempts (poisoned) can be retried or discarded, and this one is still being tried.',
     remedy:
-      'Nothing was changed. It leaves without help once its receiver takes it; to give it up before, cancel the instance.',
+      'Nothing was changed. The engine keeps sending it until the receiver accepts it. To give up sooner, cancel the instance.',
   },
   'SUTRA.RECORD.IN_OWN_TABLE': {
     httpStatus: 409,
@@ -222,7 +223,8 @@ export const serverCodes = {
   'SUTRA.HEALTH.NOT_READY': {
     httpStatus: 503,
     retry: 'safe',
-    meaning: 'This replica does not take work now: it is starting or stopping, or its database is away.',
+    meaning:
+      'This replica does not take work now: it is starting or stopping, or its database is unavailable.',
     remedy: 'Nothing, if it is starting; otherwise look at the database named by sutra.datasource.url.',
   },
   'SUTRA.AUTH.UNAUTHENTICATED': {

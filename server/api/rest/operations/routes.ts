@@ -58,7 +58,7 @@ export const operationRoutes: readonly RestRoute[] = [
     operationId: 'startOperation',
     tag: 'operations',
     summary:
-      'Retries, cancels, migrates or moves all instances that a filter matches. It needs what the action needs for one.',
+      'Retries, cancels, migrates or moves all instances that a filter matches. It needs the same role as the action on one instance.',
     body: operationBody,
     answers: {
       200: jsonDoc('A dry run: how many instances match.', 'OperationDryRun'),

@@ -76,7 +76,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
     grant: 'operate',
     operationId: 'listDeadLetters',
     tag: 'dead letters',
-    summary: 'What could not be processed at all, oldest first, without headers and bodies.',
+    summary: 'Lists the inputs that the engine could not process, oldest first, without headers and bodies.',
     query: { ...q.filters(lists.deadLetters), ...q.paging() },
     answers: { 200: jsonDoc('A page of dead letters.', 'DeadLetterPage') },
     handle: async ({ query: { limit, cursor, ...filter }, scope, caller }, services) => {
@@ -125,7 +125,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
     grant: 'operate',
     operationId: 'replayDeadLetter',
     tag: 'dead letters',
-    summary: 'Takes a dead letter in as if it came now, a message with a corrected body if one is given.',
+    summary: 'Retries a dead letter as if it had just arrived. A message can be given a corrected body.',
     params: letterParams,
     body: jsonBody('ReplayDeadLetterRequest', correction, OPTIONAL),
     answers: { 200: jsonDoc('Taken; the letter is gone.', 'ReplayDeadLetterAnswer') },

@@ -14,7 +14,7 @@ export const deliveryRoutes: readonly RestRoute[] = [
     grant: 'read',
     operationId: 'listDeliveries',
     tag: 'deliveries',
-    summary: 'Deliveries that have not left, oldest first, without their bodies.',
+    summary: 'Lists undelivered outgoing messages, oldest first, without their bodies.',
     query: { ...q.filters(lists.deliveries), ...q.paging() },
     answers: { 200: jsonDoc('A page of deliveries.', 'DeliveryPage') },
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {

@@ -30,7 +30,7 @@ export const externalTaskRoutes: readonly RestRoute[] = [
     grant: 'read',
     operationId: 'listExternalTasks',
     tag: 'external tasks',
-    summary: 'Parked tasks, oldest first, without their bodies.',
+    summary: 'Lists tasks, oldest first, without their bodies.',
     query: { ...q.filters(lists.tasks), ...q.paging() },
     answers: { 200: jsonDoc('A page of tasks.', 'TaskPage') },
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {

@@ -150,7 +150,7 @@ const pauseRoutes: readonly RestRoute[] = [
     path: '/admin/services/{name}/pause',
     concerns: about.place,
     operationId: 'pauseService',
-    summary: 'Hands out no more tasks of the service. New tasks are parked, and locked ones may finish.',
+    summary: 'Hands out no more tasks of the service. New tasks wait, and locked ones may finish.',
     body: jsonBody(
       'PauseServiceRequest',
       object({ reason: reason.describe('Why, for other operators.') }),
@@ -203,7 +203,7 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
       concerns: about.place,
       operationId: 'setServicePolicy',
       summary:
-        "Replaces a service's policy; a rule that is left out is removed. Parked tasks keep their backoff and timeout.",
+        "Replaces a service's policy; a rule that is left out is removed. Existing tasks keep their backoff and timeout.",
       body: jsonBody('ServicePolicyRequest', policyRequest(settings.externalTask)),
       answers: { 200: jsonDoc('In force on every replica.', 'ServicePolicyAnswer') },
       codes: [...CHANGE_CODES, 'SUTRA.SERVICE.VERSION_CONFLICT'],

@@ -227,7 +227,8 @@ function enqueueRoute(deps: Deps): RestRoute {
     checksScope: true,
     operationId: 'enqueueStep',
     tag: 'runs',
-    summary: 'Adds a step: an external task with the same id, for any worker of its channel.',
+    summary:
+      'Adds a job, which this API calls a step. It is a task with the same id, for any worker of its channel.',
     params: runParams,
     body: stepBody(deps.tasks.limits),
     answers: {

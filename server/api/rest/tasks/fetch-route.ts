@@ -52,7 +52,7 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
     isAudited: false,
     operationId: 'fetchAndLock',
     tag: 'external tasks',
-    summary: 'Locks tasks of the channels for a worker; waits, bounded, until there are some.',
+    summary: 'Locks tasks of the channels for a worker. If there are none, it waits for a limited time.',
     body: taskBody('FetchAndLockRequest', request),
     answers: { 200: jsonDoc('The locked tasks; none when the wait elapsed.', 'FetchedTasks') },
     codes: [

@@ -159,7 +159,7 @@ function failureRoutes(deps: Deps): readonly RestRoute[] {
   return [
     defineRoute({
       ...workerCall('{id}/failure', 'failTask'),
-      summary: 'Releases the lock and spends one of the retries, or sets the budget.',
+      summary: 'Reports a failure. It releases the lock, and uses one attempt or sets the remaining ones.',
       params: { id: taskId },
       body: taskBody('FailureRequest', object({ workerId, ...fields }), FAILURE_REPORT),
       answers: { 200: jsonDoc('Recorded.', 'FailureAnswer') },
