@@ -11,31 +11,31 @@ import type { PackageModel } from './package-model.ts';
 
 export interface ChannelUses {
   /** Processes send messages to these channels without waiting for an answer. */
-  readonly told: ReadonlySet<string>;
+  readonly sentTo: ReadonlySet<string>;
   /** Processes make calls on these channels. */
-  readonly asked: ReadonlySet<string>;
+  readonly called: ReadonlySet<string>;
   /** Processes receive messages from these channels. */
-  readonly taken: ReadonlySet<string>;
+  readonly receivedFrom: ReadonlySet<string>;
   /** Some element computes its channel from the instance's data. */
   readonly isOpen: boolean;
 }
 
 export function channelUsesOf({ processes }: PackageModel): ChannelUses {
-  const told = new Set<string>();
-  const asked = new Set<string>();
-  const taken = new Set<string>();
+  const sentTo = new Set<string>();
+  const called = new Set<string>();
+  const receivedFrom = new Set<string>();
   let isOpen = false;
   for (const node of [...processes.values()].flatMap(({ nodes }) => [...nodes.values()])) {
     for (const send of sendsOf(node)) {
       const channel = destinationOf(send);
       if (channel === null) isOpen = true;
-      else told.add(channel);
+      else sentTo.add(channel);
     }
-    const asks = askedAt(node);
-    if (asks !== null) asked.add(asks);
-    for (const { source } of messageTriggersOf(node)) taken.add(source.channel);
+    const callChannel = askedAt(node);
+    if (callChannel !== null) called.add(callChannel);
+    for (const { source } of messageTriggersOf(node)) receivedFrom.add(source.channel);
   }
-  return { told, asked, taken, isOpen };
+  return { sentTo, called, receivedFrom, isOpen };
 }
 
 export function sendsOf(node: FlowNode): readonly SendDefinition[] {

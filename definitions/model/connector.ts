@@ -40,12 +40,12 @@ export const URL_HEADER = ':url';
 export const BASE_HEADER = ':base';
 
 /** These statuses are temporary refusals, so a rule for `4xx` does not cover them. */
-const PASSING: ReadonlySet<number> = new Set([408, 425, 429]);
+const TEMPORARY_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
 
 export function statusRuleOf({ statuses }: Connector, status: number): StatusRule {
   const own = statuses.get(String(status));
   if (own !== undefined) return own;
-  if (PASSING.has(status)) return { kind: 'retry' };
+  if (TEMPORARY_STATUSES.has(status)) return { kind: 'retry' };
   const usual = status < 300 ? 'accept' : status < 500 ? 'fail' : 'retry';
   return statuses.get(`${Math.floor(status / 100)}xx`) ?? { kind: usual };
 }

@@ -16,14 +16,14 @@ export type RetryKey = (typeof RETRY_KEYS)[number];
 /** These are only the values that the author wrote. A preset gives all of them. */
 export type RetrySettings = Partial<Backoff>;
 
-/** Reports a wrong value. `fault` is the rest of a sentence that begins with the key. */
-type Refuse = (key: RetryKey, fault: string) => void;
+/** Reports a wrong value. `problem` is the rest of a sentence that begins with the key. */
+type Refuse = (key: RetryKey, problem: string) => void;
 
-/** Returns null if a value was refused. @param textOf returns null for a key that is left out */
-export function parseRetry(textOf: (key: RetryKey) => string | null, refuse: Refuse): RetrySettings | null {
+/** Returns null if a value was refused. @param readKey returns null for a key that is left out */
+export function parseRetry(readKey: (key: RetryKey) => string | null, refuse: Refuse): RetrySettings | null {
   const refused: RetryKey[] = [];
   const read = <Value>(key: RetryKey, must: string, parse: (text: string) => Value | undefined) => {
-    const text = textOf(key);
+    const text = readKey(key);
     const value = text === null ? undefined : parse(text);
     if (text !== null && value === undefined) {
       refused.push(key);

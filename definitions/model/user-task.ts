@@ -92,7 +92,7 @@ export function isUserName(name: string): boolean {
   );
 }
 
-function textOf(value: Value): string | undefined {
+function settingText(value: Value): string | undefined {
   if (isFeelNumber(value)) return toText(value);
   return typeof value === 'string' ? value.trim() : undefined;
 }
@@ -101,7 +101,7 @@ function text(maxLength: number): Rule<string> {
   return {
     wanted: `a string of at most ${maxLength} characters`,
     read: (value) => {
-      const read = textOf(value);
+      const read = settingText(value);
       return read?.isWellFormed() === true && read.length <= maxLength && !read.includes('\0')
         ? read
         : undefined;
@@ -111,13 +111,13 @@ function text(maxLength: number): Rule<string> {
 
 const name: Rule<string> = {
   wanted: `a name of at most ${MAX_USER_NAME_LENGTH} printable characters`,
-  read: (value) => [textOf(value)].find((read) => read !== undefined && isUserName(read)),
+  read: (value) => [settingText(value)].find((read) => read !== undefined && isUserName(read)),
 };
 
 const names: Rule<readonly string[]> = {
   wanted: `at most ${MAX_CANDIDATES} names, in a list or with commas between them`,
   read: (value) => {
-    const texts = ([value] as unknown[]).flat(2).map((item) => textOf((item ?? '') as Value));
+    const texts = ([value] as unknown[]).flat(2).map((item) => settingText((item ?? '') as Value));
     if (texts.includes(undefined)) return undefined;
     const all = new Set(texts.flatMap((one = '') => one.split(',')).map((one) => one.trim()));
     all.delete('');
@@ -142,7 +142,7 @@ const time: Rule<number> = {
 
 const priority: Rule<number> = {
   wanted: 'a whole number of at most 9 digits',
-  read: (value) => (/^-?\d{1,9}$/.test(textOf(value) ?? '') ? Number(textOf(value)) : undefined),
+  read: (value) => (/^-?\d{1,9}$/.test(settingText(value) ?? '') ? Number(settingText(value)) : undefined),
 };
 
 export const USER_TASK_SETTINGS: {

@@ -8,7 +8,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { PackageFile } from '../model/package-model.ts';
-import { packageFolderNames, packageLimits, pathFault } from './layout.ts';
+import { packageFolderNames, packageLimits, pathProblem } from './layout.ts';
 import { invalidArchive, zipEntries, type ZipEntry } from './zip-entries.ts';
 
 export interface PackageArchive {
@@ -41,9 +41,9 @@ function checkedEntries(bytes: Uint8Array): ReadonlyMap<string, ZipEntry> {
     const name = entry.name.replaceAll('\\', '/').replace(/^\.\//, '');
     if (name === '' || name === '/' || name === '.') continue;
     const path = name.endsWith('/') ? name.slice(0, -1) : name;
-    const fault = pathFault(path);
-    if (fault !== null) {
-      const message = `The archive's path ${quoteText(entry.name)} ${fault}.`;
+    const problem = pathProblem(path);
+    if (problem !== null) {
+      const message = `The archive's path ${quoteText(entry.name)} ${problem}.`;
       throw new EngineError('SUTRA.PACKAGE.PATH_UNSAFE', message);
     }
     if (name.endsWith('/') || isHidden(path)) continue;

@@ -30,8 +30,8 @@ export function contractDigest(document: ContractDocument): string {
 /** Names the parts that differ. */
 export function contractDifferences(one: ContractDocument, other: ContractDocument): readonly string[] {
   const names = { effect: 'effect', input: 'input schema', output: 'output schema' } as const;
-  const textOf = (part: unknown): string => JSON.stringify(part, withSortedKeys);
+  const sortedJson = (part: unknown): string => JSON.stringify(part, withSortedKeys);
   return (['effect', 'input', 'output'] as const)
-    .filter((key) => textOf(one[key]) !== textOf(other[key]))
+    .filter((key) => sortedJson(one[key]) !== sortedJson(other[key]))
     .map((key) => names[key]);
 }

@@ -247,7 +247,7 @@ function isScalar(node: Expression): boolean {
   return node.callee.kind === 'name' && SCALAR_FUNCTIONS.has(node.callee.name);
 }
 
-function visit(node: Expression, look: (node: Expression) => void): void {
-  look(node);
-  for (const child of childExpressions(node)) visit(child, look);
+function visit(node: Expression, onNode: (node: Expression) => void): void {
+  onNode(node);
+  for (const child of childExpressions(node)) visit(child, onNode);
 }

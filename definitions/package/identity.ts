@@ -164,13 +164,13 @@ function readAllowed(root: YamlEntry | null, edition: Edition | undefined): Tran
   const runners = ['translate', 'worker'] as const;
   const codeChannel = root?.text('code-channel');
   const unboundTasks = root?.choice('unbound-tasks', ['refuse', 'external-task'] as const) ?? 'refuse';
-  const fault =
+  const problem =
     codeChannel === undefined
       ? null
       : unboundTasks === 'refuse'
         ? 'needs unbound-tasks: external-task'
         : channelNameFault(codeChannel);
-  if (fault !== null) root?.error('SUTRA.PACKAGE.VALUE_INVALID', `code-channel ${fault}`, 'code-channel');
+  if (problem !== null) root?.error('SUTRA.PACKAGE.VALUE_INVALID', `code-channel ${problem}`, 'code-channel');
   return {
     unboundTasks,
     listeners: root?.choice('listeners', ['refuse', 'ignore', ...newer] as const) ?? 'refuse',

@@ -29,7 +29,7 @@ export interface PackageLayout {
 }
 
 /** Says why a path cannot be in a package, or returns null if it can. The path itself may be shown. */
-export function pathFault(path: string): string | null {
+export function pathProblem(path: string): string | null {
   if (path === '') return 'is empty';
   if (path.length > packageLimits.maxPathLength)
     return `is longer than ${packageLimits.maxPathLength} characters`;
@@ -119,9 +119,9 @@ export function layOut(files: readonly PackageFile[]): PackageLayout {
   };
   const seen = new Set<string>();
   for (const file of files) {
-    const fault = pathFault(file.path);
-    if (fault !== null) {
-      note(layout, 'error', 'SUTRA.PACKAGE.PATH_UNSAFE', { path: quoteText(file.path) }, fault);
+    const problem = pathProblem(file.path);
+    if (problem !== null) {
+      note(layout, 'error', 'SUTRA.PACKAGE.PATH_UNSAFE', { path: quoteText(file.path) }, problem);
     } else if (seen.has(file.path)) {
       note(layout, 'error', 'SUTRA.PACKAGE.PATH_DUPLICATE', file, 'is in the package twice');
     } else {

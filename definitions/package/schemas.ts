@@ -37,9 +37,9 @@ export function* readSchemas(files: PackageLayout['schemas'], edition?: Edition)
       continue;
     }
     const schema = schemaWithDoubles(parsed.value);
-    const fault = schemaFault(schema);
-    if (fault === null) ofFolder.set(name, schema);
-    else note(`The schema cannot be used: ${fault}`, 1, 1);
+    const problem = schemaFault(schema);
+    if (problem === null) ofFolder.set(name, schema);
+    else note(`The schema cannot be used: ${problem}`, 1, 1);
   }
   return { schemas, findings };
 }

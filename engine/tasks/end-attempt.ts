@@ -115,13 +115,13 @@ const REJECTIONS = {
 export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): Decision {
   const { task } = known;
   const { action, taskId } = call;
-  const verdict = judgeLock(known, claimantOf(call), true);
+  const lockStatus = judgeLock(known, claimantOf(call), true);
   const refused = (refusal: TaskRefusal): Decision => ({
     kind: 'refused',
-    error: taskRefusal(refusal, taskId, verdict === 'HOLDS_LOCK' ? undefined : goneReason(known)),
+    error: taskRefusal(refusal, taskId, lockStatus === 'HOLDS_LOCK' ? undefined : goneReason(known)),
   });
   if (isReport(action)) {
-    const repeated = repetitionOf(known, call, action, verdict === 'HOLDS_LOCK');
+    const repeated = repetitionOf(known, call, action, lockStatus === 'HOLDS_LOCK');
     if (repeated !== null) return typeof repeated === 'string' ? refused(repeated) : repeated;
     if (task === undefined && known.receipts[0]?.isBlocked === true) return refused('BLOCKED');
     const late = task === undefined ? lateReport(known, call, action, rules) : null;
@@ -129,15 +129,15 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
   }
   if (action.kind === 'lockLost' && ((task?.lockOwner ?? null) === null || task?.isLockCurrent === true))
     return { kind: 'gone' };
-  if (task === undefined) return refused(verdict === 'WITHDRAWN' ? verdict : 'NOT_FOUND');
+  if (task === undefined) return refused(lockStatus === 'WITHDRAWN' ? lockStatus : 'NOT_FOUND');
   const held = { task, call, rules };
   if (action.kind === 'rearm' || action.kind === 'resolve' || action.kind === 'exhaust')
-    return verdict === 'WITHDRAWN' ? refused(verdict) : repair(held, action);
+    return lockStatus === 'WITHDRAWN' ? refused(lockStatus) : repair(held, action);
   if (action.kind === 'lockLost') {
     const end = ended(held, afterLostLock(task, rules.retryDefaults), LOST);
     return { ...end, facts: { hasContract: task.terms !== null, ...end.facts } };
   }
-  if (verdict !== 'HOLDS_LOCK') return refused(verdict);
+  if (lockStatus !== 'HOLDS_LOCK') return refused(lockStatus);
   if (action.kind === 'unlocked') {
     // Only the holder of the token knows that the work has not begun.
     const isUnproven = task.terms?.effect === 'once' && call.lockToken === null;
@@ -282,11 +282,11 @@ function toCall(task: TaskRecord, kind: 'callSuspended' | 'callResumed', channel
 }
 
 /** These fields of an attempt's row say how it ended. */
-type Noted = Pick<Attempt, 'status'> & Partial<Attempt>;
+type AttemptOutcome = Pick<Attempt, 'status'> & Partial<Attempt>;
 
-const LOST: Noted = { status: 'lost' };
+const LOST: AttemptOutcome = { status: 'lost' };
 
-function reported(status: Attempt['status'], report: Report): Noted {
+function reported(status: Attempt['status'], report: Report): AttemptOutcome {
   const bodyHash = reportHash(report);
   if (report.kind !== 'failed') return { status, bodyHash };
   return { status, bodyHash, errorCode: report.code, outcome: report.outcome ?? 'unknown' };
@@ -295,7 +295,7 @@ function reported(status: Attempt['status'], report: Report): Noted {
 function ended(
   { task, call, rules }: Omit<Case, 'rules'> & { readonly rules: Pick<EndRules, 'nowMs'> },
   change: TaskChange | 'done',
-  noted: Noted | null,
+  noted: AttemptOutcome | null,
   plan = NO_TARGETS,
 ): AttemptEnd {
   const { id: taskId, channel, instanceId, deploymentId, lockedAt } = task;
@@ -310,8 +310,8 @@ function ended(
   if (next === 'done') return { kind: 'end', call, task, next, attempt, plan, facts };
   const standing = { retries: next.retries, isTerminal: next.isTerminal, delayMs: next.delayMs ?? 0 };
   const suspends = next.incidentCode !== null && !next.isCaught && task.terms?.onTerminal === 'suspend';
-  const told = suspends ? toCall(task, 'callSuspended') : plan;
-  return { kind: 'end', call, task, next, attempt, plan: told, facts: { ...facts, standing } };
+  const finalPlan = suspends ? toCall(task, 'callSuspended') : plan;
+  return { kind: 'end', call, task, next, attempt, plan: finalPlan, facts: { ...facts, standing } };
 }
 
 type Locked = 'id' | 'generation' | 'tenant' | 'module' | 'channel' | 'instanceId' | 'lockOwner';
@@ -320,7 +320,7 @@ function attemptOf(
   task: Pick<TaskRecord, Locked | 'lockTokenHash'>,
   { completionId }: TaskCall,
   nowMs: number,
-  noted: Noted,
+  noted: AttemptOutcome,
 ): Attempt {
   const { id: taskId, generation, tenant, module, channel, instanceId, lockOwner, lockTokenHash } = task;
   if (lockOwner === null || lockTokenHash === null) throw new InvariantError(`task ${taskId} has no lock`);

@@ -29,15 +29,15 @@ export function knownTask({ tasks, receipts }: KnownTasks, taskId: string): Know
 }
 
 /** Reads the receipts after the rows. A task and its receipt change in one commit, so one of them is always seen. */
-export async function withReceipts<Asked extends { readonly taskId: string }>(
+export async function withReceipts<TaskRequest extends { readonly taskId: string }>(
   runner: StatementRunner,
   rows: readonly TaskRecord[],
-  asked: readonly Asked[],
-  needsReceipts: (task: TaskRecord, asked: Asked) => boolean,
+  requests: readonly TaskRequest[],
+  needsReceipts: (task: TaskRecord, request: TaskRequest) => boolean,
 ): Promise<KnownTasks> {
   const tasks = new Map<string, TaskRecord>();
   for (const task of rows) tasks.set(task.id, task);
-  const ids = asked.flatMap((each) => {
+  const ids = requests.flatMap((each) => {
     const task = tasks.get(each.taskId);
     return task === undefined || needsReceipts(task, each) ? each.taskId : [];
   });

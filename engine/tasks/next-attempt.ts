@@ -43,9 +43,9 @@ export function afterFailure(
     );
   }
   const scheduledMs = delayOf(task, defaults);
-  const askedMs =
+  const requestedMs =
     backoff === null ? (retryTimeoutMs ?? scheduledMs) : Math.max(retryTimeoutMs ?? 0, scheduledMs);
-  return spend(task, retries ?? left, Math.max(askedMs, retryAfterMs ?? 0), message, details);
+  return spend(task, retries ?? left, Math.max(requestedMs, retryAfterMs ?? 0), message, details);
 }
 
 /** The worker has done its work, so with `effect: once` the model must not go on as if it had not. */

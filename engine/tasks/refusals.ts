@@ -40,8 +40,8 @@ export function judgeLock(
   if (task === undefined) return receipts[0]?.status === 'withdrawn' ? 'WITHDRAWN' : 'NOT_FOUND';
   if (task.state === 'blocked') return 'BLOCKED';
   if (task.policy.isInterrupted === true) {
-    const verdict = judgeOwner(task, claimant);
-    return endsAttempt && verdict !== 'LOCK_HELD' ? verdict : 'WITHDRAWN';
+    const lockStatus = judgeOwner(task, claimant);
+    return endsAttempt && lockStatus !== 'LOCK_HELD' ? lockStatus : 'WITHDRAWN';
   }
   if (task.state === 'failed') return 'TERMINAL';
   return task.isLockCurrent ? judgeOwner(task, claimant) : 'LOCK_LOST';

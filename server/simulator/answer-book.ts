@@ -8,7 +8,7 @@ import type { Answer, ChannelAnswers } from '../../definitions/package/scenarios
 import type { Delivery } from '../../engine/ports/transport.ts';
 
 /** A task or a call that wants an answer. */
-export type AskedFor = Pick<
+export type ScriptedRequest = Pick<
   Delivery,
   'channel' | 'contentType' | 'body' | 'headers' | 'attempt' | 'elementId'
 >;
@@ -50,9 +50,9 @@ export class AnswerBook {
   }
 
   /** Returns null if no answer fits the request. @throws FeelEvaluationError, TurnBudgetError of a `when`. */
-  take(asked: AskedFor): Answer | null {
-    const fitting = this.#entries.get(asked.channel)?.find(({ answer, left }) => {
-      return left > 0 && (answer.when === null || this.evaluate(answer.when, asked) === true);
+  take(request: ScriptedRequest): Answer | null {
+    const fitting = this.#entries.get(request.channel)?.find(({ answer, left }) => {
+      return left > 0 && (answer.when === null || this.evaluate(answer.when, request) === true);
     });
     if (fitting === undefined) return null;
     fitting.left -= 1;
@@ -60,10 +60,10 @@ export class AnswerBook {
   }
 
   /** @throws FeelEvaluationError, TurnBudgetError */
-  evaluate(expression: CompiledExpression, asked: AskedFor): Value {
-    const { headers, attempt, elementId } = asked;
+  evaluate(expression: CompiledExpression, request: ScriptedRequest): Value {
+    const { headers, attempt, elementId } = request;
     const seen: Readonly<Record<string, Value>> = {
-      body: contentOf(asked.contentType, asked.body),
+      body: contentOf(request.contentType, request.body),
       headers,
       attempt,
       element: elementId,

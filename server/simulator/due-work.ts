@@ -27,7 +27,7 @@ const MAX_SIGNAL_BYTES = 8 * 1024 * 1024;
 
 export class DueWork {
   readonly #options: DueWorkOptions;
-  readonly #given = new Set<string>();
+  readonly #refusedKeys = new Set<string>();
 
   constructor(options: DueWorkOptions) {
     this.#options = options;
@@ -46,7 +46,7 @@ export class DueWork {
   async runBuffer(): Promise<boolean> {
     const { database, buffer } = this.#options;
     const isUnswept = (await buffer.sweep()) === 'more';
-    const { rows, hasMore } = await takeBufferChecks(database, [...this.#given], BATCH);
+    const { rows, hasMore } = await takeBufferChecks(database, [...this.#refusedKeys], BATCH);
     await this.#fire(
       rows,
       ({ lookupKey }) => lookupKey,
@@ -103,13 +103,13 @@ export class DueWork {
     keyOf: (row: Row) => string,
     settle: (row: Row) => Promise<unknown>,
   ): Promise<boolean> {
-    const open = rows.filter((row) => !this.#given.has(keyOf(row)));
+    const open = rows.filter((row) => !this.#refusedKeys.has(keyOf(row)));
     for (const row of open) {
       try {
         await settle(row);
       } catch (error) {
         if (!(error instanceof EngineError)) throw error;
-        this.#given.add(keyOf(row));
+        this.#refusedKeys.add(keyOf(row));
         const message = `what came due was refused: ${error.message} [${error.code}]`;
         this.#options.report(mismatch('SUTRA.SCENARIO.MESSAGE_REFUSED', message, error.place ?? {}));
       }

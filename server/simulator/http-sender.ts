@@ -74,7 +74,7 @@ export class HttpSender {
   }
 
   /** Releases the requests whose hold has ended by `nowMs`. */
-  async letGo(nowMs: number): Promise<void> {
+  async releaseExpired(nowMs: number): Promise<void> {
     for (const held of [...this.#held]) {
       if (held.untilMs > nowMs) continue;
       held.leave.abort();

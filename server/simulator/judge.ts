@@ -95,8 +95,8 @@ function saysSomething({
   variables,
   process,
 }: Expectations): boolean {
-  const said: readonly unknown[] = [status, failure, waitingAt, path, process];
-  return said.some((each) => each !== null) || notPassed.length > 0 || variables.size > 0;
+  const expectations: readonly unknown[] = [status, failure, waitingAt, path, process];
+  return expectations.some((each) => each !== null) || notPassed.length > 0 || variables.size > 0;
 }
 
 function noInstance(process: string | null, place: Place): Mismatch {

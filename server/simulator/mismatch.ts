@@ -2,7 +2,7 @@
 import { EngineError, type Finding, type Place } from '../../base/engine-error.ts';
 import { FeelEvaluationError, TurnBudgetError } from '../../definitions/feel.ts';
 import type { ScenarioCode } from '../../definitions/package/scenarios/codes.ts';
-import type { AskedFor } from './answer-book.ts';
+import type { ScriptedRequest } from './answer-book.ts';
 
 export interface Mismatch extends Finding {
   readonly expected: string | null;
@@ -23,11 +23,11 @@ export function mismatch(
 }
 
 /** Returns null if `error` is a bug of the engine and not the refusal of an answer. */
-export function answerRefused(error: unknown, asked: AskedFor, place: Place): Mismatch | null {
+export function answerRefused(error: unknown, request: ScriptedRequest, place: Place): Mismatch | null {
   const isExpression = error instanceof FeelEvaluationError || error instanceof TurnBudgetError;
   if (!isExpression && !(error instanceof EngineError)) return null;
   const cause = error instanceof EngineError ? ` [${codeOf(error)}]` : '';
-  const message = `the answer to ${asked.elementId} on ${asked.channel} was refused: ${error.message}${cause}`;
+  const message = `the answer to ${request.elementId} on ${request.channel} was refused: ${error.message}${cause}`;
   return mismatch('SUTRA.SCENARIO.ANSWER_REFUSED', message, place);
 }
 

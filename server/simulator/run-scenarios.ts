@@ -68,9 +68,9 @@ async function runOne(
   database: EmbeddedDatabase,
 ): Promise<Omit<ScenarioResult, 'durationMs'>> {
   const run = new ScenarioRun({ scenario, files, folderName, model, settings, database, maxRounds });
-  const { found, troubles } = await run.run();
+  const { found, problems } = await run.run();
   // After a problem in the steps, the expectations are not checked, because their failures would only follow from it.
-  const mismatches = troubles.length > 0 ? troubles : judge(scenario.expect, found);
+  const mismatches = problems.length > 0 ? problems : judge(scenario.expect, found);
   const { file, name } = scenario;
   const subject = subjectOf(scenario.expect, found.instances);
   const instance =

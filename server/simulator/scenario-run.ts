@@ -21,7 +21,7 @@ import { HttpSender, refusalReply } from './http-sender.ts';
 import type { Found, FoundReply } from './judge.ts';
 import { mismatch, type Mismatch } from './mismatch.ts';
 import { ScenarioEngine } from './scenario-engine.ts';
-import { scriptedPeers } from './scripted-peers.ts';
+import { scriptedServices } from './scripted-services.ts';
 import { ScriptedWorkers } from './scripted-workers.ts';
 
 export interface ScenarioRunOptions {
@@ -39,13 +39,13 @@ export interface ScenarioRunOptions {
 export interface ScenarioOutcome {
   readonly found: Found;
   /** These problems came up during the steps, before any expectation was checked. */
-  readonly troubles: readonly Mismatch[];
+  readonly problems: readonly Mismatch[];
 }
 
 export class ScenarioRun {
   readonly #options: ScenarioRunOptions;
-  readonly #troubles: Mismatch[] = [];
-  readonly #faults: unknown[] = [];
+  readonly #problems: Mismatch[] = [];
+  readonly #internalErrors: unknown[] = [];
   readonly #sender: HttpSender;
   readonly #workers: ScriptedWorkers;
   readonly #engine: ScenarioEngine;
@@ -56,9 +56,9 @@ export class ScenarioRun {
   constructor(options: ScenarioRunOptions) {
     const { scenario, database, settings, model } = options;
     this.#options = options;
-    const report = (trouble: Mismatch): void => {
-      this.#troubles.push(
-        trouble.code === 'SUTRA.SCENARIO.NEVER_AT_REST' ? { ...trouble, place: scenario.place } : trouble,
+    const report = (problem: Mismatch): void => {
+      this.#problems.push(
+        problem.code === 'SUTRA.SCENARIO.NEVER_AT_REST' ? { ...problem, place: scenario.place } : problem,
       );
     };
     const book = new AnswerBook(scenario.answers, () => this.#engine.clock.nowMs, settings.feel);
@@ -83,13 +83,13 @@ export class ScenarioRun {
       // The functions are never called, because the scenario's answers replace them.
       functions: Object.fromEntries(registeredNamesOf(model).map((name) => [name, (): void => {}])),
       workers: this.#workers,
-      moved: (nowMs) => this.#sender.letGo(nowMs),
+      moved: (nowMs) => this.#sender.releaseExpired(nowMs),
       inbound: (engine) => this.#sender.before(engine),
-      fetch: scriptedPeers({
+      fetch: scriptedServices({
         book,
         report,
         deliveryOf: (key) => this.#engine.clock.deliveries.byKey(key),
-        broke: (error) => this.#faults.push(error),
+        onInternalError: (error) => this.#internalErrors.push(error),
       }),
     });
   }
@@ -101,15 +101,15 @@ export class ScenarioRun {
     try {
       await this.#engine.deploy(files, folderName);
       await this.#steps();
-      if (this.#faults.length > 0) throw this.#faults[0];
-      await this.#sender.letGo(Infinity);
+      if (this.#internalErrors.length > 0) throw this.#internalErrors[0];
+      await this.#sender.releaseExpired(Infinity);
       const reply = await this.#firstReply;
       const found = {
         instances: await findInstances(database),
         sent: this.#engine.clock.deliveries.sent,
         reply,
       };
-      return { found, troubles: this.#troubles };
+      return { found, problems: this.#problems };
     } finally {
       await this.#engine.stop();
     }
@@ -172,7 +172,7 @@ export class ScenarioRun {
     const task = await findUserTask(this.#options.database, step.element);
     if (task === null) {
       const message = `no instance waits for a person at ${step.element}`;
-      this.#troubles.push(mismatch('SUTRA.SCENARIO.NOT_WAITING', message, step.place));
+      this.#problems.push(mismatch('SUTRA.SCENARIO.NOT_WAITING', message, step.place));
       return false;
     }
     return this.#attempt(step, `the completion of ${step.element}`, async () => {
@@ -230,7 +230,7 @@ export class ScenarioRun {
     if (becomes === found || (becomes === 'accepted' && found === 'buffered')) return true;
     const expected = typeof becomes === 'object' ? `refused: ${becomes.refused}` : becomes;
     const message = `the message on ${channel} became something else`;
-    this.#troubles.push(mismatch('SUTRA.SCENARIO.MESSAGE_ACCEPTED', message, place, { expected, found }));
+    this.#problems.push(mismatch('SUTRA.SCENARIO.MESSAGE_ACCEPTED', message, place, { expected, found }));
     return false;
   }
 
@@ -238,6 +238,6 @@ export class ScenarioRun {
     const wanted = step.kind === 'send' && typeof step.becomes === 'object' ? step.becomes.refused : null;
     const compared = { expected: wanted ?? 'accepted', found: code };
     const text = `${what} was refused: ${message} [${code}]`;
-    this.#troubles.push(mismatch('SUTRA.SCENARIO.MESSAGE_REFUSED', text, step.place, compared));
+    this.#problems.push(mismatch('SUTRA.SCENARIO.MESSAGE_REFUSED', text, step.place, compared));
   }
 }

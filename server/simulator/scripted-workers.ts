@@ -22,7 +22,7 @@ import type { Database } from '../../engine/store/driver/database.ts';
 import { readTasks } from '../../engine/store/tasks/settle.ts';
 import { jsonResult } from '../api/json-result.ts';
 import { FUNCTION_FAILED, hasRetry } from '../call-retry.ts';
-import type { AnswerBook, AskedFor } from './answer-book.ts';
+import type { AnswerBook, ScriptedRequest } from './answer-book.ts';
 import { answerRefused, type Mismatch, mismatch } from './mismatch.ts';
 import { WORKER_ID, type SimulatedWorkers } from './virtual-clock.ts';
 
@@ -96,16 +96,16 @@ export class ScriptedWorkers implements SimulatedWorkers {
     const { book, report } = this.#options;
     for (const task of this.#held) {
       if (task.channel !== step.channel) continue;
-      const asked = { attempt: task.generation, ...task };
+      const request = { attempt: task.generation, ...task };
       try {
-        if (step.when !== null && book.evaluate(step.when, asked) !== true) continue;
+        if (step.when !== null && book.evaluate(step.when, request) !== true) continue;
         this.#held.delete(task);
-        await this.#give(task, step, asked);
+        await this.#give(task, step, request);
         return true;
       } catch (error) {
         // A report that comes after its task has gone is one of the races that such a step is for.
         if (error instanceof EngineError && LATE_CODES.has(error.code)) return true;
-        const refused = answerRefused(error, asked, step.place);
+        const refused = answerRefused(error, request, step.place);
         if (refused === null) throw error;
         report(refused);
         return false;
@@ -123,20 +123,24 @@ export class ScriptedWorkers implements SimulatedWorkers {
   }
 
   async #answer(task: LockedTask): Promise<Answer | null> {
-    const asked = { attempt: task.generation, ...task };
+    const request = { attempt: task.generation, ...task };
     let answer: Answer | null = null;
     try {
-      answer = this.#options.book.take(asked);
-      if (answer !== null) await this.#give(task, answer, asked);
+      answer = this.#options.book.take(request);
+      if (answer !== null) await this.#give(task, answer, request);
     } catch (error) {
-      const refused = answerRefused(error, asked, answer?.place ?? this.#options.book.placeOf(task.channel));
+      const refused = answerRefused(
+        error,
+        request,
+        answer?.place ?? this.#options.book.placeOf(task.channel),
+      );
       if (refused === null) throw error;
       this.#options.report(refused);
     }
     return answer;
   }
 
-  async #give(task: LockedTask, { outcome }: Answer, asked: AskedFor): Promise<unknown> {
+  async #give(task: LockedTask, { outcome }: Answer, request: ScriptedRequest): Promise<unknown> {
     const tasks = this.#options.tasks();
     const lock = lockOf(task);
     switch (outcome.kind) {
@@ -152,7 +156,11 @@ export class ScriptedWorkers implements SimulatedWorkers {
         return tasks.raiseError({ ...lock, completionId: null, code, message, variables: written });
       }
       case 'result':
-        return tasks.complete({ ...lock, completionId: null, result: this.#resultOf(outcome.result, asked) });
+        return tasks.complete({
+          ...lock,
+          completionId: null,
+          result: this.#resultOf(outcome.result, request),
+        });
     }
   }
 
@@ -174,12 +182,12 @@ export class ScriptedWorkers implements SimulatedWorkers {
     return tasks.fail({ ...lock, message, details: null, outcome, retries, retryTimeoutMs: retryAfterMs });
   }
 
-  #resultOf(result: AnswerResult, asked: AskedFor): TaskCompletion['result'] {
+  #resultOf(result: AnswerResult, request: ScriptedRequest): TaskCompletion['result'] {
     switch (result.kind) {
       case 'value':
         return jsonResult(result.value);
       case 'expression':
-        return jsonResult(this.#options.book.evaluate(result.expression, asked));
+        return jsonResult(this.#options.book.evaluate(result.expression, request));
       case 'text':
         return { contentType: 'text/plain', body: Buffer.from(result.text) };
       case 'nothing':

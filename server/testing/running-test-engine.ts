@@ -60,7 +60,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
   readonly #engine: ScenarioEngine;
   readonly #server: HttpServer;
   /** The next call of the test engine that finishes throws the first of these problems. */
-  readonly #troubles: Mismatch[] = [];
+  readonly #problems: Mismatch[] = [];
   #connected: Connected | null = null;
   #handlers: HandlerRunner | null = null;
   #stopping: Promise<void> | null = null;
@@ -91,7 +91,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
       functions,
       fetch: options.fetch ?? (() => Promise.resolve(new Response(null, { status: 202 }))),
       inbound: (engine) => this.#holdingUntilRest(engine),
-      report: (trouble) => this.#troubles.push(trouble),
+      report: (problem) => this.#problems.push(problem),
       workers: {
         channels: () => (this.#stopping ? [] : [...new Set([...handled(), ...this.#held.channels])]),
         work: (task) => this.#work(task),
@@ -253,11 +253,11 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
     });
   }
 
-  /** @param look rejects with a WaitTimeoutError while the subject has not ended */
-  #wait(look: () => Promise<unknown>, timeout: string): Promise<unknown> {
+  /** @param poll rejects with a WaitTimeoutError while the subject has not ended */
+  #wait(poll: () => Promise<unknown>, timeout: string): Promise<unknown> {
     const { clock } = this.#engine;
     const hasEnded = (): Promise<boolean> =>
-      look().then(
+      poll().then(
         () => true,
         (error: unknown) => !(error instanceof WaitTimeoutError),
       );
@@ -265,7 +265,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
       const untilMs = this.#after(timeout);
       if ((await clock.rest()) && !(await hasEnded())) await clock.pass(untilMs, hasEnded);
     })
-      .then(look)
+      .then(poll)
       .catch((error: unknown) => {
         if (!(error instanceof WaitTimeoutError)) throw error;
         throw new WaitTimeoutError(error.message.replace('PT0S', `${timeout} of virtual time`));
@@ -291,8 +291,8 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
     const result = await act().catch((error: unknown) => {
       throw this.#stopping === null ? error : new Error('the test engine has stopped', { cause: error });
     });
-    const [trouble] = this.#troubles.splice(0);
-    if (trouble !== undefined) throw new EngineError(trouble.code, trouble.message);
+    const [problem] = this.#problems.splice(0);
+    if (problem !== undefined) throw new EngineError(problem.code, problem.message);
     return result;
   }
 

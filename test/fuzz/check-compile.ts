@@ -1,6 +1,6 @@
 /**
- * What holds for every file, whatever its bytes: the compiler's promises (definitions/package/compile/compile-bpmn.ts, P1 to
- * P4, definitions/model/model.ts, M1).
+ * Checks the compiler's promises, which hold for any bytes. The opening comments of definitions/package/compile/compile-bpmn.ts
+ * and definitions/model/model.ts state them.
  */
 import type { Finding } from '../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';

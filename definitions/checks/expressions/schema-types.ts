@@ -33,7 +33,9 @@ const otherKeywords = [
   'else',
   'dependentSchemas',
   'unevaluatedProperties',
-].concat(['$dynamicRef', '$recursiveRef']);
+  '$dynamicRef',
+  '$recursiveRef',
+];
 /** A schema that is nested more deeply has the type `any`. */
 const MAX_DEPTH = 50;
 /** After this many properties have been merged for `allOf` and `$ref`, further combined schemas have the type `any`. */

@@ -47,10 +47,10 @@ function isStop(node: FlowNode, hasEnds: boolean): boolean {
 function endlessLoopsIn(scope: ScopeGraph): readonly Finding[] {
   const nodes = [...scope.nodes.values()];
   const reached = reachedIn(scope);
-  const ways = nodes.filter((node) => successorsOf(scope, node).length === 0 || mayWait(node));
+  const exitsAndWaits = nodes.filter((node) => successorsOf(scope, node).length === 0 || mayWait(node));
   const free = thatReach(
     scope,
-    ways.map(({ id }) => id),
+    exitsAndWaits.map(({ id }) => id),
   );
   const trapped = nodes.find(
     (node) =>

@@ -12,7 +12,7 @@ import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { scopesOf, type ScopeGraph } from './scope-graph.ts';
 
 /** With more dead joins, causes are not told from consequences, because that repeats the whole search for each join. */
-const MAX_TOLD_APART = 20;
+const MAX_TRACED_JOINS = 20;
 
 export const checkDeadJoins: ProcessCheck = (process) => scopesOf(process).flatMap(deadJoinsIn);
 
@@ -26,7 +26,7 @@ function deadJoinsIn(scope: ScopeGraph): readonly Finding[] {
       !concurrency.canBeAt(id) && incoming.some((flowId) => concurrency.canHaveToken(flowId)),
   );
   const causes =
-    dead.length > MAX_TOLD_APART ? dead : dead.filter((join) => isDeadByItself(scope, join, dead));
+    dead.length > MAX_TRACED_JOINS ? dead : dead.filter((join) => isDeadByItself(scope, join, dead));
   return (causes.length > 0 ? causes : dead).flatMap((join) => describe(join, concurrency) ?? []);
 }
 

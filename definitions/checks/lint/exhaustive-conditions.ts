@@ -15,7 +15,7 @@ export function isExhaustive(translated: readonly Expression[]): boolean {
   const conditions = translated.map(asWritten);
   if (conditions.some((condition) => isBoolean(condition, true))) return true;
   if (coversAllNumbers(conditions)) return true;
-  const positive = new Set(conditions.map((condition) => textOf(condition)));
+  const positive = new Set(conditions.map((condition) => canonicalText(condition)));
   return conditions.some((condition) => oppositesOf(condition).some((text) => positive.has(text)));
 }
 
@@ -59,24 +59,27 @@ const oppositeTexts: ReadonlyMap<string, string> = new Map([
 /** Returns the canonical texts of the conditions that hold whenever this one does not. */
 function oppositesOf(condition: Expression): readonly string[] {
   if (condition.kind !== 'comparison') {
-    const denied = deniedBy(condition);
-    if (denied !== null) return [textOf(denied)];
-    return [comparisonText('=', textOf(condition), 'false'), comparisonText('!=', textOf(condition), 'true')];
+    const denied = negatedOperand(condition);
+    if (denied !== null) return [canonicalText(denied)];
+    return [
+      comparisonText('=', canonicalText(condition), 'false'),
+      comparisonText('!=', canonicalText(condition), 'true'),
+    ];
   }
   const { operator, left, right } = condition;
-  const opposite = comparisonText(opposites[operator], textOf(left), textOf(right));
+  const opposite = comparisonText(opposites[operator], canonicalText(left), canonicalText(right));
   if (operator !== '=') return [opposite];
   const otherText = right.kind === 'string' ? oppositeTexts.get(right.value.toLowerCase()) : undefined;
   if (otherText !== undefined) {
-    return [opposite, comparisonText('=', textOf(left), JSON.stringify(otherText))];
+    return [opposite, comparisonText('=', canonicalText(left), JSON.stringify(otherText))];
   }
   if (right.kind !== 'boolean') return [opposite];
-  const other = comparisonText('=', textOf(left), String(!right.value));
-  return right.value ? [opposite, other] : [opposite, other, textOf(left)];
+  const other = comparisonText('=', canonicalText(left), String(!right.value));
+  return right.value ? [opposite, other] : [opposite, other, canonicalText(left)];
 }
 
 /** Returns the argument of `not(…)`, or null for any other expression. */
-function deniedBy(expression: Expression): Expression | null {
+function negatedOperand(expression: Expression): Expression | null {
   if (expression.kind !== 'invocation' || expression.callee.kind !== 'name') return null;
   const { callee, arguments: given } = expression;
   const [argument] = given.kind === 'positional' ? given.values : given.entries.map(({ value }) => value);
@@ -88,16 +91,20 @@ function comparisonText(operator: ComparisonOperator, left: string, right: strin
 }
 
 /** Trees that mean the same get the same text, wherever they stand in their expressions. */
-function textOf(expression: Expression): string {
+function canonicalText(expression: Expression): string {
   switch (expression.kind) {
     case 'comparison':
-      return comparisonText(expression.operator, textOf(expression.left), textOf(expression.right));
+      return comparisonText(
+        expression.operator,
+        canonicalText(expression.left),
+        canonicalText(expression.right),
+      );
     case 'boolean':
       return String(expression.value);
     case 'name':
       return `name ${expression.name}`;
     case 'path':
-      return `${textOf(expression.source)}.${expression.property.name}`;
+      return `${canonicalText(expression.source)}.${expression.property.name}`;
     case 'number':
       return expression.text;
     case 'string': {
@@ -210,7 +217,7 @@ function comparedRegion({ operator, left, right }: Comparison): Region | null {
 }
 
 function region(operand: Expression, ...intervals: readonly Interval[]): Region {
-  return { operand: textOf(operand), intervals };
+  return { operand: canonicalText(operand), intervals };
 }
 
 /** Reads a number literal as a double. If rounding makes two numbers equal, a finding may be missed, but none is invented. */

@@ -41,24 +41,24 @@ function findingAt(
   uses: ChannelUses,
 ): Finding | null {
   const { node, source, isStart } = wait;
-  const silence = silenceOf(model, source.channel, uses);
-  if (silence !== null) {
+  const reason = whyNoMessageArrives(model, source.channel, uses);
+  if (reason !== null) {
     const what = isStart ? 'is started by' : 'waits for';
-    const message = `${labelOf(node)} ${what} messages on channel ${quoteText(source.channel)}, and ${silence}`;
+    const message = `${labelOf(node)} ${what} messages on channel ${quoteText(source.channel)}, and ${reason}`;
     return warning('SUTRA.LINT.NOTHING_ARRIVES', source.place, message);
   }
   if (isStart) return null;
-  const fault = keyFaultOf(model, process, wait);
-  return fault === null
+  const keyProblem = whyNoKeyMatches(model, process, wait);
+  return keyProblem === null
     ? null
-    : warning('SUTRA.LINT.WAIT_WITHOUT_KEY', node.place, `No message finds ${labelOf(node)}: ${fault}`);
+    : warning('SUTRA.LINT.WAIT_WITHOUT_KEY', node.place, `No message finds ${labelOf(node)}: ${keyProblem}`);
 }
 
 /** Says why no message can arrive on the channel, and what to do about it. Returns null if one can. */
-function silenceOf({ channels }: PackageModel, name: string, uses: ChannelUses): string | null {
+function whyNoMessageArrives({ channels }: PackageModel, name: string, uses: ChannelUses): string | null {
   const kind = transportKindOf(channels.get(name));
-  if (kind === undefined || kind.isRemote || uses.isOpen || uses.told.has(name)) return null;
-  if (!uses.asked.has(name)) {
+  if (kind === undefined || kind.isRemote || uses.isOpen || uses.sentTo.has(name)) return null;
+  if (!uses.called.has(name)) {
     return `nothing in the package sends to this ${kind.name} channel; send to it, or take the messages from one that others reach`;
   }
   return kind.hasWorkers
@@ -66,7 +66,7 @@ function silenceOf({ channels }: PackageModel, name: string, uses: ChannelUses):
     : null;
 }
 
-function keyFaultOf(model: PackageModel, process: ProcessDefinition, wait: MessageWait): string | null {
+function whyNoKeyMatches(model: PackageModel, process: ProcessDefinition, wait: MessageWait): string | null {
   const family = familyOf(model, process);
   if (family === null || family.some(sendsAnything)) return null;
   const { aliases } = wait;

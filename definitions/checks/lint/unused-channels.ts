@@ -8,12 +8,12 @@ import { channelUsesOf } from '../../model/channel-uses.ts';
 import { warning, type LintCheck } from './lint-check.ts';
 
 export const checkUnusedChannels: LintCheck = (model) => {
-  const { told, asked, taken, isOpen } = channelUsesOf(model);
+  const { sentTo, called, receivedFrom, isOpen } = channelUsesOf(model);
   return [...model.channels.values()]
     .filter(({ name, direction, task }) => {
       // Jobs need no model, and the options of their channel apply to them.
       if (task !== null) return false;
-      if (told.has(name) || asked.has(name) || taken.has(name)) return false;
+      if (sentTo.has(name) || called.has(name) || receivedFrom.has(name)) return false;
       return direction === 'inbound' || !isOpen;
     })
     .map(({ name, place }) =>

@@ -68,14 +68,14 @@ export function parseZonedTime(text: string, isLenient = false): ZonedTime | str
     `${date ?? ''}${time}${offset ?? (name !== undefined || isLenient ? 'Z' : '')}`,
   );
   if (!shown.ok || !instant.ok)
-    return faultOf(text, name === undefined ? text : `${date ?? ''}${time}${offset ?? 'Z'}`);
+    return describeInvalidTime(text, name === undefined ? text : `${date ?? ''}${time}${offset ?? 'Z'}`);
   if (name === undefined) return { atMs: instant.ms, localMs: shown.ms, zone: shown.ms - instant.ms };
   return offset === undefined
     ? { atMs: instantOf(name, shown.ms), localMs: shown.ms, zone: name }
     : { atMs: instant.ms, localMs: instant.ms + offsetAt(name, instant.ms), zone: name };
 }
 
-function faultOf(text: string, withoutZone: string): string {
+function describeInvalidTime(text: string, withoutZone: string): string {
   const plain = parseInstant(withoutZone);
   return plain.ok
     ? `${quoteText(text)} is not a date and time`

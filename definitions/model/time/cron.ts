@@ -44,13 +44,13 @@ const MONTH: Field = {
   name: 'month',
   first: 1,
   last: 12,
-  names: 'JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC'.split(' '),
+  names: ['JAN', 'FEB', 'MAR', 'APR', 'MAY', 'JUN', 'JUL', 'AUG', 'SEP', 'OCT', 'NOV', 'DEC'],
 };
 const WEEKDAY: Field = {
   name: 'day of the week',
   first: 0,
   last: 7,
-  names: 'SUN MON TUE WED THU FRI SAT'.split(' '),
+  names: ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT'],
 };
 const QUARTZ_WEEKDAY: Field = { ...WEEKDAY, first: 1 };
 const YEAR: Field = { name: 'year', first: 1970, last: 2199 };
@@ -69,17 +69,17 @@ const MACROS: ReadonlyMap<string, string> = new Map([
 const MAX_TEXT_LENGTH = 500;
 const SATURDAY = 6;
 
-class CronFault extends Error {}
+class CronError extends Error {}
 
 /** @returns the expression, or a sentence that says what is wrong with it */
 export function parseCron(text: string, dialect: TimerDialect | null): Cron | string {
   try {
-    if (text.length > MAX_TEXT_LENGTH) throw new CronFault(`it has more than ${MAX_TEXT_LENGTH} characters`);
+    if (text.length > MAX_TEXT_LENGTH) throw new CronError(`it has more than ${MAX_TEXT_LENGTH} characters`);
     const { fields, zone } = splitZone(text.trim().split(/\s+/));
     const expanded = (fields.length === 1 ? MACROS.get(fields[0] ?? '')?.split(' ') : undefined) ?? fields;
     return { zone, ...readFields(expanded, dialect) };
   } catch (error) {
-    if (!(error instanceof CronFault)) throw error;
+    if (!(error instanceof CronError)) throw error;
     return `${quoteText(text)} is not a valid cron expression: ${error.message}`;
   }
 }
@@ -93,7 +93,7 @@ function splitZone(words: readonly string[]): { fields: readonly string[]; zone:
     words.length > 1 && (isKnownZone(last) || /^[A-Za-z]{2,}\/[A-Za-z]|^(?!.*day)[a-z]{5}/i.test(last));
   const zone = prefixed ?? (isZoneLast ? last : null);
   if (zone !== null && !isZoneName(zone)) {
-    throw new CronFault(
+    throw new CronError(
       `${quoteText(zone)} is not a known time zone; write an IANA name such as Europe/Berlin`,
     );
   }
@@ -104,7 +104,7 @@ function splitZone(words: readonly string[]): { fields: readonly string[]; zone:
 function readFields(fields: readonly string[], dialect: TimerDialect | null): Omit<Cron, 'zone'> {
   const { length } = fields;
   if (length < 5 || length > 7) {
-    throw new CronFault(
+    throw new CronError(
       `it needs five, six or seven fields and has ${length}; every night at 02:00 in Berlin is 0 2 * * * Europe/Berlin`,
     );
   }
@@ -171,7 +171,7 @@ function weekdayTest(text: string, numbering: Numbering): DayTest {
       (numbering === 'unknown' && /(?:^|-)\d/.test(item)) ||
       (numbering !== 'quartz' && numbering !== 'unix' && /^\*?\/(?!1$)/.test(item))
     ) {
-      throw new CronFault(
+      throw new CronError(
         `Quartz and Spring read the day of the week ${quoteText(item)} differently; write names, as in MON-FRI`,
       );
     }
@@ -202,14 +202,14 @@ function valuesOf(text: string, field: Field): readonly number[] {
   for (const item of text.split(',')) {
     const match = /^(?:\*|(?=\/)|(\w+)(?:-(\w+))?)(?:\/(\d+))?$/.exec(item);
     if (match === null)
-      throw new CronFault(`${quoteText(item)} is not a value, a range or a step of the ${field.name}`);
+      throw new CronError(`${quoteText(item)} is not a value, a range or a step of the ${field.name}`);
     const [, from, to, by]: readonly (string | undefined)[] = match;
     const step =
       by === undefined ? 1 : valueOf(by, { name: `step of the ${field.name}`, first: 1, last: size });
     const start = from === undefined ? field.first : valueOf(from, field);
     const isOpen = from === undefined || by !== undefined;
     const end = to === undefined ? (isOpen ? field.last : start) : valueOf(to, field);
-    if (end < start && field === YEAR) throw new CronFault(`the years ${quoteText(item)} run backwards`);
+    if (end < start && field === YEAR) throw new CronError(`the years ${quoteText(item)} run backwards`);
     for (let value = start; value <= (end < start ? end + size : end); value += step) {
       values.add(value > field.last ? value - size : value);
     }
@@ -221,5 +221,5 @@ function valueOf(text: string, { name, first, last, names = [] }: Field): number
   const value = names.includes(text) ? first + names.indexOf(text) : /^\d+$/.test(text) ? Number(text) : NaN;
   if (value >= first && value <= last) return value;
   const named = names.length === 0 ? '' : ` or from ${names[0] ?? ''} to ${names.at(-1) ?? ''}`;
-  throw new CronFault(`the ${name} is ${quoteText(text)}, and must be from ${first} to ${last}${named}`);
+  throw new CronError(`the ${name} is ${quoteText(text)}, and must be from ${first} to ${last}${named}`);
 }

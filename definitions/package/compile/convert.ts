@@ -76,12 +76,12 @@ export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): 
     return { code: NOTE, severity: 'warning', message, place };
   });
   const texts = flows.map((flow) => ({ flow, id: flow.id.text, text: writeYaml(flow) }));
-  const faults = texts.flatMap(({ flow, text }) => faultsOf(flow, text));
+  const flowErrors = texts.flatMap(({ flow, text }) => errorsOfFlow(flow, text));
   const findings = [
     ...compiled.findings,
     ...noted,
     ...needed,
-    ...faults,
+    ...flowErrors,
     ...lostSemantics(document, document.root),
   ];
   return { flows: hasError(findings) ? [] : texts.map(({ id, text }) => ({ id, text })), findings };
@@ -121,7 +121,7 @@ function lostSemantics(document: XmlDocument, element: XmlElement): readonly Fin
 }
 
 /** Finds errors that only the flow has, such as an id that another step generates too. */
-function faultsOf(flow: Flow, text: string): readonly Finding[] {
+function errorsOfFlow(flow: Flow, text: string): readonly Finding[] {
   const { flow: read, findings } = readFlow({
     path: `${flow.id.text}.yaml`,
     content: new TextEncoder().encode(text),

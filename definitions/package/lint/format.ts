@@ -24,7 +24,7 @@ export function formatFindings(
   const summary = `${inWords(errorCount, 'error')}, ${inWords(warningCount, 'warning')}`;
   const lines = findings.flatMap((finding) => {
     const remedy = remedyOf(finding.code, codes, finding.place);
-    const isNews = remedy !== null && !isSaidBy(finding, remedy);
+    const isNews = remedy !== null && !messageHasRemedy(finding, remedy);
     return [formatFinding(finding, isColoured), ...(isNews ? [`    ${remedy}`] : [])];
   });
   return [...lines, summary].join('\n');
@@ -47,7 +47,7 @@ export function countFindings(findings: readonly Finding[]): {
 }
 
 /** Remedies are written for a refused deployment. These parts of them tell a reader of lint's output nothing. */
-const SAID_ALREADY = [
+const REDUNDANT_PARTS = [
   /^Nothing was deployed\. /,
   /^Correct the \w+ at the (?:named|reported) line and column\b.*$/,
 ] as const;
@@ -55,15 +55,15 @@ const SAID_ALREADY = [
 /** Returns the advice that the finding's own message does not give, or null. */
 export function remedyOf(code: string, codes: CodeTable, place: Finding['place'] = {}): string | null {
   const row = Object.hasOwn(codes, code) ? codes[code] : undefined;
-  const remedy = SAID_ALREADY.reduce((text, part) => text.replace(part, ''), row?.remedy ?? '');
+  const remedy = REDUNDANT_PARTS.reduce((text, part) => text.replace(part, ''), row?.remedy ?? '');
   if (remedy === '') return null;
   return isAboutFlowModel({ code, place }) ? flowRemedy(remedy) : remedy;
 }
 
 /** Tells whether the message already contains the remedy. The messages of lint's own checks always do. */
-function isSaidBy({ code, message }: Finding, remedy: string): boolean {
-  const said = remedy.replace(/\.$/, '').toLowerCase();
-  return Object.hasOwn(lintCodes, code) || message.toLowerCase().includes(said);
+function messageHasRemedy({ code, message }: Finding, remedy: string): boolean {
+  const advice = remedy.replace(/\.$/, '').toLowerCase();
+  return Object.hasOwn(lintCodes, code) || message.toLowerCase().includes(advice);
 }
 
 function inWords(number: number, noun: string): string {

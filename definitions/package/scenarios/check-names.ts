@@ -27,7 +27,7 @@ export function checkNames(scenario: Scenario, model: PackageModel, refuse: Refu
   for (const step of scenario.steps.filter((each) => each.kind === 'answer')) {
     const answerer = kindOf(step.channel, model);
     const message = `an answer step ends a task, and ${quoteText(step.channel)} has none; answer its requests under workers`;
-    if (answerer === 'an HTTP peer') refuse('SUTRA.SCENARIO.KEY_CONFLICT', message, step.place);
+    if (answerer === 'an HTTP service') refuse('SUTRA.SCENARIO.KEY_CONFLICT', message, step.place);
     else checkAnswer(step, answerer, refuse);
   }
   checkBpmnErrors(scenario, names);
@@ -38,11 +38,11 @@ export function checkNames(scenario: Scenario, model: PackageModel, refuse: Refu
   for (const { value, place } of expect.notSent) names.sentOn(value, place);
 }
 
-type Answerer = 'an HTTP peer' | 'a worker' | 'a function';
+type Answerer = 'an HTTP service' | 'a worker' | 'a function';
 
 function kindOf(channel: string, model: PackageModel): Answerer {
   if (channel.startsWith(REGISTERED)) return 'a function';
-  return transportKindOf(model.channels.get(channel))?.isRemote ? 'an HTTP peer' : 'a worker';
+  return transportKindOf(model.channels.get(channel))?.isRemote ? 'an HTTP service' : 'a worker';
 }
 
 function checkAnswer({ outcome, place }: Answer, answerer: Answerer, refuse: Refuse): void {
@@ -55,8 +55,8 @@ function checkAnswer({ outcome, place }: Answer, answerer: Answerer, refuse: Ref
       place,
     );
   };
-  if (outcome.kind === 'result') only('status', outcome.status, 'an HTTP peer');
-  if (outcome.kind === 'result') only('headers', outcome.headers ?? null, 'an HTTP peer');
+  if (outcome.kind === 'result') only('status', outcome.status, 'an HTTP service');
+  if (outcome.kind === 'result') only('headers', outcome.headers ?? null, 'an HTTP service');
   if (outcome.kind === 'bpmn-error') only('bpmn-error', outcome.code, 'a worker', 'a function');
   if (outcome.kind === 'lost-lock') only('lost-lock', true, 'a worker');
   if (outcome.kind !== 'failure') return;

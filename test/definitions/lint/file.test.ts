@@ -58,7 +58,7 @@ describe('a file by itself', () => {
       ],
     ],
   ] as const) {
-    it(`is not blamed for what the rest of its package may have: ${title} (F1)`, () => {
+    it(`is not blamed for what the rest of its package may have: ${title}`, () => {
       const whole = compilePackage([
         file('package.yaml', 'labels: { tenant: t, module: m, version: v }'),
         file('channels.yaml', 'channels: []'),
@@ -72,7 +72,7 @@ describe('a file by itself', () => {
     });
   }
 
-  it('is not blamed for an address that has the labels in it, nor for a schema (F1)', () => {
+  it('is not blamed for an address that has the labels in it, nor for a schema', () => {
     const channels = `channels:
   - { name: work, transport: pull, bind: "pull://acme/orders/1.0.0/work" }
   - { name: orders, transport: http, codec: urn:order, dedup-key: "=payload.id" }
@@ -80,7 +80,7 @@ describe('a file by itself', () => {
     assert.deepEqual(found(file('some/channels.yaml', channels)), []);
   });
 
-  it('is not blamed for a decision model that it imports and that is not beside it (F1)', () => {
+  it('is not blamed for a decision model that it imports and that is not beside it', () => {
     const syntax = 'a.dmn:3:77 SUTRA.FEEL.SYNTAX_INVALID';
     assert.deepEqual(found(file('a.dmn', importing)), [syntax]);
     const broken = importing.replace('urn:a', 'urn:b').replace(/<import.*\n/, '');

@@ -92,7 +92,7 @@ describe('findings as text', () => {
     );
   });
 
-  it('are one line each whatever they say, and send nothing to a terminal (T1, T2)', () => {
+  it('are one line each whatever they say, and send nothing to a terminal', () => {
     const text = fc.string({ unit: fc.constantFrom('a', '\n', '\r', '\u001b', '\u2028', '\u0085', ' ') });
     fc.assert(
       fc.property(text, text, text, (message, file, elementId) => {

@@ -112,7 +112,7 @@ describe('findings as SARIF', () => {
     assert.deepEqual([tool.driver.rules, results], [[], []]);
   });
 
-  it('name their rules, each once, by id and index (S1)', () => {
+  it('name their rules, each once, by id and index', () => {
     const { tool, results } = sarifOf([warning, error, warning, { ...error, code: 'SUTRA.NOT.KNOWN' }]);
     const ids = tool.driver.rules.map(({ id }) => id);
     assert.deepEqual(ids, [error.code, 'SUTRA.NOT.KNOWN', warning.code]);
@@ -136,7 +136,7 @@ describe('findings as SARIF', () => {
     });
   });
 
-  it('have one location: file, region and element, as far as they are known (S2)', () => {
+  it('have one location: file, region and element, as far as they are known', () => {
     const locations = [error, warning, { ...warning, place: {} }].map((finding) => {
       return sarifOf([finding]).results[0]?.locations;
     });
@@ -161,7 +161,7 @@ describe('findings as SARIF', () => {
     ['../up.bpmn', '../up.bpmn'],
     ['/srv/my package/a.bpmn', 'file:///srv/my%20package/a.bpmn'],
   ] as const) {
-    it(`write the path ${path} as a URI (S3)`, () => {
+    it(`write the path ${path} as a URI`, () => {
       const [result] = sarifOf([{ ...error, place: { file: path } }]).results;
       assert.equal(result?.locations[0]?.physicalLocation.artifactLocation.uri, uri);
     });

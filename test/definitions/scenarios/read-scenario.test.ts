@@ -386,7 +386,7 @@ describe('what is wrong in a scenario is found with its place', () => {
       'KEY_CONFLICT',
       4,
       18,
-      /a worker answers, and it is for an HTTP peer/,
+      /a worker answers, and it is for an HTTP service/,
     ],
     [
       'retries of a peer',
@@ -394,7 +394,7 @@ describe('what is wrong in a scenario is found with its place', () => {
       'KEY_CONFLICT',
       4,
       18,
-      /an HTTP peer answers/,
+      /an HTTP service answers/,
     ],
     [
       'the code of a worker',
@@ -410,7 +410,7 @@ describe('what is wrong in a scenario is found with its place', () => {
       'KEY_CONFLICT',
       4,
       18,
-      /an HTTP peer answers, and it is for a worker or a function/,
+      /an HTTP service answers, and it is for a worker or a function/,
     ],
     [
       'a BPMN error that nothing catches',

@@ -22,7 +22,7 @@ import {
   PACKAGE_FILE,
   readIdentity,
 } from '../../../../definitions/package/identity.ts';
-import { pathFault } from '../../../../definitions/package/layout.ts';
+import { pathProblem } from '../../../../definitions/package/layout.ts';
 import type { CompileOptions } from '../../../../definitions/package/package.ts';
 import { savedPackageSteps } from '../../../../definitions/package/standard-names.ts';
 import type { Runner } from '../../../../definitions/vendors/dialect-context.ts';
@@ -226,7 +226,7 @@ export function manifestOf(keys: object, options: readonly TranslateOptions[]): 
 
 /** Returns the file's path in the package, or null if the file is left out. @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
 export function packagePathOf(fileName: string): string | null {
-  const fault = pathFault(fileName);
+  const fault = pathProblem(fileName);
   if (fault !== null) throw refused(fileName, fault);
   const lower = fileName.toLowerCase();
   for (const [ending, folder, own] of TAKEN) {

@@ -10,32 +10,37 @@ import type { Delivery } from '../../engine/ports/transport.ts';
 import type { AnswerBook } from './answer-book.ts';
 import { answerRefused, type Mismatch } from './mismatch.ts';
 
-export interface ScriptedPeersOptions {
+export interface ScriptedServicesOptions {
   readonly book: AnswerBook;
   /** Finds the delivery that is being sent by its idempotency key. */
   readonly deliveryOf: (idempotencyKey: string) => Delivery | undefined;
   readonly report: (mismatch: Mismatch) => void;
   /** Reports a bug of the simulator. It cannot be thrown, because the relay takes every rejection for the service's failure. */
-  readonly broke: (error: unknown) => void;
+  readonly onInternalError: (error: unknown) => void;
 }
 
 /** Statuses that a response with a body cannot have. */
 const BODYLESS: ReadonlySet<number> = new Set([204, 205, 304]);
 
-export function scriptedPeers({ book, deliveryOf, report, broke }: ScriptedPeersOptions): typeof fetch {
+export function scriptedServices({
+  book,
+  deliveryOf,
+  report,
+  onInternalError,
+}: ScriptedServicesOptions): typeof fetch {
   return (_url, init) => {
-    const asked = deliveryOf(new Headers(init?.headers).get('idempotency-key') ?? '');
-    if (asked === undefined) return Promise.reject(new TypeError('no delivery is under way'));
+    const request = deliveryOf(new Headers(init?.headers).get('idempotency-key') ?? '');
+    if (request === undefined) return Promise.reject(new TypeError('no delivery is under way'));
     let answer: Answer | null = null;
     try {
-      answer = book.take(asked);
+      answer = book.take(request);
       return Promise.resolve(
-        responseOf(answer, (expression) => toPlainJson(book.evaluate(expression, asked))),
+        responseOf(answer, (expression) => toPlainJson(book.evaluate(expression, request))),
       );
     } catch (error) {
-      if (error instanceof PeerAway) return Promise.reject(error);
-      const refused = answerRefused(error, asked, answer?.place ?? book.placeOf(asked.channel));
-      if (refused === null) broke(error);
+      if (error instanceof ServiceUnavailable) return Promise.reject(error);
+      const refused = answerRefused(error, request, answer?.place ?? book.placeOf(request.channel));
+      if (refused === null) onInternalError(error);
       else report(refused);
       return Promise.reject(new TypeError('the scenario has no answer'));
     }
@@ -43,16 +48,16 @@ export function scriptedPeers({ book, deliveryOf, report, broke }: ScriptedPeers
 }
 
 /** `fetch` rejects with this error when the service cannot be reached. */
-class PeerAway extends TypeError {
+class ServiceUnavailable extends TypeError {
   readonly code = 'ECONNREFUSED';
 }
 
 function responseOf(answer: Answer | null, evaluate: (expression: CompiledExpression) => string): Response {
   if (answer === null || answer.outcome.kind === 'left-open') return new Response(null, { status: 202 });
   const { outcome } = answer;
-  if (outcome.kind === 'failure') throw new PeerAway(outcome.message);
+  if (outcome.kind === 'failure') throw new ServiceUnavailable(outcome.message);
   // A scenario with any other answer is refused before it runs.
-  if (outcome.kind !== 'result') throw new InvariantError(`a peer cannot answer with ${outcome.kind}`);
+  if (outcome.kind !== 'result') throw new InvariantError(`a service cannot answer with ${outcome.kind}`);
   const { contentType, text } = contentOf(outcome.result, evaluate);
   const status = outcome.status ?? 200;
   const body = BODYLESS.has(status) ? null : text;
