@@ -12,7 +12,7 @@ import type { Value } from './data/values/value.ts';
 import { childExpressions, type Expression } from './feel/ast.ts';
 import { Meter, type TurnBudget } from './feel/budget.ts';
 import { refusedBuiltins, usePatterns } from './feel/builtins/index.ts';
-import { SyntaxFault } from './feel/check-text.ts';
+import { ParseError } from './feel/check-text.ts';
 import { Evaluation, type Warning } from './feel/compile/evaluation.ts';
 import { compileProgram, type Program } from './feel/compile/program.ts';
 import { builtinsOf, type FeelDialect } from './feel/dialect.ts';
@@ -67,30 +67,30 @@ export function compileExpression(text: string, dialect: FeelDialect = 'standard
     const evaluate = evaluatorOf(program, patternsOf(tree));
     return { text: source, dialect, tree, names: program.names, evaluate };
   } catch (error) {
-    if (!(error instanceof SyntaxFault)) throw error;
+    if (!(error instanceof ParseError)) throw error;
     throw syntaxError(error, text, lead);
   }
 }
 
-function syntaxError(fault: SyntaxFault, text: string, lead: number): FeelSyntaxError {
-  const before = text.slice(0, lead + fault.offset).split(/\r\n|\r|\n/);
-  return new FeelSyntaxError(fault.message, before.length, (before.at(-1)?.length ?? 0) + 1);
+function syntaxError(error: ParseError, text: string, lead: number): FeelSyntaxError {
+  const before = text.slice(0, lead + error.offset).split(/\r\n|\r|\n/);
+  return new FeelSyntaxError(error.message, before.length, (before.at(-1)?.length ?? 0) + 1);
 }
 
 /** Throws for a call of an unknown function. A variable never holds a function, so such a call is always a mistake (F5). */
 function refuseUnknownFunctions({ calledNames }: Program, dialect: FeelDialect): void {
   for (const [name, { from }] of calledNames) {
     const refusal = refusedBuiltins.get(name);
-    if (refusal !== undefined) throw new SyntaxFault(refusal, from);
+    if (refusal !== undefined) throw new ParseError(refusal, from);
     if (builtinsOf.camunda.has(name)) {
-      throw new SyntaxFault(
+      throw new ParseError(
         `there is no function '${name}' in standard FEEL; only files made for Camunda have it`,
         from,
       );
     }
     const similar = nearestName(name, builtinsOf[dialect].keys());
     const hint = similar === null ? '' : `; did you mean '${similar}'?`;
-    throw new SyntaxFault(`there is no function '${name}'${hint}`, from);
+    throw new ParseError(`there is no function '${name}'${hint}`, from);
   }
 }
 

@@ -22,7 +22,7 @@ import type { FeelValue } from '../feel/runtime.ts';
 import { checkTexts } from './check-texts.ts';
 import type { Callable } from './compile/elements.ts';
 import { compileModels, type CompiledModels } from './compile/models.ts';
-import { faulty } from './compile/typed.ts';
+import { reportMismatch } from './compile/typed.ts';
 import type { NeededInput } from './decision-inputs.ts';
 import { DecisionRun, type DecisionProblem, type DecisionStep } from './decision-run.ts';
 import { Environment, type InputLookup } from './environment.ts';
@@ -30,7 +30,7 @@ import type { DmnModel } from './model.ts';
 import { readDmn } from './read/read-dmn.ts';
 import type { Element } from './requirement-graph.ts';
 import { shapeOf, type ResultShape } from './result-rows.ts';
-import { TypeFault } from './types/item-conformance.ts';
+import { TypeMismatch } from './types/item-conformance.ts';
 import { readInput } from './types/read-input.ts';
 
 export type { DecisionProblem } from './decision-run.ts';
@@ -106,10 +106,10 @@ export function* decisionSteps(
   const marked = byDialect.sources.filter(({ dialect }) => dialect !== 'standard');
   if (marked.length === 0) return { models: byDialect.models, findings: byDialect.findings };
   const byStandard = yield* compileFiles(files, false, maxExpressionLength, true, isOpen);
-  const faulty = new Set(byStandard.findings.filter(isError).map(({ place }) => place.file));
+  const invalidFiles = new Set(byStandard.findings.filter(isError).map(({ place }) => place.file));
   // An error in an imported file also makes the importing file invalid.
   const valid = marked.filter(({ file, imports }) =>
-    imports.length === 0 ? !faulty.has(file) : faulty.size === 0,
+    imports.length === 0 ? !invalidFiles.has(file) : invalidFiles.size === 0,
   );
   const twice = new Set<string | undefined>(valid.map(({ file }) => file));
   const findings = [
@@ -234,8 +234,8 @@ function ofCall({ fn, parameters }: Callable, place: Place): Decide {
     const args = parameters.map(({ name, type }) => readInput(lookup(name) ?? null, type, run));
     const values: FeelValue[] = [];
     for (const [index, value] of args.entries()) {
-      if (value instanceof TypeFault)
-        faulty(value, `the input "${parameters[index]?.name ?? ''}"`, place, { run });
+      if (value instanceof TypeMismatch)
+        reportMismatch(value, `the input "${parameters[index]?.name ?? ''}"`, place, { run });
       else values.push(value);
     }
     return values.length === args.length ? fn.invoke(values, run) : null;

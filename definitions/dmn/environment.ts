@@ -61,9 +61,9 @@ export class Environment {
     if (known !== undefined) return known;
     const { name } = via;
     const lookup: InputLookup = name === '' ? this.lookup : (entry) => entryOf(this.lookup(name), entry);
-    const made = new Environment(this.run, this.#computes, lookup, this.#given);
-    this.#imported.set(via, made);
-    return made;
+    const environment = new Environment(this.run, this.#computes, lookup, this.#given);
+    this.#imported.set(via, environment);
+    return environment;
   }
 }
 

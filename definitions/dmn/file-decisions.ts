@@ -8,7 +8,7 @@ import { columnOf, rowsOf } from './result-rows.ts';
 
 /** Gives a context with an entry for each output column that has a value. A table that collects gives lists. */
 export function allColumnsOf(model: DecisionModel): Decision {
-  return together(model, (results) => {
+  return combinedDecision(model, (results) => {
     const columns: Record<string, FeelValue> = {};
     for (const [{ shape }, value] of results) {
       for (const name of shape.names) {
@@ -23,7 +23,7 @@ export function allColumnsOf(model: DecisionModel): Decision {
 
 /** Gives a list with `{value, code, severity}` for each output of each hit. The last two are the column's annotations, or null. */
 export function allHitsOf(model: DecisionModel): Decision {
-  return together(model, (results) =>
+  return combinedDecision(model, (results) =>
     results.flatMap(([{ shape, name: decisionName }, result]) => {
       const logic = model.source.decisions.find(({ name }) => name === decisionName)?.logic;
       return rowsOf(result, shape).flatMap((row) =>
@@ -39,7 +39,7 @@ export function allHitsOf(model: DecisionModel): Decision {
   );
 }
 
-function together(
+function combinedDecision(
   model: DecisionModel,
   join: (results: readonly (readonly [Decision, FeelValue])[]) => FeelValue,
 ): Decision {

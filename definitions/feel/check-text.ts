@@ -19,7 +19,7 @@ const LONG_TOKEN_FACTOR = 4;
 const MAX_DECLARATIONS = 1_000;
 
 /** A syntax error at an offset in the expression. The caller converts the offset to a line and column. */
-export class SyntaxFault extends Error {
+export class ParseError extends Error {
   readonly offset: number;
 
   constructor(message: string, offset: number) {
@@ -40,17 +40,17 @@ const halfPair = /\p{Surrogate}/u;
 
 /**
  * Checks an expression's size. `isLong` raises the limit on characters, and `hasManyTokens` those on tokens and words.
- * @throws SyntaxFault
+ * @throws ParseError
  */
 export function checkText(text: string, isLong = false, hasManyTokens = isLong): void {
   const maxLength = MAX_EXPRESSION_LENGTH * (isLong ? LONG_FACTOR : 1);
   const times = hasManyTokens ? LONG_TOKEN_FACTOR : 1;
-  if (text === '') throw new SyntaxFault('the expression is empty', 0);
+  if (text === '') throw new ParseError('the expression is empty', 0);
   if (text.length > maxLength) {
-    throw new SyntaxFault(`the expression is longer than ${maxLength} characters`, 0);
+    throw new ParseError(`the expression is longer than ${maxLength} characters`, 0);
   }
   if (!text.isWellFormed()) {
-    throw new SyntaxFault('half of a surrogate pair is no character', text.search(halfPair));
+    throw new ParseError('half of a surrogate pair is no character', text.search(halfPair));
   }
   let depth = 0;
   let wordCount = 0;
@@ -66,35 +66,35 @@ export function checkText(text: string, isLong = false, hasManyTokens = isLong):
     if ('([{'.includes(found)) depth += 1;
     else if (')]}'.includes(found)) depth -= 1;
     if (depth > MAX_BRACKET_DEPTH) {
-      throw new SyntaxFault(`the expression is nested deeper than ${MAX_BRACKET_DEPTH} levels`, index);
+      throw new ParseError(`the expression is nested deeper than ${MAX_BRACKET_DEPTH} levels`, index);
     }
     if (wordCount > MAX_NAME_WORDS) {
-      throw new SyntaxFault(`a name has more than ${MAX_NAME_WORDS} words`, index);
+      throw new ParseError(`a name has more than ${MAX_NAME_WORDS} words`, index);
     }
     if (tokenCount > MAX_TOKENS * times) {
-      throw new SyntaxFault(`the expression has more than ${MAX_TOKENS * times} words and signs`, index);
+      throw new ParseError(`the expression has more than ${MAX_TOKENS * times} words and signs`, index);
     }
     if (found === ':' || found === 'in') declarationCount += 1;
     if (tokenCount > MAX_TOKENS && declarationCount > MAX_DECLARATIONS) {
-      throw new SyntaxFault(`the expression has more than ${MAX_DECLARATIONS} entries and iterations`, index);
+      throw new ParseError(`the expression has more than ${MAX_DECLARATIONS} entries and iterations`, index);
     }
     if (words.size > MAX_WORDS * times) {
-      throw new SyntaxFault(`the expression has more than ${MAX_WORDS * times} different names`, index);
+      throw new ParseError(`the expression has more than ${MAX_WORDS * times} different names`, index);
     }
   }
 }
 
 /** Returns the error message for an expression that fits the raised size limits but not the standard ones, and otherwise null. */
-export function shortLimitFault(text: string): string | null {
-  const faultOf = (isLong: boolean): string | null => {
+export function shortLimitError(text: string): string | null {
+  const errorMessage = (isLong: boolean): string | null => {
     try {
       checkText(text.replace(/^\s*=?\s*/, '').trimEnd(), isLong);
       return null;
     } catch (error) {
-      if (error instanceof SyntaxFault) return error.message;
+      if (error instanceof ParseError) return error.message;
       throw error;
     }
   };
-  const fault = faultOf(false);
-  return fault !== null && faultOf(true) === null ? fault : null;
+  const message = errorMessage(false);
+  return message !== null && errorMessage(true) === null ? message : null;
 }

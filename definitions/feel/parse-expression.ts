@@ -2,19 +2,19 @@
  * Parses FEEL into a syntax tree (ast.ts), with the grammar of `lezer-feel`.
  *
  * - The tree depends only on the text and on `knownNames` (W4 in parse-names.ts).
- * - Bad input always throws a SyntaxFault with an offset. Length, brackets and words are checked before parsing (check-text.ts),
+ * - Bad input always throws a ParseError with an offset. Length, brackets and words are checked before parsing (check-text.ts),
  *   and depth before the tree is walked. The library recurses up to a thousand levels, and a stack overflow there also becomes a
- *   SyntaxFault (`withinStack`).
+ *   ParseError (`withinStack`).
  * - Where the library differs from the standard, the standard wins: in white space and range types (parse-text.ts), and in
  *   precedence (parse-infix.ts).
  */
 import { parser } from 'lezer-feel';
 import { childExpressions, type Arguments, type Expression, type UnaryTests } from './ast.ts';
 import { maskCamundaSyntax } from './camunda/mask-syntax.ts';
-import { checkText, SyntaxFault } from './check-text.ts';
+import { checkText, ParseError } from './check-text.ts';
 import type { FeelDialect } from './dialect.ts';
-import { refuseErrors, unexpected } from './parse-faults.ts';
-import { parseToFirstFault } from './parse-first-fault.ts';
+import { refuseErrors, unexpected } from './parse-errors.ts';
+import { parseToFirstError } from './parse-first-error.ts';
 import { isSpecialName, NameReader, Words, type KnownNames } from './parse-names.ts';
 import { childAt, type SyntaxNode, type SyntaxTree } from './parse-nodes.ts';
 import { createNameTracker, plainTracker } from './parse-scope.ts';
@@ -36,7 +36,7 @@ export interface ParseOptions {
 
 type Top = 'Expression' | 'UnaryTests';
 
-/** Reads an expression. A leading `=` is not part of one. @throws SyntaxFault */
+/** Reads an expression. A leading `=` is not part of one. @throws ParseError */
 export function parseExpression(text: string, options: ParseOptions = {}): Expression {
   return withinStack(() => {
     const { root, reader } = parse(text, 'Expression', options);
@@ -44,7 +44,7 @@ export function parseExpression(text: string, options: ParseOptions = {}): Expre
   });
 }
 
-/** Reads unary tests: an input entry of a decision table, or allowed values. @throws SyntaxFault */
+/** Reads unary tests: an input entry of a decision table, or allowed values. @throws ParseError */
 export function parseUnaryTests(text: string, options: ParseOptions = {}): UnaryTests {
   return withinStack(() => {
     const { root, reader } = parse(text, 'UnaryTests', options);
@@ -54,7 +54,7 @@ export function parseUnaryTests(text: string, options: ParseOptions = {}): Unary
   });
 }
 
-/** Reads expressions with commas between them; one or more. @throws SyntaxFault */
+/** Reads expressions with commas between them; one or more. @throws ParseError */
 export function parseExpressionList(text: string, options: ParseOptions = {}): readonly Expression[] {
   return withinStack(() => {
     const { root, reader } = parse(text, 'UnaryTests', options);
@@ -69,13 +69,13 @@ export function parseExpressionList(text: string, options: ParseOptions = {}): r
   });
 }
 
-/** Runs the parser, and turns a stack overflow into a SyntaxFault. */
+/** Runs the parser, and turns a stack overflow into a ParseError. */
 function withinStack<Tree>(read: () => Tree): Tree {
   try {
     return read();
   } catch (error) {
     if (error instanceof RangeError && /call stack/.test(error.message))
-      throw new SyntaxFault('the expression is nested too deep to be read', 0);
+      throw new ParseError('the expression is nested too deep to be read', 0);
     throw error;
   }
 }
@@ -86,7 +86,7 @@ interface Parsed {
 }
 
 function parse(text: string, top: Top, { knownNames = [], dialect }: ParseOptions): Parsed {
-  if (text.trim() === '') throw new SyntaxFault('the expression is empty', 0);
+  if (text.trim() === '') throw new ParseError('the expression is empty', 0);
   checkText(text, dialect === 'camunda');
   const masked = dialect === 'camunda' ? maskCamundaSyntax(text) : text;
   // The size is checked again, because a quotation mark between backticks hides the rest of the text from the first check.
@@ -99,9 +99,9 @@ function parse(text: string, top: Top, { knownNames = [], dialect }: ParseOption
     // Tracking names takes time that grows with the square of the tokens.
     if (dialect === 'camunda') checkText(masked, true, false);
     const contextTracker = createNameTracker(words, known);
-    return parseToFirstFault(parser.configure({ top, contextTracker }), prepared.text);
+    return parseToFirstError(parser.configure({ top, contextTracker }), prepared.text);
   };
-  let tree = names.hasSpecialNames ? parseWithNames() : parseToFirstFault(plainParsers[top], prepared.text);
+  let tree = names.hasSpecialNames ? parseWithNames() : parseToFirstError(plainParsers[top], prepared.text);
   if (!names.hasSpecialNames && declaresSpecialNames(prepared.text, tree)) tree = parseWithNames();
   refuseErrors(text, tree);
   return { root: tree.topNode, reader: new TreeReader(prepared, names) };
@@ -134,7 +134,7 @@ function declaresSpecialNames(text: string, tree: SyntaxTree): boolean {
   return isFound;
 }
 
-/** @throws SyntaxFault for the first node that is too deep */
+/** @throws ParseError for the first node that is too deep */
 function withinDepth(root: Expression): Expression {
   const pending: (readonly [Expression, number])[] = [[root, 1]];
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {

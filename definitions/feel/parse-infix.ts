@@ -16,8 +16,8 @@ import type {
   RangeLiteral,
   TypeExpression,
 } from './ast.ts';
-import { SyntaxFault } from './check-text.ts';
-import { unexpected } from './parse-faults.ts';
+import { ParseError } from './check-text.ts';
+import { unexpected } from './parse-errors.ts';
 import { childrenOf, type SyntaxNode } from './parse-nodes.ts';
 
 /** Converts the operands and types in a chain of operators to syntax trees. */
@@ -58,7 +58,7 @@ const operatorNodes: ReadonlySet<string> = new Set([
   'CompareOp',
 ]);
 /** These tokens are dropped from a chain of operators, because the neighbouring nodes carry their meaning. */
-const silentNodes: ReadonlySet<string> = new Set(['of', '(', ')']);
+const skippedNodes: ReadonlySet<string> = new Set(['of', '(', ')']);
 
 /** These expressions extend as far to the right as they can, so no operator can follow them. */
 const openEndedNodes: ReadonlySet<string> = new Set([
@@ -68,7 +68,7 @@ const openEndedNodes: ReadonlySet<string> = new Set([
   'FunctionDefinition',
 ]);
 
-/** Builds the tree of a flat chain of operands and operators, by FEEL's precedence. @throws SyntaxFault */
+/** Builds the tree of a flat chain of operands and operators, by FEEL's precedence. @throws ParseError */
 export function readInfix(reader: OperandReader, items: readonly Item[]): Expression {
   const [only] = items;
   // Most chains are a single operand. Reading it directly saves the stack that descending through all precedence levels takes.
@@ -87,7 +87,7 @@ export function itemsOf(text: string, root: SyntaxNode): readonly Item[] {
     else if (name === 'PositiveUnaryTests')
       items.push({ kind: 'tests', node, to: node.nextSibling?.to ?? to });
     else if (name === 'Type') items.push({ kind: 'type', node });
-    else if (!silentNodes.has(name)) items.push({ kind: 'operand', node });
+    else if (!skippedNodes.has(name)) items.push({ kind: 'operand', node });
   }
   return items;
 }
@@ -191,7 +191,7 @@ class Row {
     const second = this.#sign();
     if (item === undefined || !isComparisonSign(second)) return;
     const hint = pairHints[`${first}${second}`] ?? '';
-    throw new SyntaxFault(`unexpected '${second}' after a comparison${hint}`, item.node.from);
+    throw new ParseError(`unexpected '${second}' after a comparison${hint}`, item.node.from);
   }
 
   #expectAnd(): void {
@@ -199,7 +199,7 @@ class Row {
     const item = this.#items[this.#at];
     const { text } = this.#reader;
     const hint = "; 'between' goes with 'and'";
-    if (item === undefined) throw new SyntaxFault(`the expression is not complete${hint}`, text.length);
+    if (item === undefined) throw new ParseError(`the expression is not complete${hint}`, text.length);
     throw unexpected(text, item.node.from, item.node.to, hint);
   }
 
@@ -253,7 +253,7 @@ class Row {
   #operand(): Expression {
     const item = this.#items[this.#at];
     const { text } = this.#reader;
-    if (item === undefined) throw new SyntaxFault('the expression is not complete', text.length);
+    if (item === undefined) throw new ParseError('the expression is not complete', text.length);
     if (item.kind !== 'operand') throw this.#unexpected(item.node);
     this.#at += 1;
     const next = this.#items[this.#at];
@@ -263,7 +263,7 @@ class Row {
     return this.#reader.operand(item.node);
   }
 
-  #unexpected({ from, to }: SyntaxNode): SyntaxFault {
+  #unexpected({ from, to }: SyntaxNode): ParseError {
     return unexpected(this.#reader.text, from, to);
   }
 

@@ -9,7 +9,7 @@
  * W5 In Camunda's FEEL a special name needs backticks, and must be spelt exactly.
  */
 import type { Identifier } from './ast.ts';
-import { SyntaxFault } from './check-text.ts';
+import { ParseError } from './check-text.ts';
 import { childrenOf, type SyntaxNode } from './parse-nodes.ts';
 import type { PreparedText } from './parse-text.ts';
 
@@ -89,20 +89,20 @@ export class NameReader {
     this.hasSpecialNames = hasSpecialNames;
   }
 
-  /** Reads and registers the declaration of a variable, parameter or unquoted key. @throws SyntaxFault for a reserved name */
+  /** Reads and registers the declaration of a variable, parameter or unquoted key. @throws ParseError for a reserved name */
   declared(node: SyntaxNode): Identifier {
     const identifier = { name: this.#written(node), from: node.from, to: this.#endOf(node) };
     this.declare(identifier);
     return identifier;
   }
 
-  /** Registers a declared name that has already been read, such as a quoted key. @throws SyntaxFault for a reserved name */
+  /** Registers a declared name that has already been read, such as a quoted key. @throws ParseError for a reserved name */
   declare({ name, from }: Identifier): void {
     refuseReserved(name, from);
     this.#addSpelling(name);
   }
 
-  /** Reads a reference to a variable. @throws SyntaxFault for a reserved name */
+  /** Reads a reference to a variable. @throws ParseError for a reserved name */
   reference(node: SyntaxNode): Identifier {
     const identifier = this.chosen(node);
     refuseReserved(identifier.name, node.from);
@@ -118,13 +118,13 @@ export class NameReader {
     return { name: spelling, from: node.from, to: this.#endOf(node) };
   }
 
-  /** Reads a name in Camunda's FEEL. @throws SyntaxFault if it has an arithmetic operator outside backticks (W5) */
+  /** Reads a name in Camunda's FEEL. @throws ParseError if it has an arithmetic operator outside backticks (W5) */
   #asCamunda(name: string, node: SyntaxNode): Identifier {
     const to = this.#endOf(node);
     if (!/[-+*/]/.test(this.#prepared.written.slice(node.from, to).replace(/`[^`]*`/g, '')))
       return { name, from: node.from, to };
     const message = `'${name}' is a name here, and arithmetic in Camunda; put the name in backticks, or the operands in parentheses`;
-    throw new SyntaxFault(message, node.from);
+    throw new ParseError(message, node.from);
   }
 
   #addSpelling(name: string): void {
@@ -170,5 +170,5 @@ function* allNames(known: KnownNames): Iterable<string> {
 
 /** Refuses any name that contains `__proto__`, so that no expression can reach a prototype. */
 function refuseReserved(name: string, offset: number): void {
-  if (name.includes('__proto__')) throw new SyntaxFault("'__proto__' cannot be used as a name", offset);
+  if (name.includes('__proto__')) throw new ParseError("'__proto__' cannot be used as a name", offset);
 }

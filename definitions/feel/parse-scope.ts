@@ -8,7 +8,7 @@
  * K4 The names inside contexts are merged lazily, and a context that occurs twice is merged only once.
  */
 import { parser, trackVariables, VariableContext } from 'lezer-feel';
-import { SyntaxFault } from './check-text.ts';
+import { ParseError } from './check-text.ts';
 import { isSpecialName, typedName, type KnownNames, type Words } from './parse-names.ts';
 
 function termsOf(...names: readonly string[]): ReadonlySet<number> {
@@ -46,8 +46,8 @@ export function createNameTracker(words: Words, knownNames: KnownNames): object 
   const Scope = createScopeClass();
   const scopes = new Map<KnownNames, VariableContext>();
   const scopeOf = (known: KnownNames): VariableContext => {
-    const made = scopes.get(known);
-    if (made !== undefined) return made;
+    const cached = scopes.get(known);
+    if (cached !== undefined) return cached;
     const names = new Map<string, () => unknown>();
     for (const [name, inside] of known) {
       if (!words.mayHave(name) || (inside === null && !isSpecialName(name))) continue;
@@ -64,8 +64,8 @@ export function createNameTracker(words: Words, knownNames: KnownNames): object 
 function lazyRecord(values: ReadonlyMap<string, () => unknown>): object {
   const record: object = {};
   for (const [name, make] of values) {
-    let made: { readonly value: unknown } | null = null;
-    const get = (): unknown => (made ??= { value: make() }).value;
+    let cached: { readonly value: unknown } | null = null;
+    const get = (): unknown => (cached ??= { value: make() }).value;
     Object.defineProperty(record, name, { get, enumerable: true });
   }
   return record;
@@ -78,7 +78,7 @@ function createScopeClass(): typeof VariableContext {
     namesLeft -= count;
     if (namesLeft >= 0) return;
     const message = 'the contexts in this expression have too many keys, or hold each other too often';
-    throw new SyntaxFault(message, 0);
+    throw new ParseError(message, 0);
   };
   return class Scope extends VariableContext {
     /** Merges the names of all those `values` that are contexts into one context. */

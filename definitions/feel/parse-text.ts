@@ -6,7 +6,7 @@
  * M2 A typographic apostrophe becomes a plain one, because the library does not allow it in a name.
  * M3 `range<` in a type becomes `list <`, because the library has no range types. `isRangeAt` tells them apart.
  */
-import { SyntaxFault } from './check-text.ts';
+import { ParseError } from './check-text.ts';
 
 export interface PreparedText {
   readonly written: string;
@@ -23,7 +23,7 @@ const rangeType = /"(?:\\.|[^"\\])*"|((?:\binstance +of|->|[:<,]) *)range(?= *<)
 
 /**
  * @param masked the source with dialect syntax replaced by harmless characters, of the same length as `written`
- * @throws SyntaxFault for a comment or a string that does not end
+ * @throws ParseError for a comment or a string that does not end
  */
 export function prepareText(written: string, masked = written): PreparedText {
   const plain = masked.replace(piece, (found: string, close: string | undefined, offset: number) => {
@@ -31,7 +31,7 @@ export function prepareText(written: string, masked = written): PreparedText {
     if (close !== undefined) return found;
     if (found === '\u2019') return "'";
     if (found.startsWith('/*') && !/^\/\*[^]*\*\/$/.test(found))
-      throw new SyntaxFault('this comment does not end; close it with */', offset);
+      throw new ParseError('this comment does not end; close it with */', offset);
     return ' '.repeat(found.length);
   });
   const ranges = new Set<number>();
@@ -43,10 +43,10 @@ export function prepareText(written: string, masked = written): PreparedText {
   return { written, text, isRangeAt: (offset) => ranges.has(offset) };
 }
 
-function unendedString(next: string | undefined, offset: number): SyntaxFault {
+function unendedString(next: string | undefined, offset: number): ParseError {
   const message =
     next === undefined || next === '\\'
       ? 'this string does not end; close it with "'
       : 'a string ends on its line; write \\n for a line break';
-  return new SyntaxFault(message, offset);
+  return new ParseError(message, offset);
 }

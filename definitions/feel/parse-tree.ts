@@ -10,7 +10,7 @@ import type {
   TypeExpression,
   UnaryTests,
 } from './ast.ts';
-import { SyntaxFault } from './check-text.ts';
+import { ParseError } from './check-text.ts';
 import { itemsOf, readInfix, type OperandReader } from './parse-infix.ts';
 import { unescapeString } from './parse-literals.ts';
 import type { NameReader } from './parse-names.ts';
@@ -21,8 +21,8 @@ import { TypeReader } from './parse-types.ts';
 /** The deepest nesting of nodes in an expression. It keeps evaluation from overflowing the stack. */
 export const MAX_EXPRESSION_DEPTH = 150;
 
-export function tooDeep(offset: number): SyntaxFault {
-  return new SyntaxFault(`the expression is nested deeper than ${MAX_EXPRESSION_DEPTH} levels`, offset);
+export function tooDeep(offset: number): ParseError {
+  return new ParseError(`the expression is nested deeper than ${MAX_EXPRESSION_DEPTH} levels`, offset);
 }
 
 /** Reads the tree of one text, which has no error nodes, in the order of the text. */
@@ -41,12 +41,12 @@ export class TreeReader implements OperandReader {
     this.#types = new TypeReader(prepared, names);
   }
 
-  /** Converts a parser node to an expression, one nesting level deeper. @throws SyntaxFault */
+  /** Converts a parser node to an expression, one nesting level deeper. @throws ParseError */
   expression(node: SyntaxNode): Expression {
     return this.#read(node, 1);
   }
 
-  /** Reads an expression in parentheses, which leave no node of their own. @throws SyntaxFault */
+  /** Reads an expression in parentheses, which leave no node of their own. @throws ParseError */
   inner(node: SyntaxNode): Expression {
     return this.#read(node, 0);
   }
@@ -183,7 +183,7 @@ const readers: Readonly<Record<string, Read | undefined>> = {
   Interval: readInterval,
   FunctionDefinition(reader, node) {
     const external = node.getChild('external');
-    if (external !== null) throw new SyntaxFault('external functions are not supported', external.from);
+    if (external !== null) throw new ParseError('external functions are not supported', external.from);
     const parameters = childrenNamed(childNamed(node, 'FormalParameters'), 'FormalParameter');
     return {
       kind: 'function',

@@ -1,6 +1,6 @@
 /** Parses the types that follow `instance of` or a parameter's colon. */
 import type { ContextType, FunctionType, TypeExpression } from './ast.ts';
-import { SyntaxFault } from './check-text.ts';
+import { ParseError } from './check-text.ts';
 import type { NameReader } from './parse-names.ts';
 import { childNamed, childrenNamed, type SyntaxNode } from './parse-nodes.ts';
 import type { PreparedText } from './parse-text.ts';
@@ -18,11 +18,11 @@ export class TypeReader {
     this.#names = names;
   }
 
-  /** Converts the parser's `Type` node to a type expression. @throws SyntaxFault if it is nested too deeply */
+  /** Converts the parser's `Type` node to a type expression. @throws ParseError if it is nested too deeply */
   read(node: SyntaxNode, depth = 1): TypeExpression {
     const { from, to } = node;
     if (depth > MAX_TYPE_DEPTH)
-      throw new SyntaxFault(`a type is nested deeper than ${MAX_TYPE_DEPTH} levels`, from);
+      throw new ParseError(`a type is nested deeper than ${MAX_TYPE_DEPTH} levels`, from);
     const form = node.firstChild ?? node;
     switch (form.name) {
       case 'ListType': {

@@ -25,7 +25,7 @@ const COMPILE_UNITS = 20;
 /** A literal pattern up to this size stays compiled between evaluations, and compiling it is not charged. */
 const SMALL_SIZE = 100;
 /** One evaluation caches at most this many computed or large patterns. */
-const MAX_MADE = 100;
+const MAX_TEMPORARY_PATTERNS = 100;
 const MATCH_UNITS = 14;
 /** Units for each character that is read, and for each instruction that may look at it. */
 const READ_UNITS = 0.5;
@@ -35,7 +35,7 @@ const INSTRUCTION_UNITS = 0.03;
 export class RegularExpressions {
   readonly #literals: ReadonlySet<string>;
   readonly #kept = new Map<string, RegularExpression | null>();
-  readonly #made = new Map<string, RegularExpression | null>();
+  readonly #temporary = new Map<string, RegularExpression | null>();
 
   /** @param literals the expression's string literals. A small pattern among them stays compiled between evaluations. */
   constructor(literals: ReadonlySet<string>) {
@@ -44,14 +44,14 @@ export class RegularExpressions {
 
   /** Drops the patterns that the previous evaluation paid for, so that every evaluation costs the same. */
   beginEvaluation(): void {
-    if (this.#made.size > 0) this.#made.clear();
+    if (this.#temporary.size > 0) this.#temporary.clear();
   }
 
   /** Returns null for an invalid pattern or flag (R3). @throws FeelEvaluationError, and whatever `payer` throws */
   get(pattern: string, flags: string, payer: Payer): RegularExpression | null {
     if (!/^[smix]*$/.test(flags)) return null;
     const key = `${flags} ${pattern}`;
-    for (const patterns of [this.#kept, this.#made]) {
+    for (const patterns of [this.#kept, this.#temporary]) {
       const known = patterns.get(key);
       if (known !== undefined) return known;
     }
@@ -59,8 +59,8 @@ export class RegularExpressions {
     const isKept = size <= SMALL_SIZE && this.#literals.has(pattern);
     if (!isKept) payer.spend(size * COMPILE_UNITS);
     const compiled = compile(source, flags);
-    const patterns = isKept ? this.#kept : this.#made;
-    if (this.#made.size >= MAX_MADE) this.#made.clear();
+    const patterns = isKept ? this.#kept : this.#temporary;
+    if (this.#temporary.size >= MAX_TEMPORARY_PATTERNS) this.#temporary.clear();
     patterns.set(key, compiled);
     return compiled;
   }

@@ -18,7 +18,7 @@ import { keepActivity } from './compensation/compensation-records.ts';
 import { interruptedCallsOf } from './compensation/compensation.ts';
 import { dropLocals, restoreLocals, saveLocals } from './data/camunda7-variables.ts';
 import { savePayload } from './data/camunda8-mappings.ts';
-import { giveOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
+import { mapOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
 import { withoutSensitiveValues } from './data/failure-message.ts';
 import { announceChanges } from './depth-first/changes.ts';
 import { depthFirstOf } from './depth-first/elements.ts';
@@ -112,7 +112,7 @@ function runToken(step: Step, token: LiveToken): void {
       const entered = enter(step, token, node, behaviour);
       if (entered === 'done' && hasMovedOn(token)) return;
       if (entered !== 'done') {
-        rest(token, entered === 'waits' ? 'waiting' : 'joining');
+        markWaiting(token, entered === 'waits' ? 'waiting' : 'joining');
         return;
       }
       token.phase = 'completing';
@@ -134,7 +134,7 @@ function hasMovedOn({ state }: LiveToken): boolean {
 }
 
 /** Marks a running token as waiting. The token is left alone if its event has already occurred or has removed it. */
-function rest(token: LiveToken, state: 'waiting' | 'joining'): void {
+function markWaiting(token: LiveToken, state: 'waiting' | 'joining'): void {
   if (token.state === 'running') token.state = state;
 }
 
@@ -187,7 +187,7 @@ function complete(step: Step, token: LiveToken, node: FlowNode, behaviour: Behav
     if ('outputs' in node) setOutputs(step, token, node.outputs);
     behaviour.complete?.(step, token, node);
   } else if (hasWorked) {
-    giveOutputs(step, token, node);
+    mapOutputs(step, token, node);
     dropLocals(token);
     behaviour.complete?.(step, token, node);
   }

@@ -36,7 +36,7 @@ export function takeLateReport(step: Step, stimulus: Stimulus): AdvanceResult | 
     takeLateResult(step, call, stimulus.message);
   } else if (stimulus.kind === 'callError') settleCall(step, call, 'failed');
   else checkRequest(step, call, stimulus.kind === 'callFailed');
-  return goOn(step);
+  return runUnlessFailed(step);
 }
 
 function concerns(step: Step, stimulus: Stimulus, call: InterruptedCall): boolean {
@@ -79,7 +79,7 @@ export function resolveCall(
   }
   if (undo === null) {
     settleCall(step, call, 'failed');
-    return goOn(step);
+    return runUnlessFailed(step);
   }
   const result = variablesOfResult(step, call, {
     payload: undo.result,
@@ -92,9 +92,9 @@ export function resolveCall(
     return refusal('SUTRA.CORE.CALL_NOT_RESOLVABLE', text);
   }
   settleCall(step, call, 'succeeded', result);
-  return goOn(step);
+  return runUnlessFailed(step);
 }
 
-function goOn(step: Step): AdvanceResult {
+function runUnlessFailed(step: Step): AdvanceResult {
   return step.before.status === 'failed' ? step.finish() : run(step);
 }

@@ -13,7 +13,7 @@ import { keepUnfinished } from './compensation/nested-compensation.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { removeInside } from './semantics/interrupt.ts';
-import { flawOf, isLinkTarget } from './semantics/place-tokens.ts';
+import { unreachableReason, isLinkTarget } from './semantics/place-tokens.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { isRun, removeJoining, type LiveScope, type LiveToken } from './state/live-state.ts';
@@ -140,7 +140,7 @@ function targetOf(step: Step, token: LiveToken, to: string): Planned | Obstacle 
   const { process } = scope.graph;
   const target = process.nodes.get(to);
   if (target !== undefined && childrenOf(scope).includes(to)) {
-    const flaw = flawOf(target);
+    const flaw = unreachableReason(target);
     if (flaw === null) return { token, target };
     return {
       code: 'SUTRA.CORE.MOVE_TARGET_INVALID',

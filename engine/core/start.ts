@@ -60,11 +60,11 @@ export function startInstance(
     throw error;
   }
   const result = run(step);
-  return stimulus.position === undefined ? result : (misplaced(step, result) ?? result);
+  return stimulus.position === undefined ? result : (positionRefusal(step, result) ?? result);
 }
 
 /** Refuses a start at given elements if it fails, as a retry would not know them, or names a timer that was not armed. Else null. */
-function misplaced(step: Step, result: AdvanceResult): AdvanceResult | null {
+function positionRefusal(step: Step, result: AdvanceResult): AdvanceResult | null {
   const code = 'SUTRA.CORE.POSITION_INVALID';
   const failure = result.kind === 'advanced' ? result.snapshot.failure : null;
   if (failure?.code === code) return refusal(code, failure.message);

@@ -3,7 +3,7 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Expression } from '../../feel/ast.ts';
-import { choiceFault, listChoices } from '../../feel/check/choices.ts';
+import { choiceError, listChoices } from '../../feel/check/choices.ts';
 import {
   choicesOf,
   describe,
@@ -85,7 +85,7 @@ class Comparison {
       return;
     const subject = path.length === 0 ? 'it' : quoteText(path.join('.'));
     const kinds = kindsOf(given)?.map(kindInJson);
-    const literalFault = written === undefined ? null : choiceFault(wanted, written);
+    const literalFault = written === undefined ? null : choiceError(wanted, written);
     const allowed = new Set(choicesOf(wanted));
     if (kinds !== undefined && !mayBe(wanted, ...kinds))
       this.faults.push(`${subject} is ${describe(given)}, and must be ${describe(wanted)}`);

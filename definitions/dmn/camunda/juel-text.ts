@@ -1,7 +1,7 @@
 /** Expressions in JUEL, which Camunda 7 runs in decision models beside FEEL. They are translated as in processes. */
 import { shown } from '../../data/xml/shown.ts';
 import { translateJuel } from '../../feel/camunda/juel/translate.ts';
-import { SyntaxFault } from '../../feel/check-text.ts';
+import { ParseError } from '../../feel/check-text.ts';
 import { parseExpression } from '../../feel/parse-expression.ts';
 import type { SourceText } from '../model.ts';
 import type { Report } from '../report.ts';
@@ -39,7 +39,7 @@ export function isOnlyJuel(source: SourceText): boolean {
     parseExpression(source.text, { dialect: 'camunda' });
     return false;
   } catch (error) {
-    if (!(error instanceof SyntaxFault)) throw error;
+    if (!(error instanceof ParseError)) throw error;
     return translate(source).translation.kind === 'feel';
   }
 }

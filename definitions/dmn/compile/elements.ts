@@ -20,13 +20,13 @@ import type { Compute, Environment } from '../environment.ts';
 import { placeKey } from '../model-parts.ts';
 import type { BoxedFunction } from '../model.ts';
 import type { DecisionNode, Element, Link, Links } from '../requirement-graph.ts';
-import { TypeFault } from '../types/item-conformance.ts';
+import { TypeMismatch } from '../types/item-conformance.ts';
 import { anyItem, functionItem, type ItemType } from '../types/item-types.ts';
 import { readInput } from '../types/read-input.ts';
 import { nothing } from './context.ts';
 import { compileFunctionBody } from './function.ts';
 import { BoxedScope, type Compilation } from './scope.ts';
-import { faulty, typed } from './typed.ts';
+import { reportMismatch, typed } from './typed.ts';
 
 /** The look-up that asks for a decision adds this much to the stack height of its logic. */
 const LOOKUP_HEIGHT = 4;
@@ -69,7 +69,9 @@ export function compileInput(
     callable: null,
     compute: (environment) => {
       const value = readInput(environment.lookup(name) ?? null, type, environment.run);
-      return value instanceof TypeFault ? faulty(value, subject, variable.place, environment) : value;
+      return value instanceof TypeMismatch
+        ? reportMismatch(value, subject, variable.place, environment)
+        : value;
     },
   };
 }

@@ -11,12 +11,12 @@ import { FeelFunction } from '../../feel/runtime.ts';
 import { textAt } from '../decision-run.ts';
 import type { BoxedFunction, BoxedInvocation, TypeReference, Variable } from '../model.ts';
 import { namesOnly } from '../types/inferred-type.ts';
-import { conform, TypeFault } from '../types/item-conformance.ts';
+import { conform, TypeMismatch } from '../types/item-conformance.ts';
 import { anyItem, functionItem, type ItemType } from '../types/item-types.ts';
 import { nothing } from './context.ts';
 import type { BoxedScope, Compiled } from './scope.ts';
 import { inText } from './text.ts';
-import { faulty, isAny, typed } from './typed.ts';
+import { reportMismatch, isAny, typed } from './typed.ts';
 
 /** The budget units for a call, in addition to the cost of its arguments and body. */
 const CALL_UNITS = 8;
@@ -79,8 +79,8 @@ function acceptAs({ name, place }: Variable, type: ItemType): Accept {
   const subject = `the argument ${quoteText(name)}`;
   return (value, frame) => {
     const argument = conform(value, type, frame.run);
-    if (!(argument instanceof TypeFault)) return argument;
-    faulty(argument, subject, place, frame);
+    if (!(argument instanceof TypeMismatch)) return argument;
+    reportMismatch(argument, subject, place, frame);
     return undefined;
   };
 }

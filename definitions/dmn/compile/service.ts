@@ -14,12 +14,12 @@ import type { Evaluation } from '../../feel/compile/evaluation.ts';
 import type { FeelValue } from '../../feel/runtime.ts';
 import { Environment } from '../environment.ts';
 import type { Element, Link, Links, ServiceNode } from '../requirement-graph.ts';
-import { conform, TypeFault } from '../types/item-conformance.ts';
+import { conform, TypeMismatch } from '../types/item-conformance.ts';
 import { contextItem, functionItem, type ItemType } from '../types/item-types.ts';
 import { namedFunction, typeOf, type CompiledElement, type Known, type Parameter } from './elements.ts';
 import { resultOf } from './function.ts';
 import type { Compilation } from './scope.ts';
-import { conformed, faulty, isAny } from './typed.ts';
+import { conformed, reportMismatch, isAny } from './typed.ts';
 
 /** The budget units for calling a decision service, in addition to the cost of its decisions. */
 const CALL_UNITS = 20;
@@ -50,7 +50,7 @@ export function compileService(
     type,
     (args, run) => {
       run.meter.spend(CALL_UNITS);
-      const given = giveArguments(inputs, parameters, args, run);
+      const given = bindArguments(inputs, parameters, args, run);
       if (given === null) return null;
       run.enter(SERVICE_HEIGHT);
       const environment = new Environment(
@@ -85,7 +85,7 @@ function valueOfOutputs(outputs: readonly Link[], environment: Environment): Fee
 }
 
 /** Binds the arguments to the service's inputs. It returns null if an argument has the wrong type (S2). */
-function giveArguments(
+function bindArguments(
   inputs: readonly Link[],
   parameters: readonly Parameter[],
   args: readonly (FeelValue | undefined)[],
@@ -97,8 +97,8 @@ function giveArguments(
     const parameter = parameters[index];
     if (parameter === undefined) continue;
     const value = conform(args[index] ?? null, parameter.type, run);
-    if (value instanceof TypeFault) {
-      faulty(value, `the argument ${quoteText(parameter.name)}`, place, { run });
+    if (value instanceof TypeMismatch) {
+      reportMismatch(value, `the argument ${quoteText(parameter.name)}`, place, { run });
       areFitting = false;
     } else given.set(element, value);
   }

@@ -8,7 +8,7 @@ import { nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Expression, UnaryTests } from '../../feel/ast.ts';
 import { MAX_EXPRESSION_LENGTH } from '../../feel/check-text.ts';
-import { SyntaxFault } from '../../feel/check-text.ts';
+import { ParseError } from '../../feel/check-text.ts';
 import { constantOf } from '../../feel/compile/constants.ts';
 import { heightOf, heightOfAll, unitsOf } from '../../feel/compile/cost.ts';
 import type { Code, PlacedText } from '../../feel/compile/evaluation.ts';
@@ -134,7 +134,7 @@ function read<T>(
     const knownNames = hasNoNames ? noNames : scope.knownNames;
     return parse(source.text, { knownNames, dialect: scope.compilation.feelDialect });
   } catch (error) {
-    if (!(error instanceof SyntaxFault)) throw error;
+    if (!(error instanceof ParseError)) throw error;
     scope.error('SUTRA.FEEL.SYNTAX_INVALID', source.placeAt(error.offset), error.message);
     return null;
   }

@@ -3,7 +3,7 @@ import type { Place } from '../../../base/engine-error.ts';
 import type { Evaluation } from '../../feel/compile/evaluation.ts';
 import type { FeelValue } from '../../feel/runtime.ts';
 import { fail } from '../decision-run.ts';
-import { conform, TypeFault } from '../types/item-conformance.ts';
+import { conform, TypeMismatch } from '../types/item-conformance.ts';
 import type { ItemType } from '../types/item-types.ts';
 import type { Compiled } from './scope.ts';
 
@@ -39,11 +39,11 @@ export function conformed(
   frame: Running,
 ): FeelValue {
   const result = conform(value, type, frame.run);
-  return result instanceof TypeFault ? faulty(result, subject, place, frame) : result;
+  return result instanceof TypeMismatch ? reportMismatch(result, subject, place, frame) : result;
 }
 
-export function faulty(
-  { condition, message }: TypeFault,
+export function reportMismatch(
+  { condition, message }: TypeMismatch,
   subject: string,
   place: Place,
   frame: Running,

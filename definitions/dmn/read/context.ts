@@ -4,7 +4,7 @@ import type { XmlAttribute, XmlElement } from '../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../data/xml/document.ts';
 import { readBoolean } from '../../data/xml/schema-values.ts';
 import { shown } from '../../data/xml/shown.ts';
-import { shortLimitFault } from '../../feel/check-text.ts';
+import { shortLimitError } from '../../feel/check-text.ts';
 import { ExpressionCount } from '../../feel/expression-count.ts';
 import { feelOfJuel, isOnlyJuel } from '../camunda/juel-text.ts';
 import type { DmnDialect, SourceText, TypeReference, Variable } from '../model.ts';
@@ -87,7 +87,7 @@ export class ReadContext {
     const mayBeJuel = language === null && !isInputEntry && (this.#isOfEarlyCamunda || isMarked);
     const feel =
       isJuel || (mayBeJuel && isOnlyJuel(source)) ? feelOfJuel(source, isInputEntry, this.report) : source;
-    const tooLong = feel === null || this.#allowsLong ? null : shortLimitFault(feel.text);
+    const tooLong = feel === null || this.#allowsLong ? null : shortLimitError(feel.text);
     if (tooLong === null) return feel;
     this.report.error('SUTRA.DMN.TOO_MANY_EXPRESSIONS', element, tooLong);
     return null;

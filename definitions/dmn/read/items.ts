@@ -23,8 +23,8 @@ function readItem(context: ReadContext, element: XmlElement): ItemDefinition | n
   const type = context.typeChild(element);
   const components = readItems(context, element, 'itemComponent');
   const functionItem = readFunctionItem(context, element);
-  const ways = [type !== null, components.length > 0, functionItem !== null];
-  if (ways.filter((isUsed) => isUsed).length > 1) {
+  const alternatives = [type !== null, components.length > 0, functionItem !== null];
+  if (alternatives.filter((isUsed) => isUsed).length > 1) {
     const message = `${label(element)} has more than one of typeRef, itemComponent and functionItem; keep one of them`;
     context.report.error('SUTRA.DMN.ITEM_DEFINITION_INVALID', element, message);
   }

@@ -52,7 +52,7 @@ export function compileOutputs(node: DecisionTable, usesPriorities: boolean, sco
   const rules = node.rules.map(({ outputs }) =>
     columns.map((column, index) => compileOutput(outputs[index] ?? null, column, scope)),
   );
-  const values = rules.map((outputs) => together(columns, outputs, dialect === 'camunda7'));
+  const values = rules.map((outputs) => combineOutputs(columns, outputs, dialect === 'camunda7'));
   const defaults = columns.map((column) => compileOutput(column.output.defaultValue, column, scope));
   const hasDefault = node.outputs.some(({ defaultValue }) => defaultValue !== null);
   const [only] = columns;
@@ -68,7 +68,7 @@ export function compileOutputs(node: DecisionTable, usesPriorities: boolean, sco
       const value = values[rule]?.(frame) ?? null;
       return { ruleNumber: rule + 1, value, priorities: prioritiesOf(value, columns, frame) };
     },
-    otherwise: hasDefault ? together(columns, defaults, false) : null,
+    otherwise: hasDefault ? combineOutputs(columns, defaults, false) : null,
   };
 }
 
@@ -123,7 +123,7 @@ function checked(compiled: Compiled, allowed: CompiledTests, subject: string, pl
 }
 
 /** Combines a rule's outputs: one stays a bare value, and several form a context. With `omitsBlank`, a blank cell has no entry. */
-function together(columns: readonly Column[], outputs: readonly Compiled[], omitsBlank: boolean): Code {
+function combineOutputs(columns: readonly Column[], outputs: readonly Compiled[], omitsBlank: boolean): Code {
   const [only, ...others] = outputs;
   if (only !== undefined && others.length === 0) return only.code;
   const entries = outputs

@@ -3,7 +3,7 @@ import type { Finding, Place } from '../../../base/engine-error.ts';
 import { shown } from '../../data/xml/shown.ts';
 import type { UnaryTests } from '../../feel/ast.ts';
 import { builtins } from '../../feel/builtins/index.ts';
-import { SyntaxFault } from '../../feel/check-text.ts';
+import { ParseError } from '../../feel/check-text.ts';
 import { freeNamesOf } from '../../feel/compile/free-names.ts';
 import { compileTestProgram, type TestProgram } from '../../feel/compile/program.ts';
 import type { TypeLookup } from '../../feel/compile/scope.ts';
@@ -42,9 +42,9 @@ function parse(
 ): UnaryTests | null {
   try {
     return parseUnaryTests(source.text, { knownNames });
-  } catch (fault) {
-    if (!(fault instanceof SyntaxFault)) throw fault;
-    report(error('SUTRA.FEEL.SYNTAX_INVALID', source.placeAt(fault.offset), fault.message));
+  } catch (cause) {
+    if (!(cause instanceof ParseError)) throw cause;
+    report(error('SUTRA.FEEL.SYNTAX_INVALID', source.placeAt(cause.offset), cause.message));
     return null;
   }
 }

@@ -17,7 +17,7 @@ import { isFeelContext, isList, propertyOf } from '../../feel/value-kind.ts';
 import type { ItemType } from './item-types.ts';
 
 /** Explains why a value is not of a type. It names types, entries and positions, but never data. */
-export class TypeFault {
+export class TypeMismatch {
   /** Says whether the value has the wrong type (`type`), or is not among the allowed values (`value`). */
   readonly condition: 'type' | 'value';
   /** Describes the mismatch, for example `a string at income[2].amount is no number`. */
@@ -34,15 +34,15 @@ export class TypeFault {
  * one, or turns a date into its midnight.
  * @throws FeelEvaluationError, TurnBudgetError
  */
-export function conform(value: FeelValue, type: ItemType, run: Evaluation): FeelValue | TypeFault {
-  const fault = faultOf(value, type, run);
-  if (fault === null) return value;
-  if (fault.condition === 'value') return fault;
+export function conform(value: FeelValue, type: ItemType, run: Evaluation): FeelValue | TypeMismatch {
+  const mismatch = findMismatch(value, type, run);
+  if (mismatch === null) return value;
+  if (mismatch.condition === 'value') return mismatch;
   const converted = convert(value, type, run);
-  if (converted === undefined) return fault;
-  const other = faultOf(converted, type, run);
+  if (converted === undefined) return mismatch;
+  const other = findMismatch(converted, type, run);
   if (other === null) return converted;
-  return other.condition === 'value' ? other : fault;
+  return other.condition === 'value' ? other : mismatch;
 }
 
 /** Applies an implicit conversion to the value, or returns undefined if none applies. */
@@ -66,19 +66,19 @@ interface Part {
 }
 
 /** Returns null if the value has the type without any conversion. @throws FeelEvaluationError, TurnBudgetError */
-export function faultOf(value: FeelValue, type: ItemType, run: Evaluation): TypeFault | null {
+export function findMismatch(value: FeelValue, type: ItemType, run: Evaluation): TypeMismatch | null {
   // The check uses a work list instead of recursion, because values may be deep and types recursive.
   const pending: Part[] = [{ value, type, path: null }];
   const tested: Part[] = [];
   for (let part = pending.pop(); part !== undefined; part = pending.pop()) {
     run.meter.spend(1);
     if (hasChecks(part.type)) tested.push(part);
-    const fault = part.value === null ? null : faultOutside(part, run, pending);
-    if (fault !== null) return fault;
+    const mismatch = part.value === null ? null : outerMismatch(part, run, pending);
+    if (mismatch !== null) return mismatch;
   }
   for (const part of tested) {
     if (!passesAll(part, run)) {
-      return new TypeFault('value', `${located(part)} is none of the allowed values`);
+      return new TypeMismatch('value', `${located(part)} is none of the allowed values`);
     }
   }
   return null;
@@ -89,7 +89,7 @@ function hasChecks({ checks, base }: ItemType): boolean {
 }
 
 /** Checks a part without its content. The content is added to `pending`, so that its first item is checked first. */
-function faultOutside(part: Part, run: Evaluation, pending: Part[]): TypeFault | null {
+function outerMismatch(part: Part, run: Evaluation, pending: Part[]): TypeMismatch | null {
   const { value, type, path } = part;
   const { shape } = type;
   switch (shape.kind) {
@@ -108,7 +108,10 @@ function faultOutside(part: Part, run: Evaluation, pending: Part[]): TypeFault |
       for (const [name, entry] of [...shape.entries].reverse()) {
         const given = propertyOf(value, name);
         if (given === undefined) {
-          return new TypeFault('type', `${located(part)} has no entry ${shown(name)}, as ${type.name} has`);
+          return new TypeMismatch(
+            'type',
+            `${located(part)} has no entry ${shown(name)}, as ${type.name} has`,
+          );
         }
         pending.push({ value: given, type: entry, path: { outer: path, step: name } });
       }
@@ -117,8 +120,8 @@ function faultOutside(part: Part, run: Evaluation, pending: Part[]): TypeFault |
   }
 }
 
-function wrongType(part: Part): TypeFault {
-  return new TypeFault('type', `${located(part)} is no ${part.type.name}`);
+function wrongType(part: Part): TypeMismatch {
+  return new TypeMismatch('type', `${located(part)} is no ${part.type.name}`);
 }
 
 function passesAll({ value, type }: Part, run: Evaluation): boolean {

@@ -94,7 +94,7 @@ export class ItemDefinitions {
   #make(site: Site): ItemType {
     const chain = new Map<ItemDefinition, Site>();
     let at = site;
-    let base = this.#madeOrShell(at);
+    let base = this.#existingOrEmptyType(at);
     while (base === null) {
       if (chain.has(at.definition)) {
         const message = `the item definition ${shown(at.definition.name)} stands, through others, only for itself; give one of them another type`;
@@ -106,7 +106,7 @@ export class ItemDefinitions {
       const found = this.#references.find(at.definition.type, at.model, this.#report);
       if (found.kind === 'defined') {
         at = found;
-        base = this.#madeOrShell(at);
+        base = this.#existingOrEmptyType(at);
       } else {
         base = found.item;
       }
@@ -119,9 +119,9 @@ export class ItemDefinitions {
   }
 
   /** Returns the type of a definition, or null for an alias that has not been built yet. */
-  #madeOrShell({ definition, model }: Site): ItemType | null {
-    const made = this.#byDefinition.get(definition);
-    if (made !== undefined) return made;
+  #existingOrEmptyType({ definition, model }: Site): ItemType | null {
+    const existing = this.#byDefinition.get(definition);
+    if (existing !== undefined) return existing;
     const type = isAlias(definition) ? null : this.#makeShell(definition.name, { definition, model });
     if (type !== null) this.#byDefinition.set(definition, type);
     return type;

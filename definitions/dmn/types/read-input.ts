@@ -11,7 +11,7 @@ import type { Evaluation } from '../../feel/compile/evaluation.ts';
 import type { FeelContext, FeelValue } from '../../feel/runtime.ts';
 import { dateFrom, dateTimeFrom, durationFrom, timeFrom } from '../../feel/temporal/functions.ts';
 import { isFeelContext, isList, propertyOf } from '../../feel/value-kind.ts';
-import { conform, type TypeFault } from './item-conformance.ts';
+import { conform, type TypeMismatch } from './item-conformance.ts';
 import type { ItemType } from './item-types.ts';
 
 /** Each level of a nested value adds this much to the stack height. */
@@ -26,7 +26,7 @@ const readers: Readonly<Record<TemporalKind, (text: string) => Temporal | null>>
 };
 
 /** Converts a caller's value to the type, or returns the reason why it does not conform. @throws FeelEvaluationError, TurnBudgetError */
-export function readInput(value: FeelValue, type: ItemType, run: Evaluation): FeelValue | TypeFault {
+export function readInput(value: FeelValue, type: ItemType, run: Evaluation): FeelValue | TypeMismatch {
   return conform(withTemporals(value, type, run), type, run);
 }
 
@@ -87,9 +87,9 @@ function readEntries(
 }
 
 /** Runs the callback one nesting level deeper. Levels are counted, so that a deep value cannot overflow the stack. */
-function within<Result>(run: Evaluation, go: () => Result): Result {
+function within<Result>(run: Evaluation, read: () => Result): Result {
   run.enter(LEVEL_HEIGHT);
-  const result = go();
+  const result = read();
   run.leave(LEVEL_HEIGHT);
   return result;
 }

@@ -47,7 +47,7 @@ function converted(
   return convert(value) ?? refuse(run, `"from" of ${name}() has no such value`);
 }
 
-function made(name: string, result: Temporal | null, run: Run): FeelValue {
+function resultOrWarning(name: string, result: Temporal | null, run: Run): FeelValue {
   return result ?? refuse(run, `the arguments of ${name}() have no such value`);
 }
 
@@ -80,7 +80,7 @@ export const conversions: readonly Builtin[] = [
     unary('date', textOrTemporal, (value, run) => converted('date', value, temporals.dateFrom, run)),
     ternary('date', ['year', number], ['month', number], ['day', number], (year, month, day, run) => {
       run.meter.spend(MAKE_UNITS);
-      return made('date', temporals.dateOf(year, month, day), run);
+      return resultOrWarning('date', temporals.dateOf(year, month, day), run);
     }),
   ]),
   overloaded('time', [
@@ -93,7 +93,7 @@ export const conversions: readonly Builtin[] = [
       ['offset', optional(temporal)],
       (hour, minute, second, offset, run) => {
         run.meter.spend(MAKE_UNITS);
-        return made('time', temporals.timeOf(hour, minute, second, offset), run);
+        return resultOrWarning('time', temporals.timeOf(hour, minute, second, offset), run);
       },
     ),
   ]),
@@ -104,7 +104,7 @@ export const conversions: readonly Builtin[] = [
     binary('date and time', ['date', date], ['time', temporal], (day, time, run) => {
       // The time may name a time zone, whose look-up must be charged too.
       payForTemporalText(time.text, run);
-      return made('date and time', temporals.dateTimeOf(day, time), run);
+      return resultOrWarning('date and time', temporals.dateTimeOf(day, time), run);
     }),
   ]),
   unary('duration', from, (value, run) => {
@@ -113,7 +113,7 @@ export const conversions: readonly Builtin[] = [
   }),
   binary('years and months duration', ['from', date], ['to', date], (start, end, run) => {
     payForTemporalText(start.text, run);
-    return made('years and months duration', temporals.yearsMonthsBetween(start, end), run);
+    return resultOrWarning('years and months duration', temporals.yearsMonthsBetween(start, end), run);
   }),
   unary(
     'range',

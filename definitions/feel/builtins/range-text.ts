@@ -7,7 +7,7 @@
  * Source: DMN 1.5, 10.3.1.2, rules 60, 66 and 67; 10.3.4.1, table 72; 10.3.2.7 (the start is not after the end).
  */
 import { fromText } from '../../data/values/number-text.ts';
-import { SyntaxFault } from '../check-text.ts';
+import { ParseError } from '../check-text.ts';
 import { compareValues } from '../order.ts';
 import { unescapeString } from '../parse-literals.ts';
 import { FeelRange, type FeelValue, type Run } from '../runtime.ts';
@@ -117,7 +117,7 @@ class RangeReader {
     try {
       return unescapeString(literal, 0);
     } catch (error) {
-      if (error instanceof SyntaxFault) return null;
+      if (error instanceof ParseError) return null;
       throw error;
     }
   }

@@ -172,7 +172,7 @@ function rangeFunction(name: string, relations: Readonly<Partial<Record<Shape, R
 }
 
 /** Defines a range function that applies one relation to every combination of points and ranges. */
-function everywhere(name: string, relation: Relation): Builtin {
+function forAllShapes(name: string, relation: Relation): Builtin {
   return rangeFunction(name, {
     points: relation,
     'point and range': relation,
@@ -182,8 +182,8 @@ function everywhere(name: string, relation: Relation): Builtin {
 }
 
 export const ranges: readonly Builtin[] = [
-  everywhere('before', before),
-  everywhere('after', inverse(before)),
+  forAllShapes('before', before),
+  forAllShapes('after', inverse(before)),
   rangeFunction('meets', { ranges: meets }),
   rangeFunction('met by', { ranges: inverse(meets) }),
   rangeFunction('overlaps', { ranges: overlaps }),

@@ -10,7 +10,7 @@ import { Temporal } from '../../data/values/value.ts';
 import { FeelRange, type FeelContext, type FeelValue, type Run } from '../runtime.ts';
 import { temporalUnits } from '../temporal-units.ts';
 import { fieldsOf } from '../temporal/fields.ts';
-import { textOf } from '../temporal/print.ts';
+import { formatTemporal } from '../temporal/print.ts';
 import { isFeelContext, isList, isScalar, propertyOf, type Scalar } from '../value-kind.ts';
 import { payForProperties } from './cost.ts';
 
@@ -138,7 +138,7 @@ class ValueWriter {
   /** Writes the value in its normal form, whatever text it was read from. */
   #temporal(temporal: Temporal): string {
     this.#run.meter.spend(temporalUnits(temporal) + PRINT_UNITS);
-    return textOf(fieldsOf(temporal));
+    return formatTemporal(fieldsOf(temporal));
   }
 }
 

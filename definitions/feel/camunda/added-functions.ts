@@ -25,7 +25,7 @@ import { temporalUnits } from '../temporal-units.ts';
 import { civilDate, daysInMonth } from '../temporal/calendar.ts';
 import { fieldsOf } from '../temporal/fields.ts';
 import { dateOf } from '../temporal/functions.ts';
-import { textOf } from '../temporal/print.ts';
+import { formatTemporal } from '../temporal/print.ts';
 import { offsetZone } from '../temporal/shapes.ts';
 import { isFeelContext, isList } from '../value-kind.ts';
 
@@ -132,8 +132,8 @@ function withJavaZones(given: FeelValue): FeelValue {
   }
   if (!(given instanceof Temporal)) return given;
   const fields = fieldsOf(given);
-  if (fields.kind !== 'date-time' || fields.zone?.kind !== 'iana') return textOf(fields);
-  return `${textOf({ ...fields, zone: offsetZone(fields.offsetSeconds) })}[${fields.zone.id}]`;
+  if (fields.kind !== 'date-time' || fields.zone?.kind !== 'iana') return formatTemporal(fields);
+  return `${formatTemporal({ ...fields, zone: offsetZone(fields.offsetSeconds) })}[${fields.zone.id}]`;
 }
 
 function toBase64(given: string, run: Run): string {

@@ -151,8 +151,8 @@ function contextPut(args: Arguments, run: Run, byNames?: Signature): FeelValue {
   const missing = keys.slice(depth).filter((key) => typeof key === 'string');
   if (depth + missing.length < keys.length) return invoke(args, run, byNames);
   for (const _key of missing) payForProperties(run.meter, 1);
-  const made = missing.reduceRight((inside, key): FeelValue => ({ [key]: inside }), value);
-  return invoke([start, keys.slice(0, depth), made], run, byNames);
+  const nested = missing.reduceRight((inside, key): FeelValue => ({ [key]: inside }), value);
+  return invoke([start, keys.slice(0, depth), nested], run, byNames);
 }
 
 /** Maps Java's names of rounding modes to the FEEL functions that round that way. */

@@ -11,7 +11,7 @@ import { equalValues } from '../equality.ts';
 import type { FeelContext, FeelValue, Run } from '../runtime.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
 import { data, elementOf, kindOf } from './juel-conversions.ts';
-import { fail, juelMethod, textOf } from './juel-members.ts';
+import { fail, juelMethod, javaToString } from './juel-members.ts';
 import { unreadableObject } from './object-values.ts';
 import { scriptText } from './script-arithmetic.ts';
 
@@ -30,7 +30,8 @@ function invoke(base: FeelValue, member: string, args: readonly FeelValue[], run
   // In Groovy, even null has the methods `equals` and `toString`.
   if (base !== null || language === 'groovy') {
     if (name === 'equals') return equalValues(base, first, run) === true;
-    if (name === 'toString') return language === 'juel' ? textOf(base, run) : scriptText(base, language, run);
+    if (name === 'toString')
+      return language === 'juel' ? javaToString(base, run) : scriptText(base, language, run);
   }
   if (base === null) return fail(`null has no method ${name}`);
   const call = { language, name, args, run };
@@ -81,7 +82,7 @@ function ofString(base: string, call: Call): FeelValue | undefined {
 /** Returns a method's first argument as a string. JUEL and JavaScript convert any value, but Groovy fails for a non-string. */
 function textArgument({ language, name, args: [first = null], run }: Call): string {
   if (language === 'groovy' && typeof first !== 'string') return fail(`${name} takes a string`);
-  const written = language === 'juel' ? textOf(first ?? '', run) : scriptText(first, language, run);
+  const written = language === 'juel' ? javaToString(first ?? '', run) : scriptText(first, language, run);
   run.meter.spendCharacters(written.length);
   return written;
 }

@@ -44,7 +44,7 @@ function property(base: FeelValue, name: string, isJson: boolean, run: Run): Fee
 }
 
 /** Works like Java's `toString`. A list or context that is no Java object is a Spin node, whose text is JSON. */
-export function textOf(value: FeelValue, run: Run): string {
+export function javaToString(value: FeelValue, run: Run): string {
   if (typeof value !== 'object' || value === null || isFeelNumber(value) || value instanceof Temporal)
     return javaText(value, '', run);
   if (isCamundaObject(value)) throw unreadableObject();
@@ -104,9 +104,10 @@ export function juelMethod(base: FeelValue, name: string, args: readonly FeelVal
   if (base === null) return null;
   if (isCamundaObject(base)) throw unreadableObject();
   const [first = null] = args;
-  if (name === 'toString') return textOf(base, run);
+  if (name === 'toString') return javaToString(base, run);
   if (name === 'equals') return equalValues(base, first, run) === true;
-  if (name === 'hasProp') return isFeelContext(base) && propertyOf(base, textOf(first, run)) !== undefined;
+  if (name === 'hasProp')
+    return isFeelContext(base) && propertyOf(base, javaToString(first, run)) !== undefined;
   // `toDate` returns the string form in which a Camunda `Date` is stored.
   if (name === 'toDate' && base instanceof Temporal && base.text.endsWith('Z'))
     return new Date(base.text).toISOString().replace('Z', '-00:00');
@@ -114,7 +115,7 @@ export function juelMethod(base: FeelValue, name: string, args: readonly FeelVal
   if (typeof base !== 'string' || ofText === undefined) return fail(`${kindOf(base)} has no method ${name}`);
   const textAt = (index: number): string => {
     const arg = args[index] ?? '';
-    const written = textOf(arg, run);
+    const written = javaToString(arg, run);
     run.meter.spendCharacters(written.length);
     return written;
   };
@@ -141,7 +142,7 @@ export const juelMembers: readonly Builtin[] = [
   unary('juelJson', value, json),
   // `type` records the Java type that a client sent, as in `Double 5`. A whole `Double` is then written with `.0`.
   binary('juelText', value, ['type', data], (given, type, run) => {
-    const written = given === null ? '' : textOf(given, run);
+    const written = given === null ? '' : javaToString(given, run);
     return isFeelNumber(given) && type === `Double ${written}` && !written.includes('.')
       ? `${written}.0`
       : written;

@@ -3,7 +3,7 @@
  * are used as names. Each is replaced by as many harmless characters, so all offsets stay, and the tree reader takes
  * names and strings from the text as it was written.
  */
-import { SyntaxFault } from '../check-text.ts';
+import { ParseError } from '../check-text.ts';
 
 const COMMENT = String.raw`\/\/.*|\/\*[^]*?(?:\*\/|$)`;
 const STRING = String.raw`"(?:\\[^]|[^"\\])*"?`;
@@ -18,7 +18,7 @@ const keywords: ReadonlySet<string> = new Set(
   'for in return if then else some every satisfies or and between instance of function external'.split(' '),
 );
 
-/** @throws SyntaxFault for a name in backticks that is empty or does not end */
+/** @throws ParseError for a name in backticks that is empty or does not end */
 export function maskCamundaSyntax(written: string): string {
   let before = '';
   return written.replace(token, (found: string, offset: number) => {
@@ -32,7 +32,7 @@ export function maskCamundaSyntax(written: string): string {
 function masked(found: string, before: string, rest: string, offset: number): string {
   if (found.startsWith('"')) return found.replace(/[\n-\r\u2028\u2029]/g, ' ');
   if (found.startsWith('`') && !/^`[^`]+`$/.test(found)) {
-    throw new SyntaxFault('this name in backticks is empty or does not end', offset);
+    throw new ParseError('this name in backticks is empty or does not end', offset);
   }
   const isName = /^`|^get\s|\$/.test(found) || (keywords.has(found) && isUsedAsName(found, before, rest));
   return isName && !rest.startsWith('{') ? '_'.repeat(found.length) : found;

@@ -12,7 +12,7 @@ import { add, multiply, subtract } from '../number-arithmetic.ts';
 import type { FeelValue, Run } from '../runtime.ts';
 import { isFeelContext, isList } from '../value-kind.ts';
 import { data } from './juel-conversions.ts';
-import { textOf } from './juel-members.ts';
+import { javaToString } from './juel-members.ts';
 import { javaClasses } from './object-values.ts';
 import { cannot, isScalar, operate } from './script-operators.ts';
 
@@ -30,7 +30,7 @@ export function scriptText(value: FeelValue, language: string, run: Run): string
   const isJavaCollection =
     className?.startsWith('java.util.') === true || (className === '' && isList(value));
   const isOwn = className === BUILT || (language === 'groovy' && isJavaCollection);
-  const written = isOwn ? collectionText(value, language, run) : textOf(value, run);
+  const written = isOwn ? collectionText(value, language, run) : javaToString(value, run);
   run.meter.spendCharacters(written.length);
   return written;
 }

@@ -13,7 +13,7 @@ import { compareValues } from '../order.ts';
 import type { FeelValue, Run } from '../runtime.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
 import { data, juelNumber, kindOf } from './juel-conversions.ts';
-import { fail, textOf } from './juel-members.ts';
+import { fail, javaToString } from './juel-members.ts';
 import { unreadableObject } from './object-values.ts';
 
 export function isScalar(value: FeelValue): value is null | boolean | string | FeelNumber {
@@ -48,7 +48,7 @@ function sum(left: FeelValue, right: FeelValue, language: string, run: Run): Fee
     (typeof right === 'string' && isScalar(left) && (language !== 'groovy' || typeof left !== 'boolean'));
   if (isJoined) {
     const [one = '', other = ''] = [left, right].map((each) =>
-      isFeelNumber(each) ? toText(each) : textOf(each, run),
+      isFeelNumber(each) ? toText(each) : javaToString(each, run),
     );
     run.meter.spendCharacters(one.length + other.length);
     return one + other;

@@ -10,7 +10,7 @@ import { isBuiltinSignature } from '../builtins/define.ts';
 import { wrong, type Kind } from '../builtins/parameter.ts';
 import { CallArguments, type Arrangement } from '../compile/arguments.ts';
 import type { FeelFunction } from '../runtime.ts';
-import { itemsFault, resultOf } from './builtin-types.ts';
+import { itemsError, resultOf } from './builtin-types.ts';
 import type { Checker } from './checker.ts';
 import { resultOfConstants, type Fit } from './constant-calls.ts';
 import { refuseArguments } from './refuse-arguments.ts';
@@ -30,34 +30,34 @@ export function typeOfBuiltinCall(
   });
   const [first] = fitting;
   if (first === undefined) return refuseArguments(node, builtin.signatures, checker);
-  const faults = fitting.map((fit) => faultOf(callee.name, fit, values));
-  const [fault] = faults;
-  if (fault !== undefined && fault !== null && !faults.includes(null)) {
-    const place = fault.index === null ? undefined : nodes[fault.index];
+  const problems = fitting.map((fit) => argumentError(callee.name, fit, values));
+  const [problem] = problems;
+  if (problem !== undefined && problem !== null && !problems.includes(null)) {
+    const place = problem.index === null ? undefined : nodes[problem.index];
     return place === undefined
-      ? checker.error('SUTRA.FEEL.ARGUMENTS_INVALID', node, fault.message)
-      : checker.error('SUTRA.FEEL.TYPE_MISMATCH', place, fault.message);
+      ? checker.error('SUTRA.FEEL.ARGUMENTS_INVALID', node, problem.message)
+      : checker.error('SUTRA.FEEL.TYPE_MISMATCH', place, problem.message);
   }
   const constant = resultOfConstants(callee.name, builtin, first, nodes);
-  if (constant !== null && constant.fault !== null) {
-    return checker.error('SUTRA.FEEL.VALUE_INVALID', node, constant.fault);
+  if (constant !== null && constant.problem !== null) {
+    return checker.error('SUTRA.FEEL.VALUE_INVALID', node, constant.problem);
   }
   const result = resultOf(callee.name, inOrder(first.places, values), nodes);
   return membersOf(result).find(({ kind }) => kind === constant?.kind) ?? result;
 }
 
-interface ArgumentFault {
+interface ArgumentError {
   /** This is the index of the argument, or null if it is not given. */
   readonly index: number | null;
   readonly message: string;
 }
 
 /** Finds the first argument that is missing, or whose type the function never accepts. Returns null if all may be valid. */
-function faultOf(
+function argumentError(
   name: string,
   { signature, places }: Fit,
   values: readonly StaticType[],
-): ArgumentFault | null {
+): ArgumentError | null {
   const parameters = isBuiltinSignature(signature) ? signature.parameters : [];
   for (const [position, indexes] of argumentsByParameter(places, values.length).entries()) {
     const parameter = parameters[position];
@@ -71,7 +71,7 @@ function faultOf(
       return { index, message };
     }
   }
-  return itemsFault(name, values);
+  return itemsError(name, values);
 }
 
 /** Lists the indexes of the arguments that each parameter receives. */

@@ -130,7 +130,7 @@ export const itemKinds: ReadonlyMap<string, readonly ValueKind[]> = new Map<stri
 const decidedByOne: ReadonlySet<string> = new Set(['all', 'any']);
 
 /** Finds the first item of a wrong type in a call such as `sum(…)`, or returns null. A single list stands for its items. */
-export function itemsFault(
+export function itemsError(
   name: string,
   types: readonly StaticType[],
 ): { readonly index: number; readonly message: string } | null {

@@ -84,17 +84,17 @@ function checkParameters(
     const position = args.kind === 'positional' ? index : names.indexOf(args.entries[index]?.name.name ?? '');
     const parameter = parameters[position] ?? anyType;
     const place = argumentValues(args)[index];
-    if (place === undefined || mayBeMade(type, parameter)) continue;
+    if (place === undefined || mayConvertTo(type, parameter)) continue;
     const message = `'${names[position] ?? ''}' must be ${describe(parameter)}, not ${describe(type)}`;
     checker.error('SUTRA.FEEL.TYPE_MISMATCH', place, message);
   }
 }
 
 /** Whether a value of `type` may have the wanted type, or be implicitly converted to it (`coerced` in compile/conformance.ts). */
-function mayBeMade(type: StaticType, wanted: StaticType): boolean {
+function mayConvertTo(type: StaticType, wanted: StaticType): boolean {
   const [kinds, wantedKinds] = [kindsOf(type), kindsOf(wanted)];
   if (kinds === null || wantedKinds === null || kinds.some((kind) => wantedKinds.includes(kind))) return true;
-  if (wantedKinds.includes('list')) return mayBeMade(type, elementOf(wanted));
-  if (kinds.includes('list') && mayBeMade(elementOf(type), wanted)) return true;
+  if (wantedKinds.includes('list')) return mayConvertTo(type, elementOf(wanted));
+  if (kinds.includes('list') && mayConvertTo(elementOf(type), wanted)) return true;
   return kinds.includes('date') && wantedKinds.includes('date-time');
 }

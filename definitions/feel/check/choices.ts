@@ -8,7 +8,7 @@ import { choicesOf, membersOf, simple, unionOf, type Choice, type StaticType } f
 const MAX_LISTED = 8;
 
 /** Says why the type does not allow the literal. Returns null if it does, or if the node is no literal of its kind. */
-export function choiceFault(type: StaticType, node: Expression): string | null {
+export function choiceError(type: StaticType, node: Expression): string | null {
   const choices = choicesOf(type);
   if (choices === null) return null;
   const value = constantOf(node);
@@ -27,8 +27,8 @@ export function listChoices(choices: readonly Choice[]): string {
 /** Warns if a value of the type is compared with a literal, or a list of literals, that it can never equal. */
 export function checkChoice(type: StaticType, node: Expression, checker: Checker): void {
   for (const literal of node.kind === 'list' ? node.items : [node]) {
-    const fault = choiceFault(type, literal);
-    if (fault !== null) checker.warning('SUTRA.FEEL.TYPE_MISMATCH', literal, fault);
+    const problem = choiceError(type, literal);
+    if (problem !== null) checker.warning('SUTRA.FEEL.TYPE_MISMATCH', literal, problem);
   }
 }
 

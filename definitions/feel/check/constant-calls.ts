@@ -23,8 +23,8 @@ const matchers: ReadonlySet<string> = new Set(['matches', 'replace', 'split', 'e
 
 /** A call with constant arguments gives a value of some kind, or null with a reason. */
 export type ConstantResult =
-  | { readonly kind: ValueKind; readonly fault: null }
-  | { readonly kind: 'null'; readonly fault: string };
+  | { readonly kind: ValueKind; readonly problem: null }
+  | { readonly kind: 'null'; readonly problem: string };
 
 /** A signature that the arguments of a call fit. */
 export interface Fit {
@@ -58,18 +58,18 @@ function takesNull(signature: Signature, index: number): boolean {
 }
 
 function resultOfCall(fn: FeelFunction, args: readonly (FeelValue | undefined)[]): ConstantResult | null {
-  const faults: string[] = [];
+  const problems: string[] = [];
   const run: Run = {
     meter: new Meter(new TurnBudget(0)),
     warn: (code, message) => {
-      if (code === 'ARGUMENT') faults.push(message);
+      if (code === 'ARGUMENT') problems.push(message);
     },
   };
   try {
     const value = fn.invoke(args, run);
-    if (value !== null) return { kind: kindOf(value), fault: null };
-    const [fault] = faults;
-    return fault === undefined ? null : { kind: 'null', fault };
+    if (value !== null) return { kind: kindOf(value), problem: null };
+    const [problem] = problems;
+    return problem === undefined ? null : { kind: 'null', problem };
   } catch (error) {
     if (error instanceof FeelEvaluationError) return null;
     throw error;

@@ -198,18 +198,18 @@ export function staticTypeOf(type: FeelType): StaticType {
   if (type.kind === 'context') return contextTypeOf(type, type.entries);
   // Nothing more is known about a list that contains itself without a context in between (T3).
   ofDeclared.set(type, anyType);
-  const made = plainTypeOf(type);
-  ofDeclared.set(type, made);
-  return made;
+  const converted = plainTypeOf(type);
+  ofDeclared.set(type, converted);
+  return converted;
 }
 
 function contextTypeOf(type: FeelType, declared: ReadonlyMap<string, FeelType>): ContextType {
   const entries = new Map<string, StaticType>();
   const others = declared.size === 0 ? 'possible' : 'unlikely';
-  const made: ContextType = { kind: 'context', entries, others };
-  ofDeclared.set(type, made);
+  const converted: ContextType = { kind: 'context', entries, others };
+  ofDeclared.set(type, converted);
   for (const [name, entry] of declared) entries.set(name, staticTypeOf(entry));
-  return made;
+  return converted;
 }
 
 function plainTypeOf(type: Exclude<FeelType, { readonly kind: 'context' }>): StaticType {

@@ -65,7 +65,7 @@ export function filtering(parts: FilterParts): Code {
     const list = listOf(source(frame), sourcePlace, frame);
     if (list === null) return null;
     frame.slots[slot] = list[0];
-    if (list.length === 0) return ofNothing(parts, frame);
+    if (list.length === 0) return filterEmptyList(parts, frame);
     frame.run.meter.spend(units);
     const first = test(frame);
     if (isFeelNumber(first)) return elementAt(list, first, testPlace, frame);
@@ -98,7 +98,7 @@ function listOf(value: FeelValue, place: Span, frame: Frame): readonly FeelValue
 }
 
 /** Filters an empty list, in which an index finds no element and a condition leaves none. */
-function ofNothing({ test, testPlace, units, isTruth }: FilterParts, frame: Frame): FeelValue {
+function filterEmptyList({ test, testPlace, units, isTruth }: FilterParts, frame: Frame): FeelValue {
   if (isTruth) return [];
   frame.run.meter.spend(units);
   const value = frame.run.evaluateMuted(test, frame);

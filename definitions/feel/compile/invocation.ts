@@ -44,9 +44,9 @@ function builtinOf(callee: Expression, scope: Scope): FeelFunction | undefined {
 /** Compiles a call of a built-in function, with a fast path for the usual one or two positional arguments. */
 function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Code {
   const { callee } = node;
-  const [asked] = argumentValues(node.arguments);
-  if (callee.kind === 'name' && callee.name === 'juelHasVariable' && asked?.kind === 'name') {
-    const read = readerOf(scope.find(asked.name));
+  const [firstArgument] = argumentValues(node.arguments);
+  if (callee.kind === 'name' && callee.name === 'juelHasVariable' && firstArgument?.kind === 'name') {
+    const read = readerOf(scope.find(firstArgument.name));
     return (frame) => read(frame) !== undefined;
   }
   const isBorrower = callee.kind === 'name' && borrowers.has(callee.name);

@@ -52,8 +52,8 @@ export function subtractTemporals(left: Temporal, right: Temporal, nowMs: number
     const nanos = nanosBetweenTimes(a, b, nowMs);
     return nanos === null ? null : temporalOf(daysTimeFields(BigInt(nanos)));
   }
-  const start = isDateOrDateTime(b) ? onLine(b) : null;
-  const end = isDateOrDateTime(a) ? onLine(a) : null;
+  const start = isDateOrDateTime(b) ? timelinePoint(b) : null;
+  const end = isDateOrDateTime(a) ? timelinePoint(a) : null;
   if (start === null || end === null || start.isLocal !== end.isLocal) return null;
   return temporalOf(daysTimeFields(nanosBetween(start.point, end.point)));
 }
@@ -171,7 +171,10 @@ function later({ day, nanos }: Point, distance: bigint): Point | null {
 }
 
 /** Converts a date, or a date and time, to a point in UTC or in zoneless local time. A date is midnight UTC (A2). */
-function onLine(value: DateFields | DateTimeFields): { readonly point: Point; readonly isLocal: boolean } {
+function timelinePoint(value: DateFields | DateTimeFields): {
+  readonly point: Point;
+  readonly isLocal: boolean;
+} {
   return value.kind === 'date'
     ? { point: { day: value.day, nanos: 0 }, isLocal: false }
     : { point: pointOf(value), isLocal: value.zone === null };

@@ -11,7 +11,7 @@
 import type { Temporal } from '../../data/values/value.ts';
 import { pointOf, timeOffset } from './date-time.ts';
 import { fieldsOf } from './fields.ts';
-import { textOf } from './print.ts';
+import { formatTemporal } from './print.ts';
 import { NANOS_PER_SECOND, type DateTimeFields, type TimeFields } from './shapes.ts';
 
 export type Order = -1 | 0 | 1;
@@ -40,7 +40,7 @@ export function equalTemporals(left: Temporal, right: Temporal, nowMs: number): 
 /** `is()`: whether the two are the same value in the same form, so that nothing can tell them apart. */
 export function isSameTemporal(left: Temporal, right: Temporal): boolean {
   if (left.kind !== right.kind) return false;
-  return left.text === right.text || textOf(fieldsOf(left)) === textOf(fieldsOf(right));
+  return left.text === right.text || formatTemporal(fieldsOf(left)) === formatTemporal(fieldsOf(right));
 }
 
 function compareTimes(a: TimeFields, b: TimeFields, nowMs: number): Order | null {

@@ -2,7 +2,7 @@
 import { Temporal } from '../../data/values/value.ts';
 import { FeelEvaluationError } from '../errors.ts';
 import { fieldsFromText } from './parse.ts';
-import { textOf } from './print.ts';
+import { formatTemporal } from './print.ts';
 import type { Fields } from './shapes.ts';
 
 const fieldsByTemporal = new WeakMap<Temporal, Fields>();
@@ -24,7 +24,7 @@ export function temporalOf(fields: Fields): Temporal;
 export function temporalOf(fields: Fields | null): Temporal | null;
 export function temporalOf(fields: Fields | null): Temporal | null {
   if (fields === null) return null;
-  const temporal = new Temporal(fields.kind, textOf(fields));
+  const temporal = new Temporal(fields.kind, formatTemporal(fields));
   fieldsByTemporal.set(temporal, fields);
   return temporal;
 }

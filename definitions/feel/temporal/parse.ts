@@ -1,7 +1,7 @@
 /**
  * Parses dates, times and durations into numeric fields. Each parser returns null for an invalid string.
  *
- * - `fieldsFromText(kind, textOf(fields))` gives the same fields.
+ * - `fieldsFromText(kind, formatTemporal(fields))` gives the same fields.
  * - Parsing is strict. A value is refused if it does not exist, is outside FEEL's range, or would have to be rounded.
  *
  * The texts are those of XML Schema, with an IANA zone after `@` as the other form of an offset. Beyond them a `z` is

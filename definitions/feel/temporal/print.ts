@@ -7,7 +7,7 @@
 import { civilDate } from './calendar.ts';
 import { MONTHS_PER_YEAR, NANOS_PER_DAY, NANOS_PER_SECOND, type Fields, type Zone } from './shapes.ts';
 
-export function textOf(fields: Fields): string {
+export function formatTemporal(fields: Fields): string {
   switch (fields.kind) {
     case 'date':
       return dateText(fields.day);

@@ -4,7 +4,7 @@ import type { XmlAttribute, XmlDocument, XmlElement } from '../../data/xml/docum
 import { attributeOf, findAttribute } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { compileExpression, type CompiledExpression, type FeelDialect, FeelSyntaxError } from '../../feel.ts';
-import { shortLimitFault } from '../../feel/check-text.ts';
+import { shortLimitError } from '../../feel/check-text.ts';
 import { ExpressionCount } from '../../feel/expression-count.ts';
 import { roleOf, type ExpressionRole, type ModelExpression } from '../../model/expression-use.ts';
 import type { Report } from './report.ts';
@@ -156,7 +156,7 @@ export class Expressions {
       return known;
     }
     try {
-      const tooLong = this.#allowsLong ? null : shortLimitFault(text);
+      const tooLong = this.#allowsLong ? null : shortLimitError(text);
       if (tooLong !== null) throw new FeelSyntaxError(tooLong, 1, 1);
       const compiled = sharedExpression(text, this.#dialect);
       this.#compiled.set(text, compiled);

@@ -16,13 +16,13 @@ export const businessRuleTask: Behaviour<ServiceTask> = {
     if (implementation.kind !== 'decision') return serviceTask.enter(step, token, node);
     const { decision, call } = implementation;
     const form = call?.form ?? null;
-    const made =
+    const resolved =
       call === undefined
         ? { decision, deploymentId: token.scope.deploymentId }
         : calledDecision(step, token, call, decision);
     // Camunda 7 discards a decision's result rows if the task has no result variable.
     const isKept = node.outputVariable !== null;
-    const result = decide(step, token, node, made, isKept ? form : null);
+    const result = decide(step, token, node, resolved, isKept ? form : null);
     if (isKept || (result !== null && form === null)) takeAnswer(step, token, node, result);
     return 'done';
   },

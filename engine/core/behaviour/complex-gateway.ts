@@ -1,7 +1,7 @@
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { ComplexGateway } from '../../../definitions/model/model.ts';
 import { holds } from '../data/evaluate.ts';
-import { addJoining, keepTaken, takeJoining, type LiveToken } from '../state/live-state.ts';
+import { addJoining, markWaitingForReset, takeJoining, type LiveToken } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**
@@ -19,7 +19,7 @@ export const complexGateway: Behaviour<ComplexGateway> = {
     if (!fires) return 'joins';
     const flowIds = new Set(scope.joining?.get(node.id)?.keys());
     const taken = takeJoining(scope, node.id);
-    if (flowIds.size < node.incoming.length) keepTaken(scope, node.id, flowIds);
+    if (flowIds.size < node.incoming.length) markWaitingForReset(scope, node.id, flowIds);
     // If an older token waits on the same flow, the gateway consumes the older token, and the new token stays for the next round.
     const onward = taken.includes(token) ? token : taken[0];
     for (const other of taken) if (other !== onward) step.removeToken(other);

@@ -33,13 +33,14 @@ export const endEvent: Behaviour<EndEvent> = {
         return;
       }
       if (result.kind === 'error') {
-        const said = result.message === undefined ? null : evaluate(step, token, result.message);
-        const unsaid = depthFirstOf(token.scope) === undefined ? `thrown by the end event ${node.id}` : null;
+        const ownMessage = result.message === undefined ? null : evaluate(step, token, result.message);
+        const defaultMessage =
+          depthFirstOf(token.scope) === undefined ? `thrown by the end event ${node.id}` : null;
         throwBpmnError(step, token, {
           code: computedCode(step, token, result) ?? result.errorCode,
-          message: typeof said === 'string' ? said : unsaid,
+          message: typeof ownMessage === 'string' ? ownMessage : defaultMessage,
           // An author's message may quote variables, which the history must not show.
-          ...(typeof said === 'string' ? { reported: 'withheld' } : {}),
+          ...(typeof ownMessage === 'string' ? { reported: 'withheld' } : {}),
           uncaughtAs: 'SUTRA.BPMN_ERROR.UNCAUGHT',
         });
         return;

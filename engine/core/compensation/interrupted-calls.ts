@@ -8,7 +8,7 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext, type Context } from '../../../definitions/data/values/value.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
-import { giveOutputs } from '../data/data-mappings.ts';
+import { mapOutputs } from '../data/data-mappings.ts';
 import { holds } from '../data/evaluate.ts';
 import { ownContext, processScopeOf } from '../data/scope-variables.ts';
 import { takeAnswer } from '../data/take-answer.ts';
@@ -191,7 +191,7 @@ export function variablesOfResult(
   if (node.throws.some(({ when }) => holds(step, token, when, elementId))) return null;
   for (const activity of graph.undoableCalls?.get(elementId) ?? []) {
     const outputs = activity.data.outputs.filter(({ to }) => to.kind === 'variable');
-    giveOutputs(step, token, {
+    mapOutputs(step, token, {
       ...activity,
       data: { ...activity.data, outputs, locals: [], isClosed: false },
     });

@@ -323,7 +323,7 @@ class Secrets {
       for (const [key, inner] of Object.entries(value))
         this.collectNamed(inner, names, under ?? (names.has(key) ? key : null));
     } else if (under !== null) {
-      const text = textOf(value);
+      const text = searchableText(value);
       if (text !== null && text.length >= this.#minCharacters) this.#texts.set(text, under);
     }
   }
@@ -333,7 +333,7 @@ class Secrets {
     if (this.#texts.size === 0) return null;
     if (Array.isArray(value)) return this.#findFirst(value as readonly Value[]);
     if (isContext(value)) return this.#findFirst([...Object.keys(value), ...Object.values(value)]);
-    const text = textOf(value);
+    const text = searchableText(value);
     if (text === null) return null;
     for (const [secret, name] of this.#texts) if (text.includes(secret)) return name;
     return null;
@@ -349,7 +349,7 @@ class Secrets {
 }
 
 /** Returns a scalar's text for a comparison that ignores case, or null if the value is not distinctive. */
-function textOf(value: Value): string | null {
+function searchableText(value: Value): string | null {
   if (typeof value === 'string') return value.toLowerCase();
   if (value instanceof Temporal) return value.text.toLowerCase();
   return isFeelNumber(value) ? String(value) : null;

@@ -30,16 +30,16 @@ export function codeHeaders(
     const size = asciiJson(found).length;
     const fits = size <= room;
     if (fits) room -= size;
-    const told = {
+    const description = {
       text,
       ...(variable !== null && { variable }),
       ...(fits ? found : { error: 'the value is too large' }),
     };
-    groups.set(group, [...(groups.get(group) ?? []), [name, told]]);
+    groups.set(group, [...(groups.get(group) ?? []), [name, description]]);
   }
   const evaluated = [...groups].map(([group, all]) => [
     group,
-    group === 'arguments' ? all.map(([, told]) => told) : Object.fromEntries(all),
+    group === 'arguments' ? all.map(([, description]) => description) : Object.fromEntries(all),
   ]);
   if (hasWorkers) headers.set(CODE_HEADER, asciiJson({ ...code.facts, ...Object.fromEntries(evaluated) }));
   return Object.fromEntries(headers);

@@ -49,7 +49,7 @@ export function takeInputs(step: Step, token: LiveToken, { data, loop }: Activit
  * Runs an activity's output mappings. They write to the outer scopes, even if a local variable has the target's name.
  * @throws ElementFailure
  */
-export function giveOutputs(step: Step, token: LiveToken, { data, loop }: Activity): void {
+export function mapOutputs(step: Step, token: LiveToken, { data, loop }: Activity): void {
   const { scope } = token;
   if (data.outputs.length === 0) return;
   const isOwn = data.locals.length > 0 || data.isClosed;
@@ -65,7 +65,7 @@ export function giveOutputs(step: Step, token: LiveToken, { data, loop }: Activi
 }
 
 /** Runs the output mappings of an interrupted element. A mapping that fails, as on a result that never came, is skipped. */
-export function giveFinalOutputs(step: Step, token: LiveToken): void {
+export function mapFinalOutputs(step: Step, token: LiveToken): void {
   const { graph } = token.scope;
   const node = graph.node(token.elementId);
   const names = graph.process.depthFirst?.finalOutputs.get(node.id);
@@ -74,7 +74,7 @@ export function giveFinalOutputs(step: Step, token: LiveToken): void {
   for (const output of outputs) {
     if (output.to.kind !== 'variable' || !names.includes(output.to.path.join('.'))) continue;
     unlessItFails(() => {
-      if (isActivity(node)) giveOutputs(step, token, { ...node, data: { ...node.data, outputs: [output] } });
+      if (isActivity(node)) mapOutputs(step, token, { ...node, data: { ...node.data, outputs: [output] } });
       else setOutputs(step, token, [output]);
     });
   }

@@ -14,12 +14,12 @@ import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { bindingAt, textAt, whichIsMissing } from './call-binding.ts';
-import { recordDecision, type MadeDecision } from './decision-record.ts';
+import { recordDecision, type EvaluatedDecision } from './decision-record.ts';
 import { evaluate } from './evaluate.ts';
 import { lookUp } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
-type FoundDecision = Pick<MadeDecision, 'decision' | 'deploymentId'>;
+type FoundDecision = Pick<EvaluatedDecision, 'decision' | 'deploymentId'>;
 
 /**
  * Finds the deployed decision that a `q:call` currently refers to.
@@ -87,7 +87,7 @@ export function decisionResult(
     const meter = new Meter(budget);
     try {
       const value = toVariableValue(
-        form === null ? result.value : formed(decision, result.value, form),
+        form === null ? result.value : inResultForm(decision, result.value, form),
         meter,
       );
       if (!isTooLarge(value)) return value;
@@ -101,12 +101,12 @@ export function decisionResult(
     const reason = cause instanceof Error ? cause.message : 'unknown error';
     throw new ElementFailure(
       cause instanceof TurnBudgetError ? 'SUTRA.CORE.COST_LIMIT' : 'SUTRA.CORE.DECISION_FAILED',
-      `${reason} (decision ${decision.name} in ${inWords(decision.place)})`,
+      `${reason} (decision ${decision.name} in ${formatPlace(decision.place)})`,
     );
   }
 }
 
-function formed({ name, shape }: Decision, value: FeelValue, form: ResultForm): FeelValue {
+function inResultForm({ name, shape }: Decision, value: FeelValue, form: ResultForm): FeelValue {
   const result = inForm(rowsOf(value, shape), form);
   if ('value' in result) return result.value;
   throw new ElementFailure(
@@ -125,12 +125,12 @@ function noResult({ name }: Decision, problem: DecisionProblem, moreCount: numbe
   const more = moreCount === 0 ? '' : ` (and ${moreCount} more)`;
   return new ElementFailure(
     'SUTRA.CORE.DECISION_FAILED',
-    `the decision ${name} has no result: ${code}: ${message}, in ${inWords(place)}${more}`,
+    `the decision ${name} has no result: ${code}: ${message}, in ${formatPlace(place)}${more}`,
   );
 }
 
 /** Formats a place in a decision file, as in `rules/loan.dmn:12:7 (rule-2)`. */
-function inWords({ file, line, column, elementId }: DecisionProblem['place']): string {
+function formatPlace({ file, line, column, elementId }: DecisionProblem['place']): string {
   const position = [file, line, column].filter((part) => part !== undefined).join(':');
   return elementId === undefined ? position : `${position} (${elementId})`;
 }

@@ -24,9 +24,9 @@ const MAX_VALUE_SIZE = 1_000;
 const NODE_SIZE = 8;
 
 /** Matches calls of the FEEL functions that read a value's properties without naming them (see sensitive-names.ts). */
-const DISSOLVES = /string\(|getentries\(|getvalue\(|tojson\(/;
+const READS_ANY_PROPERTY = /string\(|getentries\(|getvalue\(|tojson\(/;
 
-export interface MadeDecision {
+export interface EvaluatedDecision {
   readonly decision: Decision;
   /** The deployment that has the decision. */
   readonly deploymentId: string;
@@ -38,18 +38,23 @@ export interface MadeDecision {
   readonly result: Value | undefined;
 }
 
-export function recordDecision(step: Step, token: LiveToken, node: ServiceTask, made: MadeDecision): void {
+export function recordDecision(
+  step: Step,
+  token: LiveToken,
+  node: ServiceTask,
+  evaluated: EvaluatedDecision,
+): void {
   if (node.isUnaudited === true || (step.decisionCount += 1) > MAX_RECORDS_PER_TURN) return;
-  const { decision, deploymentId, result } = made;
+  const { decision, deploymentId, result } = evaluated;
   const facts = { decision: decision.name, deploymentId, hasResult: result !== undefined, withheld: null };
   if (!keepsValues(step, token)) {
     step.history('decided', token.elementId, facts, {});
     return;
   }
-  const inputs = decision.inputs.map(({ name }) => ({ name, value: made.lookup(name) ?? null }));
-  const steps = made.steps.map(stepRecord);
+  const inputs = decision.inputs.map(({ name }) => ({ name, value: evaluated.lookup(name) ?? null }));
+  const steps = evaluated.steps.map(stepRecord);
   const audit = DecisionAudit.at(token.scope, node.params);
-  const withheld = audit && reasonToWithhold(audit, node, made, steps);
+  const withheld = audit && reasonToWithhold(audit, node, evaluated, steps);
   step.history(
     'decided',
     token.elementId,
@@ -74,7 +79,7 @@ function keepsValues({ context }: Step, { scope }: LiveToken): boolean {
 function reasonToWithhold(
   audit: DecisionAudit,
   { outputVariable }: ServiceTask,
-  { decision, lookup, readNames, result = null }: MadeDecision,
+  { decision, lookup, readNames, result = null }: EvaluatedDecision,
   steps: readonly Context[],
 ): string | null {
   let reason = audit.foundIn(outputVariable, result);
@@ -87,7 +92,7 @@ function reasonToWithhold(
     if (inside === null) continue;
     const text = expressionText(decision.sources);
     const isNamed = (each: string): boolean => text.includes(each.toLowerCase().replace(/\s+/g, ''));
-    if (DISSOLVES.test(text) || [...audit.names].some(isNamed)) reason ??= inside;
+    if (READS_ANY_PROPERTY.test(text) || [...audit.names].some(isNamed)) reason ??= inside;
   }
   return reason;
 }

@@ -221,8 +221,8 @@ export function evaluateHeaders(
 export function headerValue(name: string, value: Value): string {
   const text = headerText(value);
   if (text !== null && !CONTROL_CHARACTER.test(text)) return text;
-  const fault = text === null ? `is a ${kindOf(value)}` : 'holds a control character';
-  throw new ElementFailure('SUTRA.CORE.HEADER_VALUE_INVALID', `the value of the header ${name} ${fault}`);
+  const problem = text === null ? `is a ${kindOf(value)}` : 'holds a control character';
+  throw new ElementFailure('SUTRA.CORE.HEADER_VALUE_INVALID', `the value of the header ${name} ${problem}`);
 }
 
 /** Returns null for a value that no header can hold: null, a list or a context. */

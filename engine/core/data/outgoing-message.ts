@@ -41,7 +41,7 @@ export function outgoingMessage(
     const target = targetOf(step, channel.computedTarget, given.body);
     message = { ...message, headers: { ...message.headers, [TARGET_HEADER]: target } };
   }
-  const content = written(scope, message, channel, channel?.csv);
+  const content = serialiseBody(scope, message, channel, channel?.csv);
   return content === message ? message : { ...message, ...content };
 }
 
@@ -63,7 +63,7 @@ export function replyContent({ before, context }: Step, scope: LiveScope, given:
   const isOfRequest = (row: Value): boolean =>
     isContext(row) && Object.keys(row).every((name) => csv?.columns?.names.includes(name));
   const isSameTable = Array.isArray(given.body) ? given.body.every(isOfRequest) : isOfRequest(given.body);
-  return written(
+  return serialiseBody(
     scope,
     given,
     channel,
@@ -84,7 +84,7 @@ function ownCharset(body: Value): string | null {
 }
 
 /** Serialises the body for its content type. @throws ElementFailure if the body cannot be written in that format */
-function written(
+function serialiseBody(
   { graph }: LiveScope,
   given: Content,
   channel: ChannelDefinition | undefined,
@@ -124,11 +124,11 @@ function written(
 function targetOf(step: Step, { expression, faultOf }: ComputedTarget, body: Value): string {
   const value = computeOver(step, body)(expression);
   const text = headerText(value);
-  const fault = text === null ? `it is ${value === null ? 'null' : `a ${kindOf(value)}`}` : faultOf(text);
-  if (text !== null && fault === null) return text;
+  const problem = text === null ? `it is ${value === null ? 'null' : `a ${kindOf(value)}`}` : faultOf(text);
+  if (text !== null && problem === null) return text;
   throw new ElementFailure(
     'SUTRA.CORE.TARGET_INVALID',
-    `\`${expression.text}\` does not say where the message goes: ${fault ?? ''}`,
+    `\`${expression.text}\` does not say where the message goes: ${problem ?? ''}`,
   );
 }
 

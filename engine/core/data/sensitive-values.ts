@@ -29,7 +29,7 @@ export class SensitiveValues {
       for (const [key, inner] of Object.entries(value))
         this.collect(inner, names, under ?? (names.has(key) ? key : null));
     } else if (under !== null) {
-      const text = textOf(value);
+      const text = searchableText(value);
       if (text.length >= MIN_CHARACTERS) this.#names.set(text, under);
     }
   }
@@ -50,7 +50,9 @@ export class SensitiveValues {
       const masked = items.map((item) => this.#masked(item, names));
       return masked.some((item, index) => item !== items[index]) ? masked : items;
     }
-    const found = isContext(value) ? this.#findAny(Object.keys(value)) : this.#findAny([textOf(value)]);
+    const found = isContext(value)
+      ? this.#findAny(Object.keys(value))
+      : this.#findAny([searchableText(value)]);
     if (found !== null) return found === REDACTED_VALUES ? REDACTED : { withheld: found };
     if (!isContext(value)) return value;
     const entries = Object.entries(value).map(
@@ -88,7 +90,7 @@ export class SensitiveValues {
 
   /** Whether the variable's value is, as a whole, a sensitive one, or has a field that a redactor hides. */
   has(value: Value, name: string): boolean {
-    return this.#names.has(textOf(value)) || this.#redactions.applied(value, name) !== value;
+    return this.#names.has(searchableText(value)) || this.#redactions.applied(value, name) !== value;
   }
 
   #findAny(texts: readonly string[]): string | null {
@@ -103,7 +105,7 @@ export class SensitiveValues {
 }
 
 /** Returns a scalar as a lower-case string for comparison, or an empty string if the value is not distinctive, such as a boolean. */
-function textOf(value: Value): string {
+function searchableText(value: Value): string {
   if (typeof value === 'string') return value.toLowerCase();
   if (value instanceof Temporal) return value.text.toLowerCase();
   return isFeelNumber(value) ? String(value) : '';

@@ -27,10 +27,10 @@ export function taskPriority(
   if (expression === null) return 0;
   const names: Context = { payload: body, header: headers };
   const value = evaluateOver(step, expression, (name) => ownProperty(names, name));
-  const fault = priorityFault(value);
-  if (typeof value === 'number' && fault === null) return value;
+  const problem = priorityFault(value);
+  if (typeof value === 'number' && problem === null) return value;
   throw new ElementFailure(
     'SUTRA.CORE.TASK_PRIORITY_INVALID',
-    `the priority that channel ${channel} gives the task of ${elementId} ${fault ?? 'is none'}; it must be a whole number from ${MIN_TASK_PRIORITY} to ${MAX_TASK_PRIORITY} (expression: ${expression.text})`,
+    `the priority that channel ${channel} gives the task of ${elementId} ${problem ?? 'is none'}; it must be a whole number from ${MIN_TASK_PRIORITY} to ${MAX_TASK_PRIORITY} (expression: ${expression.text})`,
   );
 }

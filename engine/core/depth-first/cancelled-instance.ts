@@ -3,7 +3,7 @@
  * handed out: nothing waits for them, and they cannot set variables.
  */
 import { behaviourOf } from '../behaviour/behaviours.ts';
-import { giveFinalOutputs } from '../data/data-mappings.ts';
+import { mapFinalOutputs } from '../data/data-mappings.ts';
 import { sendCancelingJobs, sendLastJob } from '../semantics/task-listener-jobs.ts';
 import { unlessItFails } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -27,7 +27,7 @@ export function runLastWork(step: Step, scope: LiveScope, wanted: LastWork): voi
       for (const id of endListenersAt(step, token)) runListener(step, token, id);
     }
     step.withdrawWaits(token);
-    if (wanted.outputs && isBegun) giveFinalOutputs(step, token);
+    if (wanted.outputs && isBegun) mapFinalOutputs(step, token);
   }
   const [token] = tokens;
   if (token !== undefined && wanted.listeners)

@@ -1,6 +1,6 @@
 /** Works through the agenda of a depth-first process (state/agenda.ts) until a token has a flow node to execute. */
 import { messageWithLocals } from '../data/camunda7-variables.ts';
-import { giveFinalOutputs } from '../data/data-mappings.ts';
+import { mapFinalOutputs } from '../data/data-mappings.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { removeInside } from '../semantics/interrupt.ts';
 import { dropRun, openParallelRun } from '../semantics/loops.ts';
@@ -74,7 +74,7 @@ function deliverSignal(step: Step, agenda: Agenda, { id, payload = null }: Agend
 
 function endInterrupted(step: Step, token: LiveToken, hasBegun: boolean): void {
   const { scope } = token;
-  if (hasBegun) giveFinalOutputs(step, token);
+  if (hasBegun) mapFinalOutputs(step, token);
   if (hasBegun && !isRun(token)) step.historyIn(scope, 'interrupted', token.elementId);
   removeInside(step, token);
   if (isRun(token) && scope.index !== undefined) dropRun(step, token);

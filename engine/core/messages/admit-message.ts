@@ -50,11 +50,11 @@ export function admitMessage(
   const validation = {
     outcome: first !== undefined ? 'FATAL' : issues.length > 0 ? 'SOFT_ERRORS' : 'OK',
     tier: structural.length > 0 ? 'structural' : issues.length > 0 ? 'content' : 'n/a',
-    issues: issues.slice(0, MAX_ISSUES).map(({ code, severity, path, message: said, value }) => ({
+    issues: issues.slice(0, MAX_ISSUES).map(({ code, severity, path, message: issueMessage, value }) => ({
       code,
       severity,
       path,
-      message: said,
+      message: issueMessage,
       value,
     })),
     firstIssue: first?.message ?? '',

@@ -58,12 +58,12 @@ export function migrate(
   const snapshot = migratedSnapshot(step, pairs, deploymentId, events);
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);
   mergeUnfitParts(next);
-  tell(step, next, pairs);
+  emitMigration(step, next, pairs);
   rearm(next, events, reasons);
-  return reasons.isEmpty() ? goOn(step, next) : refused(step, deploymentId, reasons);
+  return reasons.isEmpty() ? continueMigrated(step, next) : refused(step, deploymentId, reasons);
 }
 
-function goOn(step: Step, next: Step): AdvanceResult {
+function continueMigrated(step: Step, next: Step): AdvanceResult {
   if (next.before.status === 'failed') return next.finish();
   // All joins are checked again, because a join may need fewer tokens than in the old model.
   for (const scope of next.scopes.values()) next.changedScopes.add(scope);
@@ -105,7 +105,7 @@ function contextIn(context: AdvanceContext, deploymentId: string): AdvanceContex
 }
 
 /** Emits the history and the effects that say where the tokens, calls and timers are after the migration. */
-function tell(step: Step, next: Step, pairs: ProcessPairs): void {
+function emitMigration(step: Step, next: Step, pairs: ProcessPairs): void {
   next.history('migrated', null, { from: step.context.deploymentId, to: next.context.deploymentId });
   for (const scope of next.scopes.values())
     if (isCalledInstance(scope)) next.effects.push(calledInstanceEffect(scope, 'running'));
@@ -118,13 +118,13 @@ function tell(step: Step, next: Step, pairs: ProcessPairs): void {
     next.historyIn(token.scope, 'elementMigrated', elementId, { to: token.elementId });
   }
   for (const wait of next.waits.values()) {
-    if (wait.kind === 'call') tellCall(step, next, pairs, wait);
-    else if (wait.kind === 'timer') tellTimer(step, next, wait);
+    if (wait.kind === 'call') emitCallMigration(step, next, pairs, wait);
+    else if (wait.kind === 'timer') emitTimerMigration(step, next, wait);
   }
 }
 
 /** Emits `callMigrated` for a waiting call even if its element keeps its id, because its request must name the new deployment. */
-function tellCall(step: Step, next: Step, pairs: ProcessPairs, wait: WaitOf<'call'>): void {
+function emitCallMigration(step: Step, next: Step, pairs: ProcessPairs, wait: WaitOf<'call'>): void {
   const token = next.holderOf(wait);
   const before = step.holderOf(wait);
   if ('tokens' in token || 'tokens' in before || pairs.of(before.scope) === null) return;
@@ -140,7 +140,7 @@ function tellCall(step: Step, next: Step, pairs: ProcessPairs, wait: WaitOf<'cal
   });
 }
 
-function tellTimer(step: Step, next: Step, wait: WaitOf<'timer'>): void {
+function emitTimerMigration(step: Step, next: Step, wait: WaitOf<'timer'>): void {
   const { id: waitId, elementId, dueAtMs } = wait;
   if (elementId === step.waits.get(waitId)?.elementId) return;
   const { partId } = next.scopeOf(wait);

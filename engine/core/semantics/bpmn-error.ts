@@ -39,14 +39,15 @@ export function throwBpmnError(
   payload: Context | null = null,
 ): void {
   const catcher = errorCatcher(thrower, error.code);
-  const said = shownMessage(step, thrower, error, catcher);
-  const reported = error.reported === undefined || said === null ? {} : { message: cut(said) };
+  const visibleMessage = shownMessage(step, thrower, error, catcher);
+  const reported =
+    error.reported === undefined || visibleMessage === null ? {} : { message: cut(visibleMessage) };
   step.history('errorThrown', thrower.elementId, { code: error.code, ...reported });
   passResultsUp(step, thrower, catcher);
   if (catcher === null) {
     if (payload !== null) assignAll(thrower.scope, payload);
     if (error.uncaughtAs === 'SUTRA.BPMN_ERROR.UNCAUGHT' && abandon(step, thrower)) return;
-    const why = said === null ? '' : `: ${said}`;
+    const why = visibleMessage === null ? '' : `: ${visibleMessage}`;
     throw new ElementFailure(error.uncaughtAs, `nothing catches the BPMN error ${error.code}${why}`);
   }
   const caught = runCatcher(step, catcher);

@@ -46,7 +46,7 @@ export class ConditionWatch {
     this.#isFresh = false;
     this.#firstUnseenId = step.nextSequence;
     let hasFired = false;
-    for (const wait of waits) if (step.waits.has(wait.id) && this.#look(wait)) hasFired = true;
+    for (const wait of waits) if (step.waits.has(wait.id) && this.#evaluate(wait)) hasFired = true;
     return hasFired;
   }
 
@@ -56,7 +56,7 @@ export class ConditionWatch {
     return this.#isFresh || (isNew && this.#step.placement !== null);
   }
 
-  #look(wait: WaitOf<'condition'>): boolean {
+  #evaluate(wait: WaitOf<'condition'>): boolean {
     const step = this.#step;
     const isTrue = conditionHolds(step, wait) ?? wait.wasTrue;
     if (!isTrue || wait.wasTrue) {

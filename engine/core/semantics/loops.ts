@@ -168,8 +168,8 @@ function asWholeNumber(value: Value): Value {
   return isFeelNumber(value) ? Math.trunc(Number(numberLiteral(value))) : value;
 }
 
-function invalid({ id }: Activity, fault: string): never {
-  throw new ElementFailure('SUTRA.CORE.LOOP_INVALID', `${id} cannot run: ${fault}`);
+function invalid({ id }: Activity, problem: string): never {
+  throw new ElementFailure('SUTRA.CORE.LOOP_INVALID', `${id} cannot run: ${problem}`);
 }
 
 function openRun(

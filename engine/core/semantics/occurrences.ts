@@ -96,20 +96,20 @@ function occur(step: Step, wait: Wait, holder: LiveToken | LiveScope, node: Flow
   if (isParallelMultiple(node)) {
     if (step.waits.has(wait.id)) step.satisfyWait(wait);
     if (holder.waits.some(({ elementId }) => elementId === node.id)) return null;
-    const token = carryOn(step, holder, node);
+    const token = continueAtEvent(step, holder, node);
     // A non-interrupting event waits for all its triggers again.
     if (staysOpen(node)) waitForEvent(step, holder, node);
     return token;
   }
   if (!staysOpen(node) && step.waits.has(wait.id)) step.satisfyWait(wait);
-  return carryOn(step, holder, node);
+  return continueAtEvent(step, holder, node);
 }
 
 /**
  * Continues after an event has occurred: at the boundary event, in the event sub-process, at the token's own node, or at the
  * event after an event-based gateway, whose other waits are withdrawn (BPMN 2.0.2 §13.4.4).
  */
-function carryOn(step: Step, holder: LiveToken | LiveScope, node: FlowNode): LiveToken {
+function continueAtEvent(step: Step, holder: LiveToken | LiveScope, node: FlowNode): LiveToken {
   if ('tokens' in holder) {
     const handler = handlerOf(holder, node);
     return triggerEventSubProcess(step, holder, handler);

@@ -73,7 +73,7 @@ export function isLinkTarget(node: FlowNode): boolean {
 }
 
 /** Explains why no token can reach the node over a sequence flow, or returns null if a token can. */
-export function flawOf(node: FlowNode): string | null {
+export function unreachableReason(node: FlowNode): string | null {
   if (node.kind === 'boundaryEvent') return 'a boundary event, where only its own event leads';
   if (node.kind === 'startEvent') return 'a start event, where only a new scope begins';
   if (isEventSubProcess(node)) return 'an event sub-process, where only its start event leads';
@@ -91,7 +91,7 @@ function targetOf({ process }: Graph, id: string): FlowNode {
   if (node === undefined) refuse(`the process ${process.id} has no element ${JSON.stringify(id)}`);
   const parent = process.nodes.get(node.parentId);
   const isPlainStart = node.kind === 'startEvent' && (parent === undefined || !isEventSubProcess(parent));
-  const flaw = isPlainStart ? null : flawOf(node);
+  const flaw = isPlainStart ? null : unreachableReason(node);
   return flaw === null ? node : refuse(`a token cannot be put at ${id}: it is ${flaw}`);
 }
 

@@ -128,13 +128,16 @@ function keyOf(step: Step, token: LiveToken, reference: StoreReference, isWrite:
   const { store } = reference;
   const result = aliasText(evaluate(step, token, reference.key));
   if (result.kind !== 'text') {
-    const fault = result.kind === 'none' ? 'is null' : result.reason;
-    throw new ElementFailure('SUTRA.CORE.RECORD_KEY_INVALID', `the key for the data store ${store} ${fault}`);
+    const problem = result.kind === 'none' ? 'is null' : result.reason;
+    throw new ElementFailure(
+      'SUTRA.CORE.RECORD_KEY_INVALID',
+      `the key for the data store ${store} ${problem}`,
+    );
   }
   const key = { store, key: result.text, isForUpdate: isWrite || reference.isForUpdate };
   const table = token.scope.graph.process.storeTables?.get(store);
   if (table === undefined) return key;
-  const fault = step.context.records?.faultOf({ table, ...key }, isWrite) ?? null;
-  if (fault === null) return { table, ...key };
-  throw new ElementFailure('SUTRA.CORE.RECORD_REFUSED', `the table of the data store ${store} ${fault}`);
+  const problem = step.context.records?.faultOf({ table, ...key }, isWrite) ?? null;
+  if (problem === null) return { table, ...key };
+  throw new ElementFailure('SUTRA.CORE.RECORD_REFUSED', `the table of the data store ${store} ${problem}`);
 }

@@ -117,7 +117,7 @@ export interface LiveState {
 }
 
 /** Names the process that runs in a scope and in the scopes inside it. */
-export interface Ground {
+export interface DeployedGraph {
   readonly graph: Graph;
   readonly deploymentId: string;
 }
@@ -127,7 +127,7 @@ type ScopeSeed = Pick<
   'id' | 'parent' | 'elementId' | 'owner' | 'variables' | 'writes' | 'partId'
 > &
   Pick<LiveScope, 'kind' | 'index' | 'called'> &
-  Ground;
+  DeployedGraph;
 
 export function liveScope(scope: ScopeSeed): LiveScope {
   // The properties are listed one by one, because this is the hottest path and a spread costs several times as much.
@@ -225,7 +225,7 @@ export function addChild(owner: LiveToken, scope: LiveScope): void {
 }
 
 /** Records that a complex gateway has fired with the tokens of `flowIds`, and waits to be reset. */
-export function keepTaken(scope: LiveScope, gatewayId: string, flowIds: ReadonlySet<string>): void {
+export function markWaitingForReset(scope: LiveScope, gatewayId: string, flowIds: ReadonlySet<string>): void {
   (scope.complexGateways ??= new Map<string, ReadonlySet<string>>()).set(gatewayId, flowIds);
 }
 
@@ -252,8 +252,8 @@ export function takeJoining(
 /** Builds the mutable state from a snapshot and its loaded parts. The callback finds the process that runs in a called scope. */
 export function loadState(
   snapshot: Snapshot,
-  root: Ground,
-  groundOf: (called: NonNullable<Scope['called']>) => Ground,
+  root: DeployedGraph,
+  graphOfCalled: (called: NonNullable<Scope['called']>) => DeployedGraph,
 ): LiveState {
   const state: LiveState = { tokens: new Map(), scopes: new Map(), waits: new Map(), parts: new Map() };
   const writes: Writes = { count: 0, copyUnits: 0, changes: null };
@@ -261,7 +261,7 @@ export function loadState(
     { scopes, tokens, waits }: Omit<Part, 'id' | 'ownerTokenId' | 'index'>,
     partId: number | null,
   ): void => {
-    for (const scope of scopes) loadScope(state, scope, { root, groundOf, writes, partId });
+    for (const scope of scopes) loadScope(state, scope, { root, graphOfCalled, writes, partId });
     for (const stored of tokens) loadToken(state, stored);
     for (const { id, ownerTokenId } of scopes) if (ownerTokenId !== null) attach(state, id, ownerTokenId);
     for (const wait of waits) {
@@ -284,16 +284,16 @@ export function loadState(
 }
 
 interface Loading {
-  readonly root: Ground;
-  readonly groundOf: (called: NonNullable<Scope['called']>) => Ground;
+  readonly root: DeployedGraph;
+  readonly graphOfCalled: (called: NonNullable<Scope['called']>) => DeployedGraph;
   readonly writes: Writes;
   readonly partId: number | null;
 }
 
-function loadScope(state: LiveState, stored: Scope, { root, groundOf, writes, partId }: Loading): void {
+function loadScope(state: LiveState, stored: Scope, { root, graphOfCalled, writes, partId }: Loading): void {
   const { id, parentId, elementId, kind, index, called, variables } = stored;
   const parent = parentId === null ? null : found(state.scopes.get(parentId), 'scope', parentId);
-  const { graph, deploymentId } = called === undefined ? (parent ?? root) : groundOf(called);
+  const { graph, deploymentId } = called === undefined ? (parent ?? root) : graphOfCalled(called);
   const scope = liveScope({
     id,
     parent,
@@ -312,7 +312,7 @@ function loadScope(state: LiveState, stored: Scope, { root, groundOf, writes, pa
   if (stored.routes !== undefined) scope.routes = new Map(Object.entries(stored.routes));
   if (stored.complexGateways === undefined) return;
   for (const [gatewayId, flowIds] of Object.entries(stored.complexGateways)) {
-    keepTaken(scope, gatewayId, new Set(flowIds));
+    markWaitingForReset(scope, gatewayId, new Set(flowIds));
   }
 }
 

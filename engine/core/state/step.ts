@@ -30,7 +30,7 @@ import {
   loadState,
   storedScope,
   storedToken,
-  type Ground,
+  type DeployedGraph,
   type LivePart,
   type LiveScope,
   type LiveToken,
@@ -52,7 +52,7 @@ const WAIT_UNITS = 130;
 const INSTANCE_UNITS = SCOPE_UNITS + TOKEN_UNITS + WAIT_UNITS + 80;
 
 /** The queue drops the tokens that have already run once there are this many, and they make up at least half of it. */
-const FORGOTTEN_AT = 1_000;
+const COMPACT_QUEUE_FROM = 1_000;
 
 const NO_DETAIL: HistoryEffect['detail'] = Object.freeze({});
 
@@ -128,9 +128,9 @@ export class Step {
     this.interruptedCalls =
       snapshot.interruptedCalls === undefined ? null : new InterruptedCallBook(snapshot);
     this.failures = snapshot.failure === null ? [] : [snapshot.failure];
-    const ground: Ground = { graph: graphOf(process), deploymentId: context.deploymentId };
-    const { tokens, scopes, waits, parts } = loadState(snapshot, ground, (called) =>
-      calledGround(context, called),
+    const rootGraph: DeployedGraph = { graph: graphOf(process), deploymentId: context.deploymentId };
+    const { tokens, scopes, waits, parts } = loadState(snapshot, rootGraph, (called) =>
+      calledGraph(context, called),
     );
     this.tokens = tokens;
     this.scopes = scopes;
@@ -324,7 +324,7 @@ export class Step {
     while (this.#queueHead < this.#queue.length) {
       const token = this.#queue[this.#queueHead++];
       // Tokens that have run are dropped from the queue, because a loop keeps adding new ones.
-      if (this.#queueHead >= FORGOTTEN_AT && this.#queueHead * 2 >= this.#queue.length) {
+      if (this.#queueHead >= COMPACT_QUEUE_FROM && this.#queueHead * 2 >= this.#queue.length) {
         this.#queue = this.#queue.slice(this.#queueHead);
         this.#queueHead = 0;
       }
@@ -558,7 +558,7 @@ interface Contents {
   readonly waits: Wait[];
 }
 
-function calledGround(context: AdvanceContext, called: NonNullable<Scope['called']>): Ground {
+function calledGraph(context: AdvanceContext, called: NonNullable<Scope['called']>): DeployedGraph {
   const { deploymentId, processId } = called;
   const process = context.calls?.get(deploymentId, processId) ?? null;
   if (process !== null) return { graph: graphOf(process), deploymentId };

@@ -8,7 +8,7 @@ import { childExpressions, type Expression } from '../../../definitions/feel/ast
 import { builtins, refusedBuiltins } from '../../../definitions/feel/builtins/index.ts';
 import { isFeelName } from '../../../definitions/feel/camunda/juel/feel-text.ts';
 import { translateJuel, type JuelTranslation } from '../../../definitions/feel/camunda/juel/translate.ts';
-import { SyntaxFault } from '../../../definitions/feel/check-text.ts';
+import { ParseError } from '../../../definitions/feel/check-text.ts';
 import { parseExpression } from '../../../definitions/feel/parse-expression.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { type Data, Differs, Fails, juelText, juelValue } from './juel-evaluator.ts';
@@ -121,7 +121,7 @@ describe('a name', () => {
         const tree = parseExpression(`${name}.${name}`);
         return tree.kind === 'path' && tree.property.name === name && isName(tree.source, name);
       } catch (error) {
-        if (error instanceof SyntaxFault) return false;
+        if (error instanceof ParseError) return false;
         throw error;
       }
     };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { compileItemTypes } from '../../../definitions/dmn/compile/item-types.ts';
-import { conform, TypeFault } from '../../../definitions/dmn/types/item-conformance.ts';
+import { conform, TypeMismatch } from '../../../definitions/dmn/types/item-conformance.ts';
 import { anyItem, type ItemType } from '../../../definitions/dmn/types/item-types.ts';
 import { readInput } from '../../../definitions/dmn/types/read-input.ts';
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
@@ -60,7 +60,7 @@ function told(convert: Conversion, value: FeelValue, type: ItemType): Told {
   const meter = new Meter(new TurnBudget(NOW_MS));
   const evaluation = new Evaluation(meter, () => (warningCount += 1));
   const result = convert(value, type, evaluation);
-  const text = result instanceof TypeFault ? `${result.condition}: ${result.message}` : show(result);
+  const text = result instanceof TypeMismatch ? `${result.condition}: ${result.message}` : show(result);
   return { result: text, warningCount, units: meter.spentUnits };
 }
 
@@ -280,7 +280,7 @@ test('a value without allowed values is made one of a type as FEEL does it', () 
       const found = conform(value, type, evaluation);
       const expected = coerced(value, type.feelType, evaluation);
       assert.equal(
-        found instanceof TypeFault ? 'none' : show(found),
+        found instanceof TypeMismatch ? 'none' : show(found),
         expected === undefined ? 'none' : show(expected),
       );
     }),

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import type { Expression } from '../../../definitions/feel/ast.ts';
 import { defaultCostLimits, Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { builtins } from '../../../definitions/feel/builtins/index.ts';
-import { SyntaxFault } from '../../../definitions/feel/check-text.ts';
+import { ParseError } from '../../../definitions/feel/check-text.ts';
 import { checkExpression, type CheckScope } from '../../../definitions/feel/check/check-expression.ts';
 import { Evaluation } from '../../../definitions/feel/compile/evaluation.ts';
 import { compileProgram } from '../../../definitions/feel/compile/program.ts';
@@ -29,7 +29,7 @@ function treeOf(text: string): Expression | null {
   try {
     return parseExpression(text);
   } catch (error) {
-    if (error instanceof SyntaxFault) return null;
+    if (error instanceof ParseError) return null;
     throw error;
   }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { childExpressions, type Expression } from '../../../definitions/feel/ast.ts';
-import { SyntaxFault } from '../../../definitions/feel/check-text.ts';
+import { ParseError } from '../../../definitions/feel/check-text.ts';
 import {
   MAX_EXPRESSION_DEPTH,
   parseExpression,
@@ -10,11 +10,11 @@ import {
   parseUnaryTests,
 } from '../../../definitions/feel/parse-expression.ts';
 
-function faultOf(parse: () => unknown): SyntaxFault {
+function faultOf(parse: () => unknown): ParseError {
   try {
     parse();
   } catch (error) {
-    assert.ok(error instanceof SyntaxFault, String(error));
+    assert.ok(error instanceof ParseError, String(error));
     return error;
   }
   throw new assert.AssertionError({ message: 'it was read' });
@@ -273,7 +273,7 @@ describe('hostile texts end in a fault or a tree', () => {
         try {
           parse(`${piece.repeat(count)}a`, { knownNames: ['a-b'] });
         } catch (error) {
-          assert.ok(error instanceof SyntaxFault, String(error));
+          assert.ok(error instanceof ParseError, String(error));
         }
       };
       endsWell(parseUnaryTests, 60);
@@ -293,7 +293,7 @@ describe('hostile texts end in a fault or a tree', () => {
       assert.equal(parseExpression(text).kind, 'context');
     } catch (error) {
       assert.ok(
-        error instanceof SyntaxFault && /hold each other too often/.test(error.message),
+        error instanceof ParseError && /hold each other too often/.test(error.message),
         String(error),
       );
     }
@@ -382,7 +382,7 @@ describe('hostile texts end in a fault or a tree', () => {
           try {
             parse(source, { knownNames });
           } catch (error) {
-            assert.ok(error instanceof SyntaxFault, String(error));
+            assert.ok(error instanceof ParseError, String(error));
             assert.ok(error.offset >= 0 && error.offset <= source.length, `${error.offset}`);
             assert.match(error.message, /^\S.*\S$/su);
           }

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parser } from 'lezer-feel';
-import { SyntaxFault } from '../../../definitions/feel/check-text.ts';
+import { ParseError } from '../../../definitions/feel/check-text.ts';
 import { parseExpression } from '../../../definitions/feel/parse-expression.ts';
-import { parseToFirstFault } from '../../../definitions/feel/parse-first-fault.ts';
+import { parseToFirstError } from '../../../definitions/feel/parse-first-error.ts';
 
 const read = parser.configure({ top: 'Expression' });
 
@@ -23,9 +23,9 @@ describe('a text with a mistake', () => {
   })) {
     it(`is read little further than that: ${what}`, () => {
       const at = text.search(/[*@]/);
-      const { length } = parseToFirstFault(read, text);
+      const { length } = parseToFirstError(read, text);
       assert.ok(length >= at && length <= at + 300, `${length}`);
-      assert.throws(() => parseExpression(text), SyntaxFault);
+      assert.throws(() => parseExpression(text), ParseError);
     });
   }
 
@@ -33,8 +33,7 @@ describe('a text with a mistake', () => {
     for (const count of [1, 100, 2_900]) {
       assert.throws(
         () => parseExpression(`[1, 2, 3 4${', 5 6'.repeat(count / 3)}]`),
-        (error) =>
-          error instanceof SyntaxFault && error.offset === 9 && /^unexpected '4'/.test(error.message),
+        (error) => error instanceof ParseError && error.offset === 9 && /^unexpected '4'/.test(error.message),
       );
     }
   });
@@ -43,7 +42,7 @@ describe('a text with a mistake', () => {
 describe('a text without one', () => {
   it('is read to its end', () => {
     for (const text of ['1', `[${'1, '.repeat(900)}2]`, `"${'a'.repeat(5_000)}" + b`]) {
-      const tree = parseToFirstFault(read, text);
+      const tree = parseToFirstError(read, text);
       assert.equal(tree.length, text.length);
       assert.deepEqual(nodesOf(tree), nodesOf(read.parse(text)));
     }

@@ -19,7 +19,7 @@ import {
   today,
 } from '../../../definitions/feel/temporal/functions.ts';
 import { fieldsFromText } from '../../../definitions/feel/temporal/parse.ts';
-import { textOf } from '../../../definitions/feel/temporal/print.ts';
+import { formatTemporal } from '../../../definitions/feel/temporal/print.ts';
 import { anyTemporal, at, textOrNull } from './temporal-values.ts';
 
 /** What a text is read as; `true`: as it is. */
@@ -235,7 +235,7 @@ describe('a date, time or duration', () => {
       fc.property(anyTemporal, ({ kind, text }) => {
         const fields = fieldsFromText(kind, text);
         assert.ok(fields);
-        assert.equal(textOf(fields), text);
+        assert.equal(formatTemporal(fields), text);
       }),
       { numRuns: 1_000 },
     );

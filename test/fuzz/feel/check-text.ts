@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../../../definitions/feel.ts';
 import { childExpressions, type Expression, type UnaryTests } from '../../../definitions/feel/ast.ts';
-import { SyntaxFault } from '../../../definitions/feel/check-text.ts';
+import { ParseError } from '../../../definitions/feel/check-text.ts';
 import { parseExpression, parseUnaryTests } from '../../../definitions/feel/parse-expression.ts';
 import { printExpression, printUnaryTests, withoutSpans } from '../../support/feel-print.ts';
 import type { CallWatch } from '../call-watch.ts';
@@ -29,7 +29,7 @@ export function checkParseTests(text: string, watch: CallWatch): UnaryTests | nu
   try {
     tests = watch.time('parse tests', () => parseUnaryTests(text));
   } catch (error) {
-    if (!(error instanceof SyntaxFault)) throw error;
+    if (!(error instanceof ParseError)) throw error;
     const { offset, message } = error;
     if (!(offset >= 0 && offset <= text.length))
       throw new FuzzFailure('a fault is outside of the text', `at ${offset}`);
@@ -77,8 +77,8 @@ function checkPrinted<Tree>(tree: Tree, print: (tree: Tree) => string, parse: (t
   try {
     again = parse(text);
   } catch (error) {
-    if (error instanceof SyntaxFault && BOUNDS.test(error.message)) return;
-    if (error instanceof SyntaxFault)
+    if (error instanceof ParseError && BOUNDS.test(error.message)) return;
+    if (error instanceof ParseError)
       throw new FuzzFailure('a printed tree is refused', `${text}: ${error.message}`);
     throw error;
   }

@@ -1,6 +1,6 @@
 /** Parts of trees put in the places of others: what comes out is FEEL, and often means something. */
 import type { Expression } from '../../../definitions/feel/ast.ts';
-import { SyntaxFault } from '../../../definitions/feel/check-text.ts';
+import { ParseError } from '../../../definitions/feel/check-text.ts';
 import { parseExpression, parseUnaryTests } from '../../../definitions/feel/parse-expression.ts';
 import { printExpression } from '../../support/feel-print.ts';
 import type { Random } from '../random.ts';
@@ -49,7 +49,7 @@ function treesOf(text: string): readonly Expression[] {
     try {
       return read();
     } catch (error) {
-      if (!(error instanceof SyntaxFault)) throw error;
+      if (!(error instanceof ParseError)) throw error;
     }
   }
   return [];

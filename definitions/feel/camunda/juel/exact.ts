@@ -121,11 +121,11 @@ function engineCall(
   }
   if (method === 'getVariable') return quotedVariable(name.value, name.offset, replacements);
   const variable = of({ kind: 'name', name: name.value, offset: name.offset });
-  const said = { kind: 'boolean', isTotal: true } as const;
+  const facts = { kind: 'boolean', isTotal: true } as const;
   // The expression that stands for a loop's counter is null outside of a loop.
   return variable.isPlain
-    ? called(offset, 'juelHasVariable', [variable], said)
-    : called(offset, 'is defined', [variable], said);
+    ? called(offset, 'juelHasVariable', [variable], facts)
+    : called(offset, 'is defined', [variable], facts);
 }
 
 function methodCall(node: NodeOf<'method'>, of: Translate): FeelText | null {

@@ -43,21 +43,25 @@ export interface FeelText {
   readonly path: string | null;
 }
 
-type Said = Partial<Omit<FeelText, 'pieces' | 'offset'>>;
+type ExpressionFacts = Partial<Omit<FeelText, 'pieces' | 'offset'>>;
 
-const nothingSaid = {
+const defaultFacts = {
   level: levels.primary,
   kind: 'unknown',
   isTotal: false,
   literal: null,
   isPlain: false,
   path: null,
-} satisfies Said;
+} satisfies ExpressionFacts;
 
 /** Concatenates parts into one FEEL expression. Parts that are plain strings are mapped to `offset` in the JUEL source. */
-export function written(offset: number, parts: readonly (string | FeelText)[], said: Said = {}): FeelText {
+export function written(
+  offset: number,
+  parts: readonly (string | FeelText)[],
+  facts: ExpressionFacts = {},
+): FeelText {
   const pieces = parts.flatMap((part) => (typeof part === 'string' ? [{ text: part, offset }] : part.pieces));
-  return { ...nothingSaid, ...said, pieces, offset };
+  return { ...defaultFacts, ...facts, pieces, offset };
 }
 
 /** Wraps the expression in parentheses if its precedence is lower than `level`. */
@@ -71,8 +75,8 @@ export function atLeast(level: number, text: FeelText): FeelText {
 /** Turns a boolean that may be null into true or false, because JUEL's booleans are never null. */
 export function asValue(text: FeelText): FeelText {
   if (text.kind !== 'boolean' || text.isTotal) return text;
-  const said: Said = { level: levels.comparison, kind: 'boolean', isTotal: true };
-  return written(text.offset, [atLeast(levels.sum, text), ' = true'], said);
+  const facts: ExpressionFacts = { level: levels.comparison, kind: 'boolean', isTotal: true };
+  return written(text.offset, [atLeast(levels.sum, text), ' = true'], facts);
 }
 
 /** Writes a FEEL call of a built-in function. */
@@ -80,18 +84,18 @@ export function called(
   offset: number,
   name: string,
   args: readonly (string | FeelText)[],
-  said: Said = {},
+  facts: ExpressionFacts = {},
 ): FeelText {
   const listed = args.flatMap((arg, index) => (index === 0 ? [arg] : [', ', arg]));
-  return written(offset, [`${name}(`, ...listed, ')'], said);
+  return written(offset, [`${name}(`, ...listed, ')'], facts);
 }
 
 /** Wraps the operand in a call of one of JUEL's type conversions (feel/camunda/juel-conversions.ts). */
-export function converted(name: string, operand: FeelText, said: Said = {}): FeelText {
+export function converted(name: string, operand: FeelText, facts: ExpressionFacts = {}): FeelText {
   const { offset, pieces, level, isPlain } = operand;
   const [open, close] = level === levels.primary ? ['', ''] : ['(', ')'];
   return {
-    ...written(offset, [], { isPlain, ...said }),
+    ...written(offset, [], { isPlain, ...facts }),
     pieces: [
       { text: `${name}(`, unconverted: open, offset },
       ...pieces,
@@ -159,9 +163,9 @@ export function isFeelName(name: string): boolean {
  */
 export function contextParts<Text>(
   entries: ReadonlyMap<string, Text>,
-  textOf: (value: Text) => string,
+  sourceOf: (value: Text) => string,
 ): readonly (string | Text)[] {
-  const isHidden = hidesName(entries, textOf);
+  const isHidden = hidesName(entries, sourceOf);
   const listed = [...entries].flatMap(([key, value], index) => [
     index === 0 ? '' : ', ',
     ...(isHidden ? ['{value: ', value, `, key: ${quoted(key)}}`] : [`${quoted(key)}: `, value]),
@@ -171,12 +175,12 @@ export function contextParts<Text>(
 
 export function hidesName<Text>(
   entries: Iterable<readonly [string, Text]>,
-  textOf: (value: Text) => string,
+  sourceOf: (value: Text) => string,
 ): boolean {
   const wordsOf = (text: string): readonly string[] => text.match(/[\p{L}\p{N}_]+/gu) ?? [];
   const keyWords = new Set<string>();
   for (const [key, value] of entries) {
-    const names = textOf(value).replaceAll(/`[^`]*`|"(?:\\.|[^"\\])*"/gs, (found) =>
+    const names = sourceOf(value).replaceAll(/`[^`]*`|"(?:\\.|[^"\\])*"/gs, (found) =>
       found.startsWith('`') ? found : '',
     );
     if (wordsOf(names).some((word) => keyWords.has(word))) return true;

@@ -126,12 +126,12 @@ function remainder(left: FeelText, right: FeelText, offset: number): FeelText {
   return withOperands(offset, [asNumber(left), asNumber(right)], ([dividend = left, divisor = right]) => {
     // A JUEL literal is never negative, so it needs no `abs`.
     const size = divisor.literal === null ? called(offset, 'abs', [divisor]) : divisor;
-    const said = { kind: 'number' } as const;
-    const positive = called(offset, 'modulo', [dividend, size], said);
+    const facts = { kind: 'number' } as const;
+    const positive = called(offset, 'modulo', [dividend, size], facts);
     if (dividend.literal !== null) return positive;
     const negative = called(offset, 'modulo', [written(offset, ['-', dividend]), size]);
     const parts = ['if ', dividend, ' < 0 then -', negative, ' else ', positive];
-    return written(offset, parts, { ...said, level: levels.conditional });
+    return written(offset, parts, { ...facts, level: levels.conditional });
   });
 }
 

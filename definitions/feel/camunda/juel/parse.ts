@@ -55,7 +55,7 @@ function textAt(read: string, start: number): { readonly text: string; readonly 
 }
 
 /** The precedence of each binary operator. A higher number binds tighter. */
-const strengths: ReadonlyMap<JuelSign, number> = new Map(
+const precedences: ReadonlyMap<JuelSign, number> = new Map(
   (
     [
       ['||'],
@@ -65,11 +65,11 @@ const strengths: ReadonlyMap<JuelSign, number> = new Map(
       ['+', '-'],
       ['*', '/', '%'],
     ] satisfies JuelBinaryOperator[][]
-  ).flatMap((row, strength) => row.map((sign): [JuelSign, number] => [sign, strength])),
+  ).flatMap((row, precedence) => row.map((sign): [JuelSign, number] => [sign, precedence])),
 );
 
 function isBinary(sign: JuelSign): sign is JuelBinaryOperator {
-  return strengths.has(sign);
+  return precedences.has(sign);
 }
 
 class Parser {
@@ -104,10 +104,10 @@ class Parser {
     while (true) {
       const token = this.#token();
       if (token.kind !== 'sign' || !isBinary(token.sign)) return left;
-      const strength = strengths.get(token.sign) ?? 0;
-      if (strength < least) return left;
+      const precedence = precedences.get(token.sign) ?? 0;
+      if (precedence < least) return left;
       this.#at += 1;
-      const right = this.#binary(strength + 1);
+      const right = this.#binary(precedence + 1);
       left = { kind: 'binary', operator: token.sign, left, right, offset: token.offset };
     }
   }

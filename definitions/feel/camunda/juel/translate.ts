@@ -10,7 +10,7 @@
  */
 import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../edition.ts';
 import { compileExpression, FeelSyntaxError, type FeelDialect } from '../../../feel.ts';
-import { LONG_FACTOR, shortLimitFault } from '../../check-text.ts';
+import { LONG_FACTOR, shortLimitError } from '../../check-text.ts';
 import { exactly, exactText } from './exact.ts';
 import { JuelFault, type JuelRefusalReason } from './fault.ts';
 import { asValue, called, type FeelPiece, type FeelText, quoted, written } from './feel-text.ts';
@@ -75,7 +75,7 @@ export function translateJuel(
       { replacements, isExact, hasJavaCalls },
       MAX_LENGTH * (isLong ? LONG_FACTOR : 1),
     );
-    const tooLong = isExact && !isLong ? shortLimitFault(pieces.map((piece) => piece.text).join('')) : null;
+    const tooLong = isExact && !isLong ? shortLimitError(pieces.map((piece) => piece.text).join('')) : null;
     if (tooLong !== null) throw new JuelFault('size', `in FEEL ${tooLong}`, 0);
     return hasBehaviour({ edition }, 'exact-juel')
       ? compiled(pieces, isExact ? 'camunda' : 'standard')
@@ -104,7 +104,7 @@ function translation(
   const [first, second] = parts;
   return first?.kind === 'expression' && second === undefined
     ? translate(first.node)
-    : joined(parts, start, (node) => textOf(node, translate(node), isExact));
+    : joined(parts, start, (node) => asString(node, translate(node), isExact));
 }
 
 export function translateExactly(
@@ -176,7 +176,7 @@ function joined(
 }
 
 /** Converts a translated expression to a string, and to a string literal if its value is a simple constant. */
-function textOf(node: JuelNode, value: FeelText, isExact: boolean): FeelText {
+function asString(node: JuelNode, value: FeelText, isExact: boolean): FeelText {
   const { offset } = node;
   if (value.kind === 'string') return value;
   if (node.kind === 'null') return stringLiteral('', offset);

@@ -8,7 +8,7 @@ import type { parser } from 'lezer-feel';
 import type { SyntaxTree } from './parse-nodes.ts';
 
 /** The parser may read this many characters after a syntax error, which it needs to tell what is missing. */
-const LOOK_BEHIND = 200;
+const CHARACTERS_AFTER_ERROR = 200;
 
 /** In strict mode the library throws this message at a mistake. */
 const NO_PARSE = /^No parse at (\d+)$/;
@@ -17,12 +17,12 @@ const NO_PARSE = /^No parse at (\d+)$/;
  * Parses a text. If it has a syntax error, the tree covers only its beginning, including the first error.
  * @param read a parser that is fully configured, except for strict mode
  */
-export function parseToFirstFault(read: typeof parser, text: string): SyntaxTree {
+export function parseToFirstError(read: typeof parser, text: string): SyntaxTree {
   const at = mistakeIn(read, text);
   if (typeof at !== 'number') return at;
   const rest = text.slice(at);
   const spaceLength = rest.length - rest.trimStart().length;
-  const beginning = read.parse(text.slice(0, at + spaceLength + LOOK_BEHIND));
+  const beginning = read.parse(text.slice(0, at + spaceLength + CHARACTERS_AFTER_ERROR));
   // If the shortened text has no error, its tree would be mistaken for a valid expression, so the whole text is parsed.
   return hasMistake(beginning) ? beginning : read.parse(text);
 }

@@ -1,22 +1,22 @@
 /** Turns a place that the parser could not read into an error with a helpful sentence. */
-import { SyntaxFault } from './check-text.ts';
+import { ParseError } from './check-text.ts';
 import type { SyntaxNode, SyntaxTree } from './parse-nodes.ts';
 
-/** @throws SyntaxFault for the first place where the text is no FEEL */
+/** @throws ParseError for the first place where the text is no FEEL */
 export function refuseErrors(text: string, tree: SyntaxTree): void {
   tree.iterate({
     enter(node) {
-      if (node.type.isError) throw errorFault(text, node.node);
+      if (node.type.isError) throw errorAtNode(text, node.node);
     },
   });
 }
 
-function errorFault(text: string, node: SyntaxNode): SyntaxFault {
+function errorAtNode(text: string, node: SyntaxNode): ParseError {
   const rest = text.slice(node.from).trimStart();
   const parent = node.parent?.name ?? '';
   if (rest === '') {
     const hint = partHints[parent] ?? bracketHint(node);
-    return new SyntaxFault(`the expression is not complete${hint}`, text.length);
+    return new ParseError(`the expression is not complete${hint}`, text.length);
   }
   const from = text.length - rest.length;
   return unexpected(text, from, node.to, partHints[parent] ?? rowHint(text.slice(0, from)));
@@ -33,10 +33,10 @@ function rowHint(before: string): string {
 }
 
 /** Builds the error for the unexpected text between `from` and `to`, or for the token at `from` if that range is empty. */
-export function unexpected(text: string, from: number, to: number, hint = ''): SyntaxFault {
+export function unexpected(text: string, from: number, to: number, hint = ''): ParseError {
   const found = text.slice(from, to).trim() || (/^(?:[\p{L}\p{N}_]+|.)/u.exec(text.slice(from))?.[0] ?? '');
   const signHint = signHints.find(([start]) => text.startsWith(start, from))?.[1];
-  return new SyntaxFault(`unexpected '${found.slice(0, 40)}'${signHint ?? hint}`, from);
+  return new ParseError(`unexpected '${found.slice(0, 40)}'${signHint ?? hint}`, from);
 }
 
 /** Hints for operators and quotes that authors bring from other languages. */
