@@ -5,8 +5,13 @@ import type { DmnCode } from './codes.ts';
 import { isDmnNamespace } from './read/namespaces.ts';
 
 const OWNERS: ReadonlySet<string> = new Set([
-  ...['decision', 'inputData', 'businessKnowledgeModel', 'decisionService', 'knowledgeSource'],
-  ...['itemDefinition', 'import'],
+  'decision',
+  'inputData',
+  'businessKnowledgeModel',
+  'decisionService',
+  'knowledgeSource',
+  'itemDefinition',
+  'import',
 ]);
 
 export class Report extends FileReport<DmnCode | 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS'> {

@@ -28,10 +28,32 @@ export class ParseError extends Error {
   }
 }
 
+const syntaxWords = [
+  'for',
+  'in',
+  'return',
+  'if',
+  'then',
+  'else',
+  'some',
+  'every',
+  'satisfies',
+  'or',
+  'and',
+  'between',
+  'instance',
+  'function',
+];
 /** The keywords that end a name of several words. */
-const keywords: ReadonlySet<string> = new Set(
-  'for in return if then else some every satisfies or and between instance of function'.split(' '),
-);
+export const keywords: ReadonlySet<string> = new Set([...syntaxWords, 'of']);
+/** The words that cannot be a name by themselves. */
+export const reservedWords: ReadonlySet<string> = new Set([
+  ...syntaxWords,
+  'external',
+  'null',
+  'true',
+  'false',
+]);
 
 /** Matches one token: a comment or string (even an unterminated one), a bracket, a word, or any other visible character. */
 const token = /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:\\[^]|[^"\\])*"?|[()[\]{}]|[\p{L}\p{N}_]+|\S/gu;

@@ -9,7 +9,7 @@
  * W5 In Camunda's FEEL a special name needs backticks, and must be spelt exactly.
  */
 import type { Identifier } from './ast.ts';
-import { ParseError } from './check-text.ts';
+import { ParseError, reservedWords } from './check-text.ts';
 import { childrenOf, type SyntaxNode } from './parse-nodes.ts';
 import type { PreparedText } from './parse-text.ts';
 
@@ -19,14 +19,6 @@ import type { PreparedText } from './parse-text.ts';
  */
 export type KnownNames = ReadonlyMap<string, KnownNames | null>;
 
-/** Words that are never a name of their own. */
-const keywords: ReadonlySet<string> = new Set(
-  [
-    'for in return if then else some every satisfies or and between',
-    'instance function external null true false',
-  ].flatMap((line) => line.split(' ')),
-);
-
 const SIGNS = String.raw`[./\-+*'\u2019]`;
 const sign = new RegExp(SIGNS);
 const spacedSign = new RegExp(` ?(${SIGNS}) ?`, 'g');
@@ -35,7 +27,7 @@ const spacedSign = new RegExp(` ?(${SIGNS}) ?`, 'g');
 export function isSpecialName(name: string): boolean {
   if (sign.test(name)) return true;
   const words = name.split(/\s+/);
-  return words.length > 1 && words.some((word) => keywords.has(word));
+  return words.length > 1 && words.some((word) => reservedWords.has(word));
 }
 
 function collapse(name: string): string {

@@ -16,16 +16,18 @@ export interface ElementRow {
 
 /** The elements that are expressions. */
 export const EXPRESSIONS: ReadonlySet<string> = new Set([
-  ...[
-    'literalExpression',
-    'invocation',
-    'decisionTable',
-    'context',
-    'functionDefinition',
-    'relation',
-    'list',
-  ],
-  ...['conditional', 'filter', 'for', 'every', 'some'],
+  'literalExpression',
+  'invocation',
+  'decisionTable',
+  'context',
+  'functionDefinition',
+  'relation',
+  'list',
+  'conditional',
+  'filter',
+  'for',
+  'every',
+  'some',
 ]);
 
 const COMMON_CHILDREN = ['description', 'extensionElements'];
@@ -58,9 +60,19 @@ const requirements = ['knowledgeRequirement', 'authorityRequirement'];
 const rows: Readonly<Record<string, ElementRow>> = {
   definitions: row(
     [
-      ...['import', 'itemDefinition', 'decision', 'inputData', 'businessKnowledgeModel', 'decisionService'],
-      ...['knowledgeSource', 'textAnnotation', 'association', 'group', 'elementCollection'],
-      ...['performanceIndicator', 'organizationUnit'],
+      'import',
+      'itemDefinition',
+      'decision',
+      'inputData',
+      'businessKnowledgeModel',
+      'decisionService',
+      'knowledgeSource',
+      'textAnnotation',
+      'association',
+      'group',
+      'elementCollection',
+      'performanceIndicator',
+      'organizationUnit',
     ],
     ['name', 'namespace', 'expressionLanguage', 'typeLanguage', 'exporter', 'exporterVersion'],
   ),
@@ -75,9 +87,18 @@ const rows: Readonly<Record<string, ElementRow>> = {
 
   decision: row(
     [
-      ...['question', 'allowedAnswers', 'variable', 'informationRequirement', ...requirements],
-      ...['supportedObjective', 'impactedPerformanceIndicator', 'decisionMaker', 'decisionOwner'],
-      ...['usingProcess', 'usingTask', ...EXPRESSIONS],
+      'question',
+      'allowedAnswers',
+      'variable',
+      'informationRequirement',
+      ...requirements,
+      'supportedObjective',
+      'impactedPerformanceIndicator',
+      'decisionMaker',
+      'decisionOwner',
+      'usingProcess',
+      'usingTask',
+      ...EXPRESSIONS,
     ],
     ['name'],
   ),

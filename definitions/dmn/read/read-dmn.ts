@@ -127,7 +127,10 @@ function checkNames(context: ReadContext, model: DmnModel): void {
   const { imports, inputs, decisions, knowledgeModels, services } = model;
   const named = [
     ...imports.filter(({ name }) => name !== ''),
-    ...[...inputs, ...decisions, ...knowledgeModels, ...services],
+    ...inputs,
+    ...decisions,
+    ...knowledgeModels,
+    ...services,
   ];
   context.distinct(named.sort((one, other) => comparePlaces(one.place, other.place)));
 }

@@ -20,7 +20,13 @@ import type {
 import { label, optionalName, type ReadContext } from './context.ts';
 
 const hitPolicies: readonly HitPolicy[] = [
-  ...(['UNIQUE', 'FIRST', 'PRIORITY', 'ANY', 'COLLECT', 'RULE ORDER', 'OUTPUT ORDER'] as const),
+  'UNIQUE',
+  'FIRST',
+  'PRIORITY',
+  'ANY',
+  'COLLECT',
+  'RULE ORDER',
+  'OUTPUT ORDER',
 ];
 const ANNOTATIONS = 'urn:sutra:dmn:annotations';
 const aggregations: readonly Aggregation[] = ['SUM', 'COUNT', 'MIN', 'MAX'];

@@ -3,7 +3,7 @@
  * are used as names. Each is replaced by as many harmless characters, so all offsets stay, and the tree reader takes
  * names and strings from the text as it was written.
  */
-import { ParseError } from '../check-text.ts';
+import { keywords, ParseError } from '../check-text.ts';
 
 const COMMENT = String.raw`\/\/.*|\/\*[^]*?(?:\*\/|$)`;
 const STRING = String.raw`"(?:\\[^]|[^"\\])*"?`;
@@ -14,9 +14,7 @@ const token = new RegExp(
   'gu',
 );
 
-const keywords: ReadonlySet<string> = new Set(
-  'for in return if then else some every satisfies or and between instance of function external'.split(' '),
-);
+const maskedKeywords: ReadonlySet<string> = new Set([...keywords, 'external']);
 
 /** @throws ParseError for a name in backticks that is empty or does not end */
 export function maskCamundaSyntax(written: string): string {
@@ -34,7 +32,8 @@ function masked(found: string, before: string, rest: string, offset: number): st
   if (found.startsWith('`') && !/^`[^`]+`$/.test(found)) {
     throw new ParseError('this name in backticks is empty or does not end', offset);
   }
-  const isName = /^`|^get\s|\$/.test(found) || (keywords.has(found) && isUsedAsName(found, before, rest));
+  const isName =
+    /^`|^get\s|\$/.test(found) || (maskedKeywords.has(found) && isUsedAsName(found, before, rest));
   return isName && !rest.startsWith('{') ? '_'.repeat(found.length) : found;
 }
 
@@ -42,5 +41,5 @@ function masked(found: string, before: string, rest: string, offset: number): st
 function isUsedAsName(keyword: string, before: string, rest: string): boolean {
   if (before === '.') return true;
   if ((keyword !== 'and' && keyword !== 'or') || !rest.trimStart().startsWith('(')) return false;
-  return /^[({,:=<>]?$/.test(before) || keywords.has(before);
+  return /^[({,:=<>]?$/.test(before) || maskedKeywords.has(before);
 }

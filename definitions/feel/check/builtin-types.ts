@@ -59,43 +59,52 @@ const valueOf: Result = ([context = anyType], [, key]) => {
 
 /** The result type of each built-in function, by its name. */
 const results: ReadonlyMap<string, Result> = new Map<string, Result>([
-  ...named('number', number),
-  ...named('string', string),
-  ...named('date', always(simple('date'))),
-  ...named('time', always(simple('time'))),
-  ...named('date and time, now', always(simple('date-time'))),
-  ...named('today', always(simple('date'))),
-  ...named('duration', always(duration)),
-  ...named('years and months duration', always(simple('years-months-duration'))),
-  ...named('range', always(range)),
-  ...named('not, is', boolean),
-  ...named('substring, upper case, lower case, substring before, substring after, replace', string),
-  ...named('string join, day of week, month of year', string),
-  ...named('string length, count, day of year, week of year', number),
-  ...named('contains, starts with, ends with, matches, list contains, all, any, odd, even', boolean),
-  ...named('split', always(listOf(simple('string')))),
-  ...named('index of, mode', always(listOf(simple('number')))),
-  ...named('sum, mean, product, median, stddev', number),
-  ...named('decimal, floor, ceiling, round up, round down, round half up, round half down', number),
-  ...named('modulo, sqrt, log, exp', number),
-  ...named('abs', ([n = anyType]) => (['any', 'list'].includes(n.kind) ? anyType : n)),
-  ...named('min, max', itemsOf),
-  ...named('sublist, remove, reverse, distinct values, sort', sameList),
-  ...named('append', withItem),
-  ...named('insert before, list replace', ([list = anyType, , item = anyType]) =>
+  ...named(['number'], number),
+  ...named(['string'], string),
+  ...named(['date'], always(simple('date'))),
+  ...named(['time'], always(simple('time'))),
+  ...named(['date and time', 'now'], always(simple('date-time'))),
+  ...named(['today'], always(simple('date'))),
+  ...named(['duration'], always(duration)),
+  ...named(['years and months duration'], always(simple('years-months-duration'))),
+  ...named(['range'], always(range)),
+  ...named(['not', 'is'], boolean),
+  ...named(
+    ['substring', 'upper case', 'lower case', 'substring before', 'substring after', 'replace'],
+    string,
+  ),
+  ...named(['string join', 'day of week', 'month of year'], string),
+  ...named(['string length', 'count', 'day of year', 'week of year'], number),
+  ...named(
+    ['contains', 'starts with', 'ends with', 'matches', 'list contains', 'all', 'any', 'odd', 'even'],
+    boolean,
+  ),
+  ...named(['split'], always(listOf(simple('string')))),
+  ...named(['index of', 'mode'], always(listOf(simple('number')))),
+  ...named(['sum', 'mean', 'product', 'median', 'stddev'], number),
+  ...named(
+    ['decimal', 'floor', 'ceiling', 'round up', 'round down', 'round half up', 'round half down'],
+    number,
+  ),
+  ...named(['modulo', 'sqrt', 'log', 'exp'], number),
+  ...named(['abs'], ([n = anyType]) => (['any', 'list'].includes(n.kind) ? anyType : n)),
+  ...named(['min', 'max'], itemsOf),
+  ...named(['sublist', 'remove', 'reverse', 'distinct values', 'sort'], sameList),
+  ...named(['append'], withItem),
+  ...named(['insert before', 'list replace'], ([list = anyType, , item = anyType]) =>
     listOf(unionOf([elementsOf(list), item])),
   ),
-  ...named('concatenate, union', joined),
-  ...named('flatten', always(listOf(anyType))),
-  ...named('before, after, meets, met by, overlaps, overlaps before, overlaps after', boolean),
-  ...named('finishes, finished by, includes, during, starts, started by, coincides', boolean),
-  ...named('get value', valueOf),
-  ...named('get entries', always(entries)),
-  ...named('context, context put, context merge', always(openContext)),
+  ...named(['concatenate', 'union'], joined),
+  ...named(['flatten'], always(listOf(anyType))),
+  ...named(['before', 'after', 'meets', 'met by', 'overlaps', 'overlaps before', 'overlaps after'], boolean),
+  ...named(['finishes', 'finished by', 'includes', 'during', 'starts', 'started by', 'coincides'], boolean),
+  ...named(['get value'], valueOf),
+  ...named(['get entries'], always(entries)),
+  ...named(['context', 'context put', 'context merge'], always(openContext)),
 ]);
 
-function named(names: string, result: Result): [string, Result][] {
-  return names.split(', ').map((name) => [name, result]);
+function named(names: readonly string[], result: Result): [string, Result][] {
+  return names.map((name) => [name, result]);
 }
 
 export function resultOf(

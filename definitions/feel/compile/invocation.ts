@@ -16,9 +16,17 @@ import { readerOf, type Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
 /** These functions keep no reference to their list argument, so a loop's growing `partial` list need not be copied for them. */
-const borrowers: ReadonlySet<string> = new Set(
-  ['count', 'sum', 'product', 'mean', 'min', 'max', 'all', 'any'].concat('list contains'),
-);
+const borrowers: ReadonlySet<string> = new Set([
+  'count',
+  'sum',
+  'product',
+  'mean',
+  'min',
+  'max',
+  'all',
+  'any',
+  'list contains',
+]);
 
 export function compileInvocation(node: Invocation, scope: Scope): Code {
   const { callee } = node;

@@ -2,6 +2,7 @@
  * Builds translated FEEL from pieces. Each piece keeps its offset in the JUEL source, and each expression has the facts that are
  * known about its value.
  */
+import { reservedWords } from '../../check-text.ts';
 /** The precedence levels of FEEL's operators; a higher level binds tighter. Source: OMG DMN 1.5, 10.3.1.2. */
 export const levels = {
   conditional: 0,
@@ -144,17 +145,9 @@ export function quoted(text: string): string {
   return `"${inner}"`;
 }
 
-/** FEEL's reserved words. They are listed because parsing each name to detect them would dominate the time of a translation. */
-const keywords: ReadonlySet<string> = new Set(
-  [
-    'for in return if then else some every satisfies or and between',
-    'instance function external null true false',
-  ].flatMap((line) => line.split(' ')),
-);
-
-/** Whether the string can be written in FEEL as a variable or property name without backticks. */
+/** Whether the string can be written in FEEL as a variable or property name without backticks. Asking the parser would be slow. */
 export function isFeelName(name: string): boolean {
-  return /^[\p{L}_][\p{L}\p{N}_]*$/u.test(name) && !keywords.has(name) && !name.includes('__proto__');
+  return /^[\p{L}_][\p{L}\p{N}_]*$/u.test(name) && !reservedWords.has(name) && !name.includes('__proto__');
 }
 
 /**

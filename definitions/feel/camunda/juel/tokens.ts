@@ -43,8 +43,28 @@ const signWords: ReadonlyMap<string, JuelSign> = new Map([
 ]);
 
 const signs: ReadonlySet<string> = new Set<JuelSign>([
-  ...(['||', '&&', '==', '!=', '<', '<=', '>', '>=', '+', '-', '*', '/', '%'] as const),
-  ...(['!', '?', ':', '.', ',', '(', ')', '[', ']'] as const),
+  '||',
+  '&&',
+  '==',
+  '!=',
+  '<',
+  '<=',
+  '>',
+  '>=',
+  '+',
+  '-',
+  '*',
+  '/',
+  '%',
+  '!',
+  '?',
+  ':',
+  '.',
+  ',',
+  '(',
+  ')',
+  '[',
+  ']',
 ]);
 
 function isSign(text: string): text is JuelSign {
