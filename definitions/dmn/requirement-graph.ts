@@ -198,7 +198,7 @@ class Directory {
     this.#byNamespace = modelsByNamespace(models);
   }
 
-  /** Returns null if there is no such element. That error is reported once, here or earlier. */
+  /** Resolves a reference, or returns null if there is no such element. That error is reported once, here or earlier. */
   find(
     { namespace, id, place }: ElementReference,
     from: DmnModel,

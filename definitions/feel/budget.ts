@@ -11,7 +11,7 @@ import { FeelEvaluationError } from './errors.ts';
 
 /** The operator sets these limits. Each is 1 or more. */
 export interface CostLimits {
-  /** Units that a turn may spend. */
+  /** The budget units, a measure of work, that one turn may spend. */
   readonly turnUnits: number;
   /** The units that one evaluation may spend. A separate limit tells one expensive expression from too many cheap ones. */
   readonly evaluationUnits: number;

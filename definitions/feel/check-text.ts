@@ -1,6 +1,6 @@
 /** Refuses oversized expressions before they are parsed, because parsing time grows faster than their length. */
 
-/** A longer text is refused. */
+/** The most characters in a standard FEEL expression. */
 export const MAX_EXPRESSION_LENGTH = 10_000;
 /** The deepest nesting of brackets in an expression. */
 export const MAX_BRACKET_DEPTH = 150;

@@ -20,14 +20,14 @@ export interface Payer {
   spendCharacters(count: number): void;
 }
 
-/** Units for compiling one instruction. */
+/** The budget units for compiling one instruction of a regular expression. */
 const COMPILE_UNITS = 20;
 /** A literal pattern up to this size stays compiled between evaluations, and compiling it is not charged. */
 const SMALL_SIZE = 100;
 /** One evaluation caches at most this many computed or large patterns. */
 const MAX_TEMPORARY_PATTERNS = 100;
 const MATCH_UNITS = 14;
-/** Units for each character that is read, and for each instruction that may look at it. */
+/** A search costs these budget units for each character that it reads, plus `INSTRUCTION_UNITS` for each instruction. */
 const READ_UNITS = 0.5;
 const INSTRUCTION_UNITS = 0.03;
 

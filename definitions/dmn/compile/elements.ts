@@ -36,7 +36,7 @@ export interface CompiledElement {
   /** For a function, this is the type of the function and not of its result. */
   readonly type: ItemType;
   readonly compute: Compute;
-  /** This is null unless the element is a function. */
+  /** The element as a callable function, or null unless it is a knowledge model or a decision service. */
   readonly callable: Callable | null;
   /** The names of the caller's variables that a decision reads without declaring them as input data. */
   readonly variables?: readonly string[];

@@ -22,7 +22,7 @@ import { inferredType } from '../types/inferred-type.ts';
 import { anyItem, type ItemType } from '../types/item-types.ts';
 import type { BoxedScope, Compiled } from './scope.ts';
 
-/** A text adds this much to the stack height of its syntax tree. */
+/** Evaluating a FEEL expression adds this much to the estimated stack use of its syntax tree. */
 const TEXT_HEIGHT = 1;
 
 export function compileText(source: SourceText, scope: BoxedScope): Compiled {

@@ -15,7 +15,7 @@ export function readItems(
   return items;
 }
 
-/** Returns null after reporting a missing name. */
+/** Reads one item definition. Returns null after reporting a missing name. */
 function readItem(context: ReadContext, element: XmlElement): ItemDefinition | null {
   const language = findAttribute(element, 'typeLanguage');
   if (language !== null && language.value.trim() !== '') context.checkLanguage(element, language);

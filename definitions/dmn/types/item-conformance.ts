@@ -65,7 +65,7 @@ interface Part {
   readonly path: Path | null;
 }
 
-/** Returns null if the value has the type without any conversion. @throws FeelEvaluationError, TurnBudgetError */
+/** Explains why the value does not have the type, or returns null if it does. @throws FeelEvaluationError, TurnBudgetError */
 export function findMismatch(value: FeelValue, type: ItemType, run: Evaluation): TypeMismatch | null {
   // The check uses a work list instead of recursion, because values may be deep and types recursive.
   const pending: Part[] = [{ value, type, path: null }];

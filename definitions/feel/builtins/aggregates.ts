@@ -17,9 +17,9 @@ type Numbers = readonly FeelNumber[];
 
 /** The budget units for checking one item of a list. */
 const ITEM_UNITS = 2;
-/** Units to divide, or to take a root. */
+/** The budget units for a division or a square root. */
 const DIVIDE_UNITS = 100;
-/** Units to compare two numbers when they are sorted. */
+/** The budget units for comparing two numbers while sorting. */
 const COMPARE_UNITS = 2;
 
 /** Makes a function that gives the least or the greatest of ordered items, and the first of equal ones. */

@@ -4,7 +4,7 @@ import type { FeelFunction, FeelValue, Run, Signature } from '../runtime.ts';
 /** A function ready to be called with a number of arguments. */
 export type Callback = (args: readonly FeelValue[], run: Run) => FeelValue;
 
-/** Returns null if the function does not take that many arguments. */
+/** Wraps a FEEL function for positional calls. Returns null if it does not take that many arguments. */
 export function callbackOf(fn: FeelFunction, argumentCount: number): Callback | null {
   const signature = fn.signatures.find((candidate) => takes(candidate, argumentCount));
   if (signature === undefined) return null;

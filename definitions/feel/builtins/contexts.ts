@@ -32,7 +32,7 @@ const valueParameter: Parameter<FeelValue> = ['value', any];
 const withKey: Signature = signatureOf(contextParameter, keyParameter, valueParameter);
 const withKeys: Signature = signatureOf(contextParameter, keysParameter, valueParameter);
 
-/** Units to find a property. */
+/** The budget units for looking up a property. */
 const READ_UNITS = 10;
 /** The budget units that `context put` pays for each context along its path. */
 const PUT_UNITS = 80;

@@ -2,7 +2,7 @@
 import type { FeelNumber } from '../../data/values/number.ts';
 import type { Meter } from '../budget.ts';
 
-/** Units for a property that is copied; those of a context with many are slow to copy. */
+/** The budget units for copying one property. In a large context each property is slower to copy, and costs more. */
 const PROPERTY_UNITS = 2;
 const MANY_PROPERTIES = 64;
 const PROPERTY_OF_MANY_UNITS = 40;

@@ -9,7 +9,7 @@ import { RegularExpressions, type Payer, type RegularExpression } from '../regul
 import type { Run } from '../runtime.ts';
 import { refuse } from './parameter.ts';
 
-/** Units to find a pattern and begin a search: 3 µs. */
+/** The budget units for looking up a compiled pattern and starting a search, which takes 3 µs. */
 const SEARCH_UNITS = 100;
 
 const patternsByRun = new WeakMap<Run, RegularExpressions>();

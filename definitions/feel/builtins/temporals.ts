@@ -9,7 +9,7 @@ import * as temporals from '../temporal/functions.ts';
 import { nullary, unary, type Builtin } from './define.ts';
 import { date, refuse } from './parameter.ts';
 
-/** Units to make a date or a date and time. */
+/** The budget units for creating the result of `now()` or `today()`. */
 const MAKE_UNITS = 60;
 
 function ofDate(name: string, part: (date: Temporal) => string | number | null): Builtin {

@@ -18,9 +18,9 @@ import { payForSorting } from './cost.ts';
 
 /** The base cost of building the key of any value, in budget units. It takes 250 ns. */
 const UNITS = 8;
-/** Units to write the key of a date, time or duration: 700 ns. */
+/** The budget units for building the key of a date, time or duration, which takes 700 ns. */
 const TEMPORAL_UNITS = 20;
-/** Units for comparing two keys of a context when they are sorted. */
+/** The budget units for comparing two keys of a context while sorting them. */
 const COMPARE_UNITS = 4;
 
 /** Builds map keys for the values of one search. A function equals only itself, so functions are numbered as they appear. */

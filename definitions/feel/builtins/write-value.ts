@@ -20,7 +20,7 @@ const VALUE_UNITS = 6;
 const QUOTED_CHARACTER_COST = 3;
 /** The budget units for escaping one character, which takes 120 ns. */
 const ESCAPE_UNITS = 3;
-/** Units to print a date, time or duration: 1.5 µs. */
+/** The budget units for formatting a date, time or duration, which takes 1.5 µs. */
 const PRINT_UNITS = 50;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;

@@ -17,7 +17,7 @@ import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
 import { data, juelNumber, kindOf } from './juel-conversions.ts';
 import { deserialised, javaClasses, unreadableObject } from './object-values.ts';
 
-/** Units for an item of a list or map that is written as text. */
+/** The budget units for converting one item of a list or map to a string. */
 const ITEM_UNITS = 5;
 /** Matches the class name of a bean, whose properties are fixed: any class that is not in `java.*` and not an array. */
 const BEAN = /^(?!java\.|\[)./;

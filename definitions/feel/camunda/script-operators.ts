@@ -34,7 +34,7 @@ function isTrue(value: FeelValue, language: string): boolean {
   return isList(value) ? value.length > 0 : !isFeelContext(value) || Object.keys(value).length > 0;
 }
 
-/** Returns undefined where JavaScript gives `NaN` or Groovy throws. */
+/** Converts a value to a number as the language does. Returns undefined where JavaScript gives `NaN` or Groovy throws. */
 function numberOf(value: FeelValue, language: string): FeelNumber | undefined {
   if (language === 'groovy') return isFeelNumber(value) ? value : undefined;
   return typeof value === 'boolean'
@@ -66,7 +66,7 @@ function areEqual(left: FeelValue, right: FeelValue, isLoose: boolean, run: Run)
   return one !== undefined && other !== undefined && equalValues(one, other, run) === true;
 }
 
-/** Returns null if every comparison of the two values is false. */
+/** Orders two values as the language does. Returns null if every comparison of them is false, as with `NaN`. */
 function orderOf(left: FeelValue, right: FeelValue, language: string, run: Run): number | null {
   // In Groovy null is less than anything else.
   if (language === 'groovy' && (left === null || right === null))

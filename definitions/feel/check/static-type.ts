@@ -38,7 +38,7 @@ export interface ContextType {
 
 export interface FunctionType {
   readonly kind: 'function';
-  /** It is null if the function's parameters are not known. */
+  /** The function's parameter names, or null if they are not known. */
   readonly signature: Signature | null;
   /** Lists the types of the parameters in order. A missing one is `any`. */
   readonly parameters: readonly StaticType[];

@@ -41,7 +41,7 @@ export class CallArguments {
     );
   }
 
-  /** Returns null if none of the signatures fits. */
+  /** Maps the call's arguments to the first signature that fits, or returns null if none does. */
   placesIn(signatures: readonly Signature[]): Arrangement | null {
     if (this.#last?.signatures !== signatures) this.#last = { signatures, found: this.#find(signatures) };
     return this.#last.found;

@@ -26,11 +26,11 @@ import { describe, warn } from './warnings.ts';
 
 /** The budget units for arithmetic on decimals of up to 34 digits, rather than doubles. It takes about 3 µs. */
 const DECIMAL_UNITS = 80;
-/** Units for a power with an exponent that is no integer: 350 µs. */
+/** The budget units for a power with a fractional exponent, which takes 350 µs. */
 const ROOT_UNITS = 12_000;
 /** The budget units for each bit of an integer exponent, which needs squares and products of 70 digits. */
 const EXPONENT_BIT_UNITS = 80;
-/** Units for an operation with a date, time or duration. */
+/** The budget units for arithmetic on a date, time or duration. */
 const TEMPORAL_UNITS = 60;
 /** The budget units for multiplying or dividing a duration by a long number, which may have thousands of decimal places. */
 const LONG_FACTOR_UNITS = 3_000;

@@ -120,7 +120,7 @@ const holds = {
   '>=': (order) => order >= 0,
 } satisfies Record<OrderOperator, (order: Order) => boolean>;
 
-/** Returns null if the two values have no order. */
+/** Applies `<`, `<=`, `>` or `>=`. It warns and returns null if the two values have no order. */
 export function ordered(
   operator: OrderOperator,
   left: FeelValue,

@@ -6,7 +6,7 @@
  */
 import { childExpressions, type Expression, type Iteration } from '../ast.ts';
 
-/** Units for going on to the next element of an iteration or a filter. */
+/** The budget units for advancing to the next element of an iteration or a filter. */
 const ELEMENT_UNITS = 2;
 
 /** The budget units for each kind of node, without its children. An unlisted kind costs 1. */
@@ -27,7 +27,7 @@ const nodeUnits: Partial<Record<Expression['kind'], number>> = {
 const CHILD_UNITS = 2;
 const costlyChildren: ReadonlySet<Expression['kind']> = new Set(['context', 'list', 'invocation']);
 
-/** Units for evaluating a node once (C1). */
+/** Returns the budget units for evaluating a node and its children once (C1). */
 export function unitsOf(node: Expression): number {
   const children = onceEvaluated(node);
   const own =

@@ -62,7 +62,7 @@ function notIterable(node: Span, [first = null, last = null]: readonly FeelValue
   );
 }
 
-/** Returns null if the range goes down or is open-ended, or if its ends have no steps between them. */
+/** Lists the integers or dates in a range. Returns null if it descends, is unbounded, or has ends of another type. */
 function stepsOfRange(range: FeelRange, frame: Frame, units: number): readonly FeelValue[] | null {
   const [start, end] = [positionOf(range.start), positionOf(range.end)];
   if (start === null || end === null || start.isDate !== end.isDate) return null;

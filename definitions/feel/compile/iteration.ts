@@ -41,7 +41,7 @@ function compileLevels(iterations: readonly Iteration[], body: Expression, scope
   return levels;
 }
 
-/** Returns null if a domain cannot be iterated, and false if `visit` has stopped. */
+/** Visits each combination of elements. Returns null if a domain cannot be iterated, and false if `visit` has stopped. */
 function visitAll(levels: readonly Level[], depth: number, frame: Frame, visit: Visit): boolean | null {
   const level = levels[depth];
   if (level === undefined) return true;

@@ -13,7 +13,7 @@ import { describe, warn } from './warnings.ts';
 
 /** The budget units for each element when a path reads a property from every element of a list. */
 const ELEMENT_UNITS = 3;
-/** Units for a property of a date, time or duration, whose text may have to be read. */
+/** The budget units for reading a property of a date, time or duration, which may have to be parsed first. */
 const TEMPORAL_UNITS = 50;
 /** A path descends through at most this many nested lists. Deeper lists give null. */
 const MAX_LIST_DEPTH = 20;

@@ -133,7 +133,7 @@ export class NameScope extends Scope {
     this.#isGrowing = isGrowing;
   }
 
-  /** Returns null if nothing uses the name. Ask only after everything that may use it is compiled. */
+  /** The name's slot in the frame, or null if the name is unused. Read it only after compiling all code that may use the name. */
   get slot(): number | null {
     return this.#slot;
   }

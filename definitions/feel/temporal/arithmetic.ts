@@ -161,7 +161,7 @@ function plusMonths(value: Fields, months: number): Fields | null {
   }
 }
 
-/** Returns null if the result is beyond the range of dates. */
+/** Adds nanoseconds to a point in time. Returns null if the result is beyond the range of dates. */
 function later({ day, nanos }: Point, distance: bigint): Point | null {
   const total = BigInt(nanos) + distance;
   const days = floorDivide(total, nanosPerDay);

@@ -60,7 +60,10 @@ export function keepInterruptedCall(step: Step, token: LiveToken, interrupted: L
   }
 }
 
-/** Returns null if the request has left the engine for a service that answers later. @throws NeedsRequests */
+/**
+ * Returns the state of a call's request, or null if it has been delivered to a service that responds later.
+ * @throws NeedsRequests
+ */
 export function requestOf({ context }: Step, idempotencyKey: string): RequestState | null {
   const request = context.requestOf === undefined ? NOT_BEGUN : context.requestOf(idempotencyKey);
   if (request === undefined) throw new NeedsRequests();

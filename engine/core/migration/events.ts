@@ -198,7 +198,7 @@ class Matching {
     return this.#fromIds.has(wait.elementId) && wait.kind !== 'user-task';
   }
 
-  /** Returns null if the new model does not have the trigger. */
+  /** Finds a wait's event and trigger in the new model, or returns null if that model lacks the trigger. */
   find({ elementId, trigger = 0 }: Wait): { readonly eventId: string; readonly index: number } | null {
     const found = this.#found.get(elementId);
     const index = found?.indexes[trigger] ?? null;

@@ -83,7 +83,7 @@ export class ProcessPairs {
     return deploymentId === this.#fromDeploymentId;
   }
 
-  /** Returns null if the scope's process is not migrated, or if the new deployment does not have it. */
+  /** Returns the old and new versions of the scope's process, or null if it is not migrated or the new deployment lacks it. */
   of(scope: LiveScope): ProcessPair | null {
     return this.isOfOld(scope) ? (this.#pairs.get(scope.graph.process.id) ?? null) : null;
   }

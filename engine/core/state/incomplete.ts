@@ -1,7 +1,7 @@
 /** Defines the errors by which the core asks for data that is not loaded. `advance` turns them into the result `incomplete`. */
 import type { RecordKey } from './effect.ts';
 
-/** All parts of the instance are needed. */
+/** Thrown when the turn must load all parts of the instance, which are the separately stored runs of its parallel loops. */
 export class NeedsParts extends Error {
   constructor() {
     super('the turn needs all parts of the instance');
@@ -9,7 +9,7 @@ export class NeedsParts extends Error {
   }
 }
 
-/** A record of a data store is needed. */
+/** Thrown when the turn needs a data store record that is not loaded. */
 export class NeedsRecord extends Error {
   readonly key: RecordKey;
 

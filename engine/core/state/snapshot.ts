@@ -200,7 +200,7 @@ export interface CompensationRun {
 
 interface WaitBase {
   readonly id: number;
-  /** This is null for the start event of an event sub-process, which waits as long as the scope `scopeId` lives. */
+  /** The token that waits. It is null for an event sub-process's start event, which waits as long as the scope `scopeId` lives. */
   readonly tokenId: number | null;
   readonly scopeId?: number;
   /** The node that continues when the wait is satisfied: the token's own, a boundary event, a catch event

@@ -103,7 +103,7 @@ export class Step {
   covered: { readonly record: RecordKey; readonly path: string }[] | null = null;
   /** Set while a command places tokens at elements of its choice. */
   placement: Placement | null = null;
-  /** This is null until a token of a depth-first process has work to do. */
+  /** The pending work of depth-first processes. It is created on first use. */
   agenda: Agenda | null = null;
   /** The token that has been taken from the agenda, and has not yet entered its node. */
   arriving: LiveToken | null = null;
@@ -434,7 +434,7 @@ export class Step {
 
   // --- records of data stores --------------------------------------------------------------------
 
-  /** This is null if the step has neither written a record nor begun a transaction. */
+  /** The turn's writes to data stores, or null if it has neither written a record nor begun a transaction. */
   get records(): RecordBook | null {
     return this.#records;
   }

@@ -16,7 +16,7 @@ export interface JuelCall {
   readonly base: FeelText;
   readonly method: string;
   readonly args: readonly FeelText[];
-  /** The method's name begins here. */
+  /** The offset of the method's name in the JUEL source. */
   readonly offset: number;
   readonly replacements: Replacements;
 }

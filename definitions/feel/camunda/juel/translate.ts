@@ -52,7 +52,7 @@ export interface JuelOptions {
   readonly hasJavaCalls?: boolean;
 }
 
-/** A longer text is refused. */
+/** The most characters in a JUEL string, unless the limit is raised for a Camunda 7 file. */
 const MAX_LENGTH = 10_000;
 
 /**
