@@ -8,7 +8,7 @@ import type { Step } from '../state/step.ts';
 import { evaluateCopy } from './copied-values.ts';
 import { headerText } from './evaluate.ts';
 
-/** The limit on the total length of the values that describe a task's code, because a program may get headers in its environment. */
+/** The limit on the total length of the values in a task's code header, because a program may get headers in its environment. */
 export const MAX_CODE_VALUES_LENGTH = 32_000;
 
 /** Builds the headers that describe a task's code: one for each simple field, and a full JSON description if workers fetch the task. */

@@ -10,8 +10,7 @@ import { Temporal, type Context, type Value } from '../../../definitions/data/va
 export const MAX_VALUE_SIZE = 10 * 1024 * 1024;
 /**
  * The size counted for each value's quotes and comma, in addition to a string's characters or a long number's digits. Property
- * names are not counted, because the model's author fixes their length. Creating, measuring and encoding 2 million values took
- * 0.15 s.
+ * names are not counted, as they are assumed to be short. Creating, measuring and encoding 2 million values took 0.15 s.
  */
 const NODE_SIZE = 3;
 
