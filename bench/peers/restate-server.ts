@@ -47,7 +47,6 @@ export class RestateServer implements Backend {
         RESTATE_INGRESS__BIND_ADDRESS: `127.0.0.1:${String(ingress)}`,
         RESTATE_ADMIN__BIND_ADDRESS: `127.0.0.1:${String(admin)}`,
         RESTATE_DEFAULT_NUM_PARTITIONS: String(numberOf(this.#settings, 'partitions')),
-        RESTATE_WORKER__MAX_COMMAND_BATCH_SIZE: String(numberOf(this.#settings, 'commandBatchSize')),
         RESTATE_ROCKSDB_DISABLE_STATISTICS: 'true',
         RESTATE_DISABLE_TELEMETRY: 'true',
         // The server asks GitHub for a newer release, and no setting prevents that. This hides the error when it is offline.

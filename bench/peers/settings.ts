@@ -14,6 +14,8 @@ const BACKLOG = 400;
 const QUEUE_BACKLOG = 10_000;
 /** Sends that are under way at once, where they do not wait for the result. */
 const SENDERS = 64;
+/** On two cores, neither queue was clearly faster with a smaller or a larger pool. */
+const POOL_SIZE = 10;
 
 export function settingsOf(peer: string, workers: number, overrides: Settings = {}): Settings {
   const make = table[peer];
@@ -98,7 +100,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     batchSize: isSingle(workers) ? 1 : Math.ceil((workers * 5) / 2),
     notify: isSingle(workers),
     partition: true,
-    poolSize: 40,
+    poolSize: POOL_SIZE,
   }),
 
   /**
@@ -112,7 +114,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     senders: SENDERS,
     maxOpen: QUEUE_BACKLOG,
     batchSends: false,
-    poolSize: 25,
+    poolSize: POOL_SIZE,
     concurrentJobs: isSingle(workers) ? 1 : 24,
     localQueueSize: isSingle(workers) ? -1 : 500,
     refetchDelayMs: isSingle(workers) ? -1 : 50,
@@ -135,16 +137,15 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
   }),
 
   /**
-   * https://docs.restate.dev/references/server-config: `default-num-partitions` (24 by default; each appends to a log of
-   * its own). `kind` is `service` or `workflow`; `client` is `sdk` (its own, over fetch) or `http` (the ingress by node:http
-   * with kept connections, which costs less). Calls wait for the result; `maxOpen` of them are under way.
+   * https://docs.restate.dev/references/server-config: each partition has its own log, so on two cores one partition shares
+   * syncs best. The default is 24. `kind` is `service` or `workflow`. `client` is `http`, the harness's plain sockets, or `sdk`,
+   * Restate's own client, whose `fetch` halves the rate. Each call waits for its result.
    */
   restate: (workers) => ({
     processes: 1,
     senders: isSingle(workers) ? 1 : workers * 4,
     maxOpen: isSingle(workers) ? 1 : workers * 4,
-    partitions: 4,
-    commandBatchSize: 32,
+    partitions: 1,
     kind: 'service',
     client: 'http',
     fiveCallBytes: 0,
