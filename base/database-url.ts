@@ -38,12 +38,34 @@ export type DatabaseUrlResult =
   | { readonly ok: false; readonly message: string };
 
 const KNOWN = new Set([
-  ...['host', 'hostaddr', 'port', 'dbname', 'user', 'password', 'options', 'target_session_attrs'],
-  ...['application_name', 'connect_timeout', 'channel_binding', 'sslmode', 'sslnegotiation'],
-  ...['sslrootcert', 'sslcert', 'sslkey', 'sslpassword', 'sslcrl', 'ssl_min_protocol_version'],
+  'host',
+  'hostaddr',
+  'port',
+  'dbname',
+  'user',
+  'password',
+  'options',
+  'target_session_attrs',
+  'application_name',
+  'connect_timeout',
+  'channel_binding',
+  'sslmode',
+  'sslnegotiation',
+  'sslrootcert',
+  'sslcert',
+  'sslkey',
+  'sslpassword',
+  'sslcrl',
+  'ssl_min_protocol_version',
   // libpq does not know these, but they are common in URLs for other drivers.
-  ...['ssl', 'uselibpqcompat', 'pgbouncer', 'search_path'],
-  ...['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'query_timeout'],
+  'ssl',
+  'uselibpqcompat',
+  'pgbouncer',
+  'search_path',
+  'statement_timeout',
+  'lock_timeout',
+  'idle_in_transaction_session_timeout',
+  'query_timeout',
 ]);
 
 const SECRET_NAME = /pass|pwd|secret|token/i;

@@ -16,15 +16,15 @@ export function decodeFileText(content: Uint8Array): string | null {
   }
 }
 
-const YAML_MISHAPS: readonly (readonly [pattern: RegExp, message: string])[] = [
+const YAML_TYPOS: readonly (readonly [pattern: RegExp, message: string])[] = [
   [/^```/m, 'a line begins with ```; remove the Markdown code fence'],
   [/^ *(?:- )?(?:[\w.-]+:|-)?\u00a0/m, 'a no-break space (U+00A0) stands where a space is needed'],
   [/\r(?!\n)/, 'a line ends in a carriage return alone; use LF or CRLF'],
 ];
 
 /** Finds a cause of YAML errors that the parser's messages do not name and that an editor may not show. */
-export function findYamlMishap(text: string): { readonly message: string; readonly offset: number } | null {
-  for (const [pattern, message] of YAML_MISHAPS) {
+export function findYamlTypo(text: string): { readonly message: string; readonly offset: number } | null {
+  for (const [pattern, message] of YAML_TYPOS) {
     const offset = text.search(pattern);
     if (offset >= 0) return { message, offset };
   }

@@ -6,7 +6,7 @@ export function getOrAdd<Key, Value>(
 ): Value {
   const known = map.get(key);
   if (known !== undefined) return known;
-  const made = make();
-  map.set(key, made);
-  return made;
+  const created = make();
+  map.set(key, created);
+  return created;
 }

@@ -13,17 +13,17 @@
 import { quoteText } from './quote-text.ts';
 
 /** A string is refused either because it is not ISO 8601, or because the engine does not support that form. */
-export type Iso8601Fault = {
+export type Iso8601Refusal = {
   readonly ok: false;
   readonly kind: 'not-iso8601' | 'not-supported';
   /** One sentence that quotes the text and says what to write instead. */
   readonly message: string;
 };
 
-export type DurationResult = { readonly ok: true; readonly ms: number } | Iso8601Fault;
+export type DurationResult = { readonly ok: true; readonly ms: number } | Iso8601Refusal;
 
 /** `ms` counts from the epoch. */
-export type InstantResult = { readonly ok: true; readonly ms: number } | Iso8601Fault;
+export type InstantResult = { readonly ok: true; readonly ms: number } | Iso8601Refusal;
 
 /** No valid input is longer. Longer strings are refused before any pattern runs on them. */
 const MAX_TEXT_LENGTH = 100;
@@ -142,7 +142,7 @@ export function parseInstant(text: string): InstantResult {
 }
 
 /** Finds the most helpful reason for a string that the grammar of `parseDuration` refuses. */
-function refuseDuration(text: string): Iso8601Fault {
+function refuseDuration(text: string): Iso8601Refusal {
   if (text.length > MAX_TEXT_LENGTH) {
     return notIso(text, `a duration has at most ${MAX_TEXT_LENGTH} characters`);
   }
@@ -184,10 +184,10 @@ function isCron(text: string): boolean {
   );
 }
 
-function notIso(text: string, remedy: string): Iso8601Fault {
+function notIso(text: string, remedy: string): Iso8601Refusal {
   return { ok: false, kind: 'not-iso8601', message: `${quoteText(text)} is not ISO-8601: ${remedy}` };
 }
 
-function notSupported(text: string, reason: string): Iso8601Fault {
+function notSupported(text: string, reason: string): Iso8601Refusal {
   return { ok: false, kind: 'not-supported', message: `${quoteText(text)} ${reason}` };
 }

@@ -8,7 +8,7 @@
  */
 import { CST, Composer, Lexer, LineCounter, Parser } from 'yaml';
 import type { Document, ParsedNode, YAMLError } from 'yaml';
-import { findYamlMishap } from './file-text.ts';
+import { findYamlTypo } from './file-text.ts';
 
 export interface YamlFault {
   readonly kind: 'syntax' | 'too-deep' | 'alias';
@@ -67,12 +67,12 @@ export function parseYaml(text: string, limits: YamlLimits): YamlText {
     return [first, next];
   });
   const documents = [document, second].filter((each) => each !== undefined);
-  const faults = documents.flatMap(documentFaults);
+  const faults = documents.flatMap(documentErrors);
   if (second !== undefined) {
     faults.push({ kind: 'syntax', message: 'it holds more than one document', offset: second.range[0] });
   }
-  const mishap = faults[0]?.kind === 'syntax' ? findYamlMishap(text) : null;
-  if (mishap !== null) faults.unshift({ kind: 'syntax', ...mishap });
+  const typo = faults[0]?.kind === 'syntax' ? findYamlTypo(text) : null;
+  if (typo !== null) faults.unshift({ kind: 'syntax', ...typo });
   return { root: document?.contents ?? null, faults, lines };
 }
 
@@ -93,7 +93,7 @@ function depthOf(parser: Parser): number {
   return parser.stack.length - (top !== undefined && CST.isCollection(top) ? 1 : 2);
 }
 
-function documentFaults(document: Document.Parsed): YamlFault[] {
+function documentErrors(document: Document.Parsed): YamlFault[] {
   const faults: YamlFault[] = ([...document.errors, ...document.warnings] as YAMLError[]).map((error) => ({
     kind: 'syntax',
     message: messageOf(error),

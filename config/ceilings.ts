@@ -7,7 +7,7 @@
  * `EngineOptions.host` leads to these types, so they use the settings in their released shape.
  */
 import { formatDuration } from '../base/iso8601.ts';
-import { ConfigError, describeFault, rememberEntries, type SettingEntry } from './load.ts';
+import { ConfigError, describeFinding, rememberEntries, type SettingEntry } from './load.ts';
 import type { LoadedSettings, Settings } from './public-settings.ts';
 import { settingRows, type SettingKey } from './schema.ts';
 
@@ -121,7 +121,7 @@ export class LiveSettings implements SettingsState {
     try {
       loaded = load();
     } catch (error) {
-      return { errors: error instanceof ConfigError ? error.faults.map(describeFault) : [String(error)] };
+      return { errors: error instanceof ConfigError ? error.faults.map(describeFinding) : [String(error)] };
     }
     const errors = defaults.flatMap(([key, field, ceiling]) => {
       const [running, most] = [this.settings.externalTask[field], ceilingOf(loaded.settings, ceiling)];

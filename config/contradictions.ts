@@ -10,13 +10,13 @@ import { repeatedTenant } from './tenant-limits.ts';
 /** A rule over two keys, or over the content of a secret. Its function returns an error message, or null if all is well. */
 export interface Contradiction {
   readonly keys: readonly [SettingKey, ...SettingKey[]];
-  readonly fault: (values: SettingValues) => string | null;
+  readonly check: (values: SettingValues) => string | null;
 }
 
 export const contradictions: readonly Contradiction[] = [
   {
     keys: ['sutra.encryption.keys'],
-    fault: (values) => {
+    check: (values) => {
       const parsed = parseEncryptionKeys(values['sutra.encryption.keys']);
       return parsed.ok ? null : parsed.message;
     },
@@ -53,7 +53,7 @@ export const contradictions: readonly Contradiction[] = [
   ),
   {
     keys: ['sutra.instance.retention', 'sutra.history.retention'],
-    fault: ({ 'sutra.instance.retention': instance, 'sutra.history.retention': history }) =>
+    check: ({ 'sutra.instance.retention': instance, 'sutra.history.retention': history }) =>
       history !== null && history < instance
         ? `sutra.history.retention ${formatDuration(history)} is less than sutra.instance.retention ` +
           `${formatDuration(instance)}: an instance would be shown without what happened to it`
@@ -68,7 +68,7 @@ export const contradictions: readonly Contradiction[] = [
   ),
   {
     keys: ['sutra.admin.open', 'sutra.http.host'],
-    fault: (values) =>
+    check: (values) =>
       values['sutra.admin.open'] && !isLoopback(values['sutra.http.host'])
         ? `sutra.admin.open is true on the host ${values['sutra.http.host']}, which other machines can reach: ` +
           'set sutra.admin.api-key instead, or listen on 127.0.0.1'
@@ -76,14 +76,14 @@ export const contradictions: readonly Contradiction[] = [
   },
   {
     keys: ['sutra.admin.open', 'sutra.admin.api-key'],
-    fault: (values) =>
+    check: (values) =>
       values['sutra.admin.open'] && values['sutra.admin.api-key'] !== null
         ? 'sutra.admin.open is true and sutra.admin.api-key is set: the key would protect nothing; remove one of them'
         : null,
   },
   {
     keys: ['sutra.admin.open', 'sutra.auth.mode'],
-    fault: (values) =>
+    check: (values) =>
       values['sutra.admin.open'] && values['sutra.auth.mode'] === 'required'
         ? 'sutra.admin.open is true and sutra.auth.mode is required: set sutra.admin.api-key instead'
         : null,
@@ -98,7 +98,7 @@ export const contradictions: readonly Contradiction[] = [
   ),
   {
     keys: ['sutra.auth.oidc.group-grants', 'sutra.auth.oidc.groups-claim'],
-    fault: (values) =>
+    check: (values) =>
       values['sutra.auth.oidc.group-grants'] !== null &&
       values['sutra.auth.oidc.groups-claim'] === null &&
       moreIssuers(values).every(({ groupsClaim }) => groupsClaim === null)
@@ -107,7 +107,7 @@ export const contradictions: readonly Contradiction[] = [
   },
   {
     keys: ['sutra.auth.oidc.more-issuers', 'sutra.auth.oidc.issuer'],
-    fault: (values) => {
+    check: (values) => {
       const words = moreIssuers(values).flatMap(({ name, issuer }) => [name, issuer]);
       const twice = [values['sutra.auth.oidc.issuer'], ...words].find(
         (word, at, all) => all.indexOf(word) < at,
@@ -119,7 +119,7 @@ export const contradictions: readonly Contradiction[] = [
     const key = `sutra.tenants.max-${name}` as const;
     return {
       keys: [key],
-      fault: (values) => {
+      check: (values) => {
         const reason = repeatedTenant(values[key]);
         return reason === null ? null : `${key} ${reason}`;
       },
@@ -127,7 +127,7 @@ export const contradictions: readonly Contradiction[] = [
   }),
   {
     keys: ['sutra.tenants.max-waiting-fetches', 'sutra.auth.mode'],
-    fault: (values) =>
+    check: (values) =>
       values['sutra.auth.mode'] === 'off' && values['sutra.tenants.max-waiting-fetches']?.[0] !== undefined
         ? 'sutra.tenants.max-waiting-fetches is set while sutra.auth.mode is off: only its principal says whose a fetch is'
         : null,
@@ -144,7 +144,7 @@ function atMost(
 ): Contradiction {
   return {
     keys: [low, high],
-    fault: (values) =>
+    check: (values) =>
       values[low] > values[high]
         ? `${low} ${print(values[low])} exceeds ${high} ${print(values[high])}: ${reason}`
         : null,
@@ -154,7 +154,7 @@ function atMost(
 function needs(key: SettingKey, needed: SettingKey, reason: string): Contradiction {
   return {
     keys: [key, needed],
-    fault: (values) =>
+    check: (values) =>
       values[key] !== null && values[needed] === null ? `${key} is set without ${needed}: ${reason}` : null,
   };
 }

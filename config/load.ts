@@ -69,7 +69,7 @@ export class ConfigError extends EngineError {
   constructor(found: readonly Finding[]) {
     const faults = found.map((fault) => ({ ...fault, message: hideDatabaseUrl(fault.message) }));
     const count = `${faults.length} ${faults.length === 1 ? 'fault' : 'faults'}`;
-    const lines = faults.map((fault) => `  ${describeFault(fault)}`);
+    const lines = faults.map((fault) => `  ${describeFinding(fault)}`);
     super('SUTRA.CONFIG.INVALID', [`the configuration has ${count}:`, ...lines].join('\n'), {
       attributes: { faults },
     });
@@ -78,7 +78,7 @@ export class ConfigError extends EngineError {
   }
 }
 
-export function describeFault({ place, message, code }: Finding): string {
+export function describeFinding({ place, message, code }: Finding): string {
   return `${describePlace(place)}${message} [${code}]`;
 }
 
@@ -128,7 +128,7 @@ class Loader {
   readonly #cwd: string;
   readonly #options: LoadOptions;
   readonly #secrets: SecretSource;
-  readonly #faults: Finding[] = [];
+  readonly #errors: Finding[] = [];
   readonly #warnings: string[] = [];
   readonly #written = new Map<SettingKey, Written>();
   readonly #values = new Map<SettingKey, SettingValues[SettingKey]>();
@@ -149,8 +149,8 @@ class Loader {
       this.#parse(key);
     }
     this.#findContradictions();
-    if (this.#faults.length > 0) {
-      throw new ConfigError(this.#faults);
+    if (this.#errors.length > 0) {
+      throw new ConfigError(this.#errors);
     }
     return {
       settings: toSettings(Object.fromEntries(this.#values), this.#references),
@@ -164,7 +164,11 @@ class Loader {
   #readFile(): string | null {
     const named = this.#options.configFile ?? this.#env[FILE_VARIABLE]?.replace(LINE_END, '');
     if (named === '') {
-      this.#fault('SUTRA.CONFIG.FILE_UNREADABLE', `${FILE_VARIABLE} is empty: name a file or unset it`, {});
+      this.#addError(
+        'SUTRA.CONFIG.FILE_UNREADABLE',
+        `${FILE_VARIABLE} is empty: name a file or unset it`,
+        {},
+      );
       return null;
     }
     const file = resolve(this.#cwd, named ?? findDefaultFile(this.#cwd, this.#warnings));
@@ -174,7 +178,7 @@ class Loader {
     } catch (error) {
       const code = isError(error) && 'code' in error ? String(error.code) : 'unknown error';
       if (named !== undefined || code !== 'ENOENT') {
-        this.#fault(
+        this.#addError(
           'SUTRA.CONFIG.FILE_UNREADABLE',
           `the configuration file ${file} cannot be read (${code})`,
           { file },
@@ -183,13 +187,13 @@ class Loader {
       return null;
     }
     const reading = readSettingsFile(content, file);
-    this.#faults.push(...reading.faults);
+    this.#errors.push(...reading.faults);
     const placeOf = new Map<string, Place>();
     for (const setting of reading.settings) {
       const earlier = placeOf.get(setting.key);
       if (earlier !== undefined) {
         const message = `${quoteText(setting.key)} is set twice: first in line ${earlier.line ?? 1}`;
-        this.#fault('SUTRA.CONFIG.KEY_DUPLICATE', message, setting.place);
+        this.#addError('SUTRA.CONFIG.KEY_DUPLICATE', message, setting.place);
       } else {
         placeOf.set(setting.key, setting.place);
         this.#takeFileSetting(setting);
@@ -204,19 +208,19 @@ class Loader {
       this.#written.set(key, { text, source: 'file', name: key, place });
     } else if (isSettingKey(key)) {
       const what = kind === 'group' ? 'is a map' : 'has no value';
-      this.#fault(
+      this.#addError(
         'SUTRA.CONFIG.VALUE_INVALID',
         `${key} ${what}: give it one value or remove the line`,
         place,
       );
     } else if (isGroup && text !== null) {
-      this.#fault(
+      this.#addError(
         'SUTRA.CONFIG.VALUE_INVALID',
         `${key} is a group of keys and cannot have a value itself`,
         place,
       );
     } else if (!isGroup) {
-      this.#fault(
+      this.#addError(
         'SUTRA.CONFIG.KEY_UNKNOWN',
         `${quoteText(key)} is not a known key${nearestHint(key, settingKeys)}`,
         place,
@@ -235,7 +239,7 @@ class Loader {
       if (key === undefined) {
         const hint = nearestHint(name, [...keyOf.keys(), FILE_VARIABLE]);
         const message = `the environment variable ${quoteText(name)} is not known${hint}`;
-        this.#fault('SUTRA.CONFIG.KEY_UNKNOWN', message, {});
+        this.#addError('SUTRA.CONFIG.KEY_UNKNOWN', message, {});
       } else {
         this.#checkOverridden(key);
         this.#written.set(key, { text, source: 'environment', name: `${key} (${name})`, place: {} });
@@ -248,7 +252,7 @@ class Loader {
     const written = this.#written.get(key);
     const parsed = written === undefined ? null : parseValue(settingRows[key], written.text);
     if (written !== undefined && parsed?.ok === false) {
-      this.#fault('SUTRA.CONFIG.VALUE_INVALID', `${written.name} ${parsed.message}`, written.place);
+      this.#addError('SUTRA.CONFIG.VALUE_INVALID', `${written.name} ${parsed.message}`, written.place);
     }
   }
 
@@ -264,7 +268,7 @@ class Loader {
     }
     const parsed = parseValue(row, written.text);
     if (!parsed.ok) {
-      this.#fault('SUTRA.CONFIG.VALUE_INVALID', `${written.name} ${parsed.message}`, written.place);
+      this.#addError('SUTRA.CONFIG.VALUE_INVALID', `${written.name} ${parsed.message}`, written.place);
       return;
     }
     this.#entries.push({ key, value: parsed.shown, source: written.source });
@@ -274,7 +278,11 @@ class Loader {
       if (resolved.ok) {
         this.#values.set(key, resolved.secret);
       } else {
-        this.#fault('SUTRA.CONFIG.SECRET_UNRESOLVED', `${written.name}: ${resolved.message}`, written.place);
+        this.#addError(
+          'SUTRA.CONFIG.SECRET_UNRESOLVED',
+          `${written.name}: ${resolved.message}`,
+          written.place,
+        );
       }
     } else if (row.kind === 'path' && parsed.value !== 'memory:') {
       this.#values.set(key, resolve(this.#cwd, String(parsed.value)));
@@ -285,8 +293,8 @@ class Loader {
 
   #findContradictions(): void {
     const values = Object.fromEntries(this.#values) as SettingValues;
-    for (const { keys, fault } of contradictions) {
-      const message = keys.every((key) => this.#values.has(key)) ? fault(values) : null;
+    for (const { keys, check } of contradictions) {
+      const message = keys.every((key) => this.#values.has(key)) ? check(values) : null;
       if (message !== null) {
         const origin = keys
           .map((key) => `${key} from ${this.#written.get(key)?.source ?? 'default'}`)
@@ -294,13 +302,13 @@ class Loader {
         const place = keys
           .map((key) => this.#written.get(key)?.place)
           .find((found) => found?.line !== undefined);
-        this.#fault('SUTRA.CONFIG.CONTRADICTION', `${message} (${origin})`, place ?? {});
+        this.#addError('SUTRA.CONFIG.CONTRADICTION', `${message} (${origin})`, place ?? {});
       }
     }
   }
 
-  #fault(code: keyof typeof configCodes, message: string, place: Place): void {
-    this.#faults.push({ code, severity: 'error', message, place });
+  #addError(code: keyof typeof configCodes, message: string, place: Place): void {
+    this.#errors.push({ code, severity: 'error', message, place });
   }
 }
 

@@ -8,7 +8,7 @@
 import { isAlias, isMap, isScalar, isSeq, LineCounter } from 'yaml';
 import type { ParsedNode } from 'yaml';
 import type { Finding, Place } from '../base/engine-error.ts';
-import { decodeFileText, findYamlMishap } from '../base/file-text.ts';
+import { decodeFileText, findYamlTypo } from '../base/file-text.ts';
 import { parseYaml } from '../base/parse-yaml.ts';
 import { quoteText } from '../base/quote-text.ts';
 import { isSettingKey, settingRows } from './schema.ts';
@@ -52,18 +52,18 @@ class Reader implements FileReading {
 
   read(content: Uint8Array): void {
     if (content.byteLength > MAX_FILE_BYTES) {
-      this.#fault(0, `the file has ${content.byteLength} bytes; the limit is ${MAX_FILE_BYTES}`);
+      this.#addError(0, `the file has ${content.byteLength} bytes; the limit is ${MAX_FILE_BYTES}`);
       return;
     }
     const text = decodeFileText(content);
     if (text === null) {
-      this.#fault(0, 'the file is not UTF-8');
+      this.#addError(0, 'the file is not UTF-8');
       return;
     }
     const { root, faults, lines } = parseYaml(text, { maxDepth: MAX_DEPTH });
     this.#lines = lines;
     for (const { kind, offset, message } of faults) {
-      this.#fault(
+      this.#addError(
         offset,
         kind === 'too-deep'
           ? `the file nests deeper than ${MAX_DEPTH} levels`
@@ -74,8 +74,8 @@ class Reader implements FileReading {
     this.#readRoot(root);
     // With a no-break space after its colon, a key is valid YAML: it is read as the value of the key above it.
     const isSuspect = this.faults.length > 0 || this.settings.some((each) => each.text?.includes(':\u00a0'));
-    const mishap = isSuspect ? findYamlMishap(text) : null;
-    if (mishap !== null) this.#fault(mishap.offset, mishap.message);
+    const typo = isSuspect ? findYamlTypo(text) : null;
+    if (typo !== null) this.#addError(typo.offset, typo.message);
   }
 
   #readRoot(root: ParsedNode): void {
@@ -83,7 +83,7 @@ class Reader implements FileReading {
       return;
     }
     if (!isMap(root)) {
-      this.#fault(root.range[0], 'the file must be a map of keys, as `sutra: {http: {port: 8080}}`');
+      this.#addError(root.range[0], 'the file must be a map of keys, as `sutra: {http: {port: 8080}}`');
       return;
     }
     this.#walk(root, '');
@@ -97,7 +97,7 @@ class Reader implements FileReading {
     const lineOf = new Map<string, number>();
     for (const { key, value } of node.items) {
       if (!isScalar(key) || key.value === null) {
-        this.#fault(key.range[0], 'a key must be plain text');
+        this.#addError(key.range[0], 'a key must be plain text');
         continue;
       }
       const name = typeof key.value === 'string' ? key.value : key.source;
@@ -106,7 +106,10 @@ class Reader implements FileReading {
       const earlier = lineOf.get(name);
       if (earlier !== undefined && isMap(value)) {
         // Values that appear twice are found by their dotted key; groups would silently merge.
-        this.#fault(key.range[0], `${quoteText(dotted)} appears twice in one map: first in line ${earlier}`);
+        this.#addError(
+          key.range[0],
+          `${quoteText(dotted)} appears twice in one map: first in line ${earlier}`,
+        );
       }
       lineOf.set(name, place.line ?? 1);
       if (value === null || (isScalar(value) && value.value === null)) {
@@ -128,13 +131,13 @@ class Reader implements FileReading {
       const place = this.#place(node.range[0]);
       this.settings.push({ key, kind: 'scalar', text: node.items.length === 0 ? 'none' : text, place });
     } else if (isAlias(node)) {
-      this.#fault(node.range[0], `${quoteText(key)} is a YAML alias: write the value itself`);
+      this.#addError(node.range[0], `${quoteText(key)} is a YAML alias: write the value itself`);
     } else {
-      this.#fault(node.range[0], `${quoteText(key)} is a list: a key has a single value`);
+      this.#addError(node.range[0], `${quoteText(key)} is a list: a key has a single value`);
     }
   }
 
-  #fault(offset: number, message: string): void {
+  #addError(offset: number, message: string): void {
     this.faults.push({
       code: 'SUTRA.CONFIG.FILE_MALFORMED',
       severity: 'error',

@@ -229,19 +229,19 @@ export class RegisteredWorker implements Service {
     const { tasks, deployments } = this.#options;
     const completion = { completionId: `${task.id}-${task.generation}`, ...lock };
     const thrown = 'thrown' in outcome ? outcome.thrown : null;
-    let fault: unknown = thrown ?? 'the function threw nothing that could be kept';
+    let cause: unknown = thrown ?? 'the function threw nothing that could be kept';
     if ('result' in outcome) {
-      fault = await this.#settle(lock, () =>
+      cause = await this.#settle(lock, () =>
         tasks.complete({ result: jsonResult(outcome.result ?? {}), ...completion }),
       );
     } else if (isBpmnError(thrown)) {
-      fault = await this.#settle(lock, () => tasks.raiseError({ ...completion, ...bpmnErrorOf(thrown) }));
+      cause = await this.#settle(lock, () => tasks.raiseError({ ...completion, ...bpmnErrorOf(thrown) }));
     }
-    if (fault === null) return;
-    const failure = { code: codeOf(fault), message: messageOf(fault) };
+    if (cause === null) return;
+    const failure = { code: codeOf(cause), message: messageOf(cause) };
     // A function that fails after its abort may have sent its request already, which compensation must know.
     const isCutShort = task.policy.isUndoable === true && signal.aborted;
-    const isUnusable = isUnusableResult(fault);
+    const isUnusable = isUnusableResult(cause);
     const refusal = await this.#settle(lock, () =>
       !isCutShort && !isUnusable && hasRetry(deployments.loadedModel(task.deploymentId), task)
         ? tasks.failCall(lock, failure)

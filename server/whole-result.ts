@@ -11,8 +11,8 @@ class UnwritableError extends Error {
 }
 
 /** The result cannot be written or is too large, so a retry would repeat the work in vain. */
-export function isUnusableResult(fault: unknown): boolean {
-  return fault instanceof UnwritableError || (fault instanceof EngineError && isTooLarge(fault));
+export function isUnusableResult(error: unknown): boolean {
+  return error instanceof UnwritableError || (error instanceof EngineError && isTooLarge(error));
 }
 
 /** @throws UnwritableError */

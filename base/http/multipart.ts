@@ -79,7 +79,7 @@ function readParts(body: Buffer, boundary: string): readonly FormPart[] {
 }
 
 /** Decodes a form field. @throws EngineError SUTRA.COMPAT.MULTIPART_INVALID if it is not valid in its charset */
-export function textOf({ name, content, contentType }: FormPart): string {
+export function decodeField({ name, content, contentType }: FormPart): string {
   const read = toUtf8(content, contentType);
   if (!read.ok) throw invalid(`the field ${quoteText(name)} ${read.reason}`, null);
   try {

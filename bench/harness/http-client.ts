@@ -24,9 +24,9 @@ export class HttpClient {
   /** The header lines of every request. */
   readonly #head: string;
   readonly #maxSockets: number;
-  readonly #free: Line[] = [];
-  readonly #lines = new Set<Line>();
-  readonly #queue: ((line: Line) => void)[] = [];
+  readonly #free: Connection[] = [];
+  readonly #connections = new Set<Connection>();
+  readonly #queue: ((connection: Connection) => void)[] = [];
 
   /** A password in `baseUrl` is sent as a bearer token. */
   constructor(baseUrl: string, maxSockets: number) {
@@ -52,32 +52,33 @@ export class HttpClient {
 
   /** Requests under way are rejected. */
   close(): void {
-    for (const line of this.#lines) line.close();
+    for (const connection of this.#connections) connection.close();
   }
 
   async #send(request: string): Promise<HttpAnswer> {
-    const line = await this.#line();
+    const connection = await this.#takeConnection();
     try {
-      return await line.send(request);
+      return await connection.send(request);
     } finally {
       const next = this.#queue.shift();
-      if (next === undefined) this.#free.push(line);
-      else next(line);
+      if (next === undefined) this.#free.push(connection);
+      else next(connection);
     }
   }
 
-  #line(): Promise<Line> | Line {
+  #takeConnection(): Promise<Connection> | Connection {
     const free = this.#free.pop();
     if (free !== undefined) return free;
-    if (this.#lines.size >= this.#maxSockets) return new Promise((resolve) => this.#queue.push(resolve));
-    const line = new Line(this.#host, this.#port);
-    this.#lines.add(line);
-    return line;
+    if (this.#connections.size >= this.#maxSockets)
+      return new Promise((resolve) => this.#queue.push(resolve));
+    const connection = new Connection(this.#host, this.#port);
+    this.#connections.add(connection);
+    return connection;
   }
 }
 
 /** One connection, which is opened again after it has closed. */
-class Line {
+class Connection {
   readonly #host: string;
   readonly #port: number;
   #socket: Socket | null = null;

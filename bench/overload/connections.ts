@@ -24,35 +24,37 @@ const OPENED_AT_ONCE = 100;
 const NO_ANSWER: OpenAnswer = { status: 0, retryAfter: null, text: '' };
 
 export class OpenConnections {
-  readonly #lines: readonly Line[];
-  readonly #free: Line[];
+  readonly #connections: readonly Connection[];
+  readonly #free: Connection[];
 
   constructor(baseUrl: string, count: number) {
     const { hostname, port } = new URL(baseUrl);
-    const release = (line: Line): void => {
-      this.#free.push(line);
+    const release = (connection: Connection): void => {
+      this.#free.push(connection);
     };
-    this.#lines = Array.from({ length: count }, () => new Line(hostname, Number(port), release));
-    this.#free = [...this.#lines];
+    this.#connections = Array.from({ length: count }, () => new Connection(hostname, Number(port), release));
+    this.#free = [...this.#connections];
   }
 
   /** Requests that have no answer yet. */
   get busyCount(): number {
-    return this.#lines.length - this.#free.length;
+    return this.#connections.length - this.#free.length;
   }
 
   /** Opens all of them, so that connecting is not part of what is measured. */
   async open(): Promise<void> {
-    for (let from = 0; from < this.#lines.length; from += OPENED_AT_ONCE) {
-      await Promise.all(this.#lines.slice(from, from + OPENED_AT_ONCE).map((line) => line.open()));
+    for (let from = 0; from < this.#connections.length; from += OPENED_AT_ONCE) {
+      await Promise.all(
+        this.#connections.slice(from, from + OPENED_AT_ONCE).map((connection) => connection.open()),
+      );
     }
   }
 
   /** Returns false, and sends nothing, if every connection is busy. */
   post(path: string, key: string, body: string, answered: Answered): boolean {
-    const line = this.#free.shift();
-    if (line === undefined) return false;
-    line.send(
+    const connection = this.#free.shift();
+    if (connection === undefined) return false;
+    connection.send(
       `POST ${path} HTTP/1.1\r\nhost: bench\r\ncontent-type: application/json\r\nidempotency-key: ${key}\r\n` +
         `content-length: ${String(Buffer.byteLength(body))}\r\n\r\n${body}`,
       answered,
@@ -61,19 +63,19 @@ export class OpenConnections {
   }
 
   close(): void {
-    for (const line of this.#lines) line.close();
+    for (const connection of this.#connections) connection.close();
   }
 }
 
-class Line {
+class Connection {
   readonly #host: string;
   readonly #port: number;
-  readonly #release: (line: Line) => void;
+  readonly #release: (connection: Connection) => void;
   #socket: Socket | null = null;
   #received: Buffer = Buffer.alloc(0);
   #answered: Answered | null = null;
 
-  constructor(host: string, port: number, release: (line: Line) => void) {
+  constructor(host: string, port: number, release: (connection: Connection) => void) {
     this.#host = host;
     this.#port = port;
     this.#release = release;

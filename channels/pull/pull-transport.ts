@@ -77,7 +77,14 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
   const sink = taskSink(handOff, streams.sticky, dispatcher);
   const drain = (): Promise<void> => dispatcher.stop().then(() => streams.stop());
   return {
-    ...{ sink, dispatcher, tasks, workers, presence, backlog, streams, ceilingUse },
+    sink,
+    dispatcher,
+    tasks,
+    workers,
+    presence,
+    backlog,
+    streams,
+    ceilingUse,
     transport: {
       name: 'pull',
       sink,
@@ -93,12 +100,13 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
         await drain();
         await Promise.all([circuits.stop(), presence.stop(), ceilingUse.stop()]);
       },
-      health: () =>
-        dispatcher.isStopped
-          ? { isUp: false, detail: 'it hands out no more tasks' }
-          : { isUp: true, detail: null },
+      health: () => dispatcherHealth(dispatcher),
     },
   };
+}
+
+function dispatcherHealth({ isStopped }: TaskDispatcher): ReturnType<Transport['health']> {
+  return isStopped ? { isUp: false, detail: 'it hands out no more tasks' } : { isUp: true, detail: null };
 }
 
 function taskSink(handOff: HandOff, sticky: StickyRouting, dispatcher: TaskDispatcher): TransactionalSink {

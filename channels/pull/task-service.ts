@@ -286,9 +286,12 @@ export class TaskService {
    * Gives a terminal task new retries. With null, it gets the operator's default number, but at least one.
    * @throws EngineError NOT_FOUND, WITHDRAWN, NOT_TERMINAL
    */
-  async rearm(taskId: string, asked: number | null): Promise<TaskPlace & { readonly retries: number }> {
+  async rearm(
+    taskId: string,
+    requestedRetries: number | null,
+  ): Promise<TaskPlace & { readonly retries: number }> {
     const { database, calls, dispatcher, settings, log } = this.#options;
-    const retries = asked ?? Math.max(settings.retries, 1);
+    const retries = requestedRetries ?? Math.max(settings.retries, 1);
     const {
       channel,
       instanceId,

@@ -53,7 +53,7 @@ export class Supervisor {
   readonly #options: SupervisorOptions;
   readonly #log = createLog();
   readonly #slots: readonly Slot[];
-  readonly #asked = new Map<Question, Promise<readonly unknown[]>>();
+  readonly #openQuestions = new Map<Question, Promise<readonly unknown[]>>();
   readonly #awaited = new Map<number, (report: unknown) => void>();
   #lastQuestionId = 0;
   #port = 0;
@@ -172,9 +172,9 @@ export class Supervisor {
 
   /** Asks all processes a question. Concurrent callers with the same question share the answers. */
   #askAll(question: Question): Promise<readonly unknown[]> {
-    return getOrAdd(this.#asked, question, () =>
+    return getOrAdd(this.#openQuestions, question, () =>
       Promise.all(this.#slots.map((slot) => this.#ask(slot, question))).finally(() =>
-        this.#asked.delete(question),
+        this.#openQuestions.delete(question),
       ),
     );
   }

@@ -158,18 +158,16 @@ const POSITIONS: readonly Position[] = [
     event: 'endEvent',
     position: 'end',
     inBpmn: [
-      ...[
-        'none',
-        'message',
-        'signal',
-        'error',
-        'escalation',
-        'compensation',
-        'cancel',
-        'terminate',
-        'multiple',
-      ],
-    ] as const,
+      'none',
+      'message',
+      'signal',
+      'error',
+      'escalation',
+      'compensation',
+      'cancel',
+      'terminate',
+      'multiple',
+    ],
     around: (write, kind) =>
       kind === 'cancel'
         ? `${START}${flow('f', 'begin', 'inner')}<transaction id="inner">${write()}</transaction><boundaryEvent id="b" attachedToRef="inner"><cancelEventDefinition/></boundaryEvent>`
@@ -204,14 +202,14 @@ export function probeProcess(inside: string): Outcome {
   const text = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0"
     targetNamespace="urn:probe">${ROOTS}<process id="p">${inside}</process></definitions>`;
   const { findings } = compileBpmn({ path: 'probe.bpmn', content: new TextEncoder().encode(text) });
-  const fault = findings.find(({ severity }) => severity === 'error');
-  if (fault === undefined) {
+  const error = findings.find(({ severity }) => severity === 'error');
+  if (error === undefined) {
     return { isExecuted: true };
   }
-  if (!isBpmnCode(fault.code)) {
-    throw new Error(`a probe is no good model: ${fault.code} ${fault.message}\n${inside}`);
+  if (!isBpmnCode(error.code)) {
+    throw new Error(`a probe is no good model: ${error.code} ${error.message}\n${inside}`);
   }
-  return { isExecuted: false, code: fault.code };
+  return { isExecuted: false, code: error.code };
 }
 
 function isBpmnCode(code: string): code is keyof typeof bpmnCodes {

@@ -111,7 +111,7 @@ export function hashToken(token: string): Buffer {
 /**
  * Plans one claim for several fetches. Returns null if there is no live queue to query.
  * @param fetches oldest first
- * @param askedOf selects the queues of a fetch that the claim queries
+ * @param queriedQueuesOf selects the queues of a fetch that the claim queries
  * @param maxTasksOf how many tasks a fetch may get, where a gate allows fewer than it asked for
  * @param limitOf returns null if the queue has neither a gate nor fairness keys
  */
@@ -119,11 +119,11 @@ export function planClaim<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
   live: LiveQueues,
   options: Pick<FetchRequest, 'exceptIds' | 'defaultLockDurationMs' | 'maxBodyBytes'>,
-  askedOf: (queues: readonly string[]) => readonly string[] = (queues) => queues,
+  queriedQueuesOf: (queues: readonly string[]) => readonly string[] = (queues) => queues,
   maxTasksOf: (fetch: Fetch) => number = ({ maxTasks }) => maxTasks,
   limitOf: (queue: Queue) => QueueLimit | null = () => null,
 ): ClaimPlan<Fetch> | null {
-  const groups = groupFetches(fetches, (keys) => askedOf(keys).flatMap((key) => live.get(key) ?? []));
+  const groups = groupFetches(fetches, (keys) => queriedQueuesOf(keys).flatMap((key) => live.get(key) ?? []));
   if (groups.length === 0) {
     return null;
   }
@@ -191,14 +191,14 @@ interface Group {
 
 function groupFetches(
   fetches: readonly WaitingFetch[],
-  askedOf: (keys: readonly string[]) => readonly Queue[],
+  queriedQueuesOf: (keys: readonly string[]) => readonly Queue[],
 ): Group[] {
   const groups = new Map<string, Group>();
   for (const { groupKey, queues, terms } of fetches) {
     if (groups.has(groupKey)) {
       continue;
     }
-    const known = askedOf(queues);
+    const known = queriedQueuesOf(queues);
     if (known.length > 0) {
       groups.set(groupKey, { key: groupKey, queues: known, terms });
     }

@@ -69,8 +69,8 @@ export async function claimRounds<Fetch extends WaitingFetch>(
   let leftover: ReadonlyMap<string, number> = new Map();
   let isContended = false;
   for (let round = 1; round <= MAX_ROUNDS; round += 1) {
-    const askedAt = performance.now();
-    const notEmpty = (queues: readonly string[]): readonly string[] => empty.without(queues, askedAt);
+    const queriedAt = performance.now();
+    const notEmpty = (queues: readonly string[]): readonly string[] => empty.without(queues, queriedAt);
     const passed = await claimOnce(unserved, live, options, exceptIds, trustsEmpty ? notEmpty : null);
     for (const [fetch, stop] of passed.stopped) stopped.set(fetch, stop);
     if (passed.claim === null) {
@@ -85,8 +85,8 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     }
     const hasSeenAll = exceptIds.length + result.contendedIds.length === 0;
     for (const { queue } of plan.request.pairs) {
-      if (hasSeenAll && !result.leftover.has(queue)) empty.foundEmpty(queue, askedAt);
-      else empty.heard(queue, performance.now());
+      if (hasSeenAll && !result.leftover.has(queue)) empty.foundEmpty(queue, queriedAt);
+      else empty.noteWakeUp(queue, performance.now());
       const nextKey = result.nextKeys?.get(queue);
       if (nextKey !== undefined) nextKeys.set(queue, nextKey);
       else if (!result.leftover.has(queue)) nextKeys.delete(queue);
@@ -156,9 +156,9 @@ function claimOnce<Fetch extends WaitingFetch>(
     (passing, roomOf = ({ maxTasks }) => maxTasks, allowed) => {
       const countOf = (id: string | undefined): number =>
         id === undefined ? Infinity : (allowed?.get(id) ?? 0);
-      const askedOf = (queues: readonly string[]): readonly string[] => {
-        const asked = notEmpty?.(queues) ?? queues;
-        return services.isInUse ? asked.filter((key) => countOf(gateIdOf(key)) > 0) : asked;
+      const queriedQueuesOf = (queues: readonly string[]): readonly string[] => {
+        const candidates = notEmpty?.(queues) ?? queues;
+        return services.isInUse ? candidates.filter((key) => countOf(gateIdOf(key)) > 0) : candidates;
       };
       // Each slot costs a token, so a fetch gets no more of them than its gates can fill.
       const maxTasksOf = (fetch: Fetch): number =>
@@ -178,7 +178,14 @@ function claimOnce<Fetch extends WaitingFetch>(
           ...(perKey && { perKey }),
         };
       };
-      return planClaim(passing, live, request, askedOf, allowed === undefined ? roomOf : maxTasksOf, limitOf);
+      return planClaim(
+        passing,
+        live,
+        request,
+        queriedQueuesOf,
+        allowed === undefined ? roomOf : maxTasksOf,
+        limitOf,
+      );
     },
   );
 }

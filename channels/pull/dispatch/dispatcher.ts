@@ -13,7 +13,7 @@
  * D1 Each queue is first come, first served: a wake-up takes the oldest idle fetch, and a claim serves the oldest first.
  *    Only a hand-off may prefer another idle fetch (`value-holders.ts`).
  * D2 Parking k tasks wakes at most k fetches here, and other replicas are notified of the rest. A notification of several
- *    tasks wakes more (`withThoseBehind`).
+ *    tasks wakes more (`withBurstMargin`).
  * D3 Only one claim runs at a time. Fetches that become due meanwhile share the next one.
  * D4 No wake-up is lost. It stays pending until a claim runs for a fetch. A claim that leaves tasks behind wakes more
  *    fetches, and a woken fetch that ends before its claim returns its wake-ups.
@@ -50,7 +50,7 @@ import { ServiceGates, type ServiceList } from './service-gates.ts';
 import { ValueHolders } from './value-holders.ts';
 import { waitLengthMs } from './wait-length.ts';
 import { countCovered, WaitingFetches } from './waiting-fetches.ts';
-import { FIRST_LOOK_DELAY_MS, WakeUps } from './wake-ups.ts';
+import { FIRST_POLL_DELAY_MS, WakeUps } from './wake-ups.ts';
 
 export interface TaskDispatcherOptions {
   readonly database: Database;
@@ -96,7 +96,7 @@ export class TaskDispatcher implements Service {
   #sequence = 0;
   #working: Promise<void> | null = null;
   readonly #releasing = new Set<Promise<void>>();
-  #fruitlessCount = 0;
+  #emptyClaimCount = 0;
   #isStopped = false;
 
   constructor(options: TaskDispatcherOptions) {
@@ -125,7 +125,7 @@ export class TaskDispatcher implements Service {
       services,
       work: () => this.#work(),
       retryDelayMs: () =>
-        growingDelayMs(this.#fruitlessCount + 1, FIRST_LOOK_DELAY_MS, 32 * FIRST_LOOK_DELAY_MS),
+        growingDelayMs(this.#emptyClaimCount + 1, FIRST_POLL_DELAY_MS, 32 * FIRST_POLL_DELAY_MS),
     });
     meter.gauge('sutra_fetches_waiting', () => this.#waiting.size);
   }
@@ -188,7 +188,7 @@ export class TaskDispatcher implements Service {
     });
     this.#wakeUps.add(new Map([...gained].map((key) => [key, 1])), 'elsewhere');
     // A poll finds the tasks on undeclared channels, which a deployment with computed job types can have.
-    this.#wakeUps.timer.expect(FIRST_LOOK_DELAY_MS);
+    this.#wakeUps.timer.expect(FIRST_POLL_DELAY_MS);
   }
 
   queueOf({ channel, deploymentId }: LivePair): Queue | undefined {
@@ -340,7 +340,7 @@ export class TaskDispatcher implements Service {
     this.#waiting.add(fetch);
     if (demand.keepsValues === true) this.#holders.opened(fetch);
     if (isBehindOthers) return;
-    if (fetch.isPatient && this.#empty.without(queues, nowMs).length === 0) {
+    if (fetch.canAwaitPoll && this.#empty.without(queues, nowMs).length === 0) {
       this.#goIdle(fetch);
     } else {
       this.#due.add(fetch);
@@ -413,7 +413,9 @@ export class TaskDispatcher implements Service {
     const arrivedBefore = this.#sequence;
     const isUnserved = (fetch: OpenFetch): boolean => fetch.state === 'claiming';
     // The fetches that are still due count too, because this claim's result may replace their own claim.
-    const trustsEmpty = [...batch, ...this.#due].every(({ isPatient, isExpired }) => isPatient && !isExpired);
+    const trustsEmpty = [...batch, ...this.#due].every(
+      ({ canAwaitPoll, isExpired }) => canAwaitPoll && !isExpired,
+    );
     let claimed: ClaimOutcome<OpenFetch>;
     try {
       claimed = await claimRounds(
@@ -430,7 +432,7 @@ export class TaskDispatcher implements Service {
     const { taskCount, leftover, isContended, firstExpiryMs, stopped } = claimed;
     for (const [fetch, stop] of stopped) this.#stopAtGate(fetch, stop);
     const unserved = batch.filter(isUnserved);
-    this.#fruitlessCount = taskCount > 0 ? 0 : this.#fruitlessCount + 1;
+    this.#emptyClaimCount = taskCount > 0 ? 0 : this.#emptyClaimCount + 1;
     const served = batch.filter((fetch) => !isUnserved(fetch) && !stopped.has(fetch));
     this.#wakeUps.addLeftover(leftover, countCovered(served));
     const hasMore = (fetch: OpenFetch): boolean =>
@@ -441,10 +443,10 @@ export class TaskDispatcher implements Service {
     }
     if (isContended) {
       this.#wakeUps.timer.expect(
-        growingDelayMs(this.#fruitlessCount + 1, CONTENTION_DELAY_MS, 32 * CONTENTION_DELAY_MS),
+        growingDelayMs(this.#emptyClaimCount + 1, CONTENTION_DELAY_MS, 32 * CONTENTION_DELAY_MS),
       );
     } else {
-      this.#spare(
+      this.#skipEmptyGroups(
         new Set(unserved.filter((fetch) => !hasMore(fetch)).map(({ groupKey }) => groupKey)),
         arrivedBefore,
       );
@@ -500,7 +502,7 @@ export class TaskDispatcher implements Service {
     const isFirst = fetch.queues.some((queue) => this.#waiting.idleCount(queue) === 0);
     this.#waiting.move(fetch, 'idle');
     if (isFirst) {
-      this.#wakeUps.timer.expect(FIRST_LOOK_DELAY_MS);
+      this.#wakeUps.timer.expect(FIRST_POLL_DELAY_MS);
     }
   }
 
@@ -508,12 +510,12 @@ export class TaskDispatcher implements Service {
    * Skips the claim of each due fetch whose group the last claim found no task for, if the fetch arrived before that claim.
    * Hundreds of new fetches thus cost one statement.
    */
-  #spare(fruitlessKeys: ReadonlySet<string>, arrivedBefore: number): void {
-    if (fruitlessKeys.size === 0) {
+  #skipEmptyGroups(emptyGroupKeys: ReadonlySet<string>, arrivedBefore: number): void {
+    if (emptyGroupKeys.size === 0) {
       return;
     }
     for (const fetch of [...this.#due]) {
-      if (fetch.sequence > arrivedBefore || fetch.isWoken || !fruitlessKeys.has(fetch.groupKey)) {
+      if (fetch.sequence > arrivedBefore || fetch.isWoken || !emptyGroupKeys.has(fetch.groupKey)) {
         continue;
       }
       this.#due.delete(fetch);

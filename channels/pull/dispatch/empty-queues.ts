@@ -16,12 +16,12 @@
 const FRESH_MS = 250;
 
 /** The array index for all queues that no live deployment has. Nothing is written there. */
-const NOWHERE = 0;
+const UNKNOWN_QUEUE = 0;
 
 /** Keeps monotonic times in typed arrays, so that the times of many queues stay in the processor's caches. */
 export class EmptyQueues {
   #places: ReadonlyMap<string, number> = new Map();
-  #heardAt = new Float64Array(1);
+  #wokenAt = new Float64Array(1);
   /** For each queue, the start of the last query that found it empty. */
   #emptyAt = new Float64Array(1).fill(-Infinity);
   /** Caches the array indexes for each list of queues from `queue-lists.ts`. */
@@ -31,37 +31,37 @@ export class EmptyQueues {
   bind(queues: Iterable<string>, nowMs: number): void {
     const names = [...queues];
     this.#places = new Map(names.map((name, index) => [name, index + 1]));
-    this.#heardAt = new Float64Array(names.length + 1).fill(nowMs);
+    this.#wokenAt = new Float64Array(names.length + 1).fill(nowMs);
     this.#emptyAt = new Float64Array(names.length + 1).fill(-Infinity);
     this.#ofLists = new WeakMap();
   }
 
   /** Notes that the queue may have a task to fetch. */
-  heard(queue: string, nowMs: number): void {
+  noteWakeUp(queue: string, nowMs: number): void {
     const place = this.#places.get(queue);
-    if (place !== undefined) this.#heardAt[place] = nowMs;
+    if (place !== undefined) this.#wokenAt[place] = nowMs;
   }
 
-  foundEmpty(queue: string, askedAt: number): void {
+  foundEmpty(queue: string, queriedAt: number): void {
     const place = this.#places.get(queue);
-    if (place !== undefined) this.#emptyAt[place] = Math.max(this.#emptyAt[place] ?? -Infinity, askedAt);
+    if (place !== undefined) this.#emptyAt[place] = Math.max(this.#emptyAt[place] ?? -Infinity, queriedAt);
   }
 
   /** Returns the queues that are not known to be empty. */
   without(queues: readonly string[], nowMs: number): readonly string[] {
     const places = this.#placesOf(queues);
-    return queues.filter((_, index) => !this.#isEmpty(places[index] ?? NOWHERE, nowMs));
+    return queues.filter((_, index) => !this.#isEmpty(places[index] ?? UNKNOWN_QUEUE, nowMs));
   }
 
   #isEmpty(place: number, nowMs: number): boolean {
     const emptyAt = this.#emptyAt[place] ?? -Infinity;
-    return emptyAt > (this.#heardAt[place] ?? Infinity) && nowMs - emptyAt < FRESH_MS;
+    return emptyAt > (this.#wokenAt[place] ?? Infinity) && nowMs - emptyAt < FRESH_MS;
   }
 
   #placesOf(queues: readonly string[]): readonly number[] {
     let places = this.#ofLists.get(queues);
     if (places === undefined) {
-      places = queues.map((queue) => this.#places.get(queue) ?? NOWHERE);
+      places = queues.map((queue) => this.#places.get(queue) ?? UNKNOWN_QUEUE);
       this.#ofLists.set(queues, places);
     }
     return places;

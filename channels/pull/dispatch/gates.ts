@@ -73,9 +73,9 @@ export async function claimThrough<Fetch extends WaitingFetch>(
     const stopped = new Map<Fetch, Stop>();
     for (const fetch of fetches) {
       for (const { allowed } of passages) {
-        const verdict = allowed.get(fetch) ?? Infinity;
-        if (typeof verdict === 'number') room.set(fetch, Math.min(room.get(fetch) ?? 0, verdict));
-        else stopped.set(fetch, verdict);
+        const allowance = allowed.get(fetch) ?? Infinity;
+        if (typeof allowance === 'number') room.set(fetch, Math.min(room.get(fetch) ?? 0, allowance));
+        else stopped.set(fetch, allowance);
       }
     }
     const passing = fetches.filter((fetch) => !stopped.has(fetch));

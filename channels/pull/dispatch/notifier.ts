@@ -30,7 +30,7 @@ export interface TaskNotifierOptions {
   readonly database: Database;
   readonly replicaId: string;
   /** Receives the task counts that another replica has announced, keyed by queue. */
-  readonly heard: (counts: ReadonlyMap<string, number>) => void;
+  readonly onNotification: (counts: ReadonlyMap<string, number>) => void;
   readonly log: Log;
 }
 
@@ -56,7 +56,7 @@ export class TaskNotifier implements Service {
       return;
     }
     this.#isOn = true;
-    this.#unlisten = await database.listen(NOTIFY_CHANNEL, (payload) => this.#hear(payload));
+    this.#unlisten = await database.listen(NOTIFY_CHANNEL, (payload) => this.#receive(payload));
   }
 
   async stop(): Promise<void> {
@@ -126,10 +126,10 @@ export class TaskNotifier implements Service {
     return taken;
   }
 
-  #hear(payload: string): void {
+  #receive(payload: string): void {
     if (!this.#isOn || payload.startsWith(this.#ownBeginning)) return;
     const counts = readCounts(payload);
-    if (counts !== null) this.#options.heard(counts);
+    if (counts !== null) this.#options.onNotification(counts);
   }
 }
 

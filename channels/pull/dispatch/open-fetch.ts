@@ -38,7 +38,7 @@ export interface OpenFetch extends WaitingFetch {
   readonly channels: readonly string[];
   readonly access: QueueAccess;
   /** True if the fetch waits long enough for a poll of the wake timer, so that it can rely on the cache of empty queues. */
-  readonly isPatient: boolean;
+  readonly canAwaitPoll: boolean;
   /** True if the fetch has timed out. It is answered after its pending claim. */
   isExpired: boolean;
   /** True if the client disconnected during the fetch's claim. */
@@ -66,7 +66,7 @@ export function openFetch(
     lockDurationMs,
     ...(terms === undefined ? {} : { terms }),
     state,
-    isPatient: waitMs >= TICK_MS,
+    canAwaitPoll: waitMs >= TICK_MS,
     isExpired: false,
     isGone: false,
     isWoken: false,

@@ -22,7 +22,7 @@ const TIMER_SLACK_MS = 2;
 
 export interface WakeTimerOptions {
   /** Polls once. Returns the milliseconds until the next task becomes fetchable, or null if none will. */
-  readonly look: () => Promise<number | null>;
+  readonly poll: () => Promise<number | null>;
   readonly hasIdleFetches: () => boolean;
   readonly log: Log;
   readonly tickMs?: number;
@@ -34,9 +34,9 @@ export class WakeTimer {
   #timer: LongTimer | null = null;
   #dueAt = Infinity;
   /** This due time was announced during a poll, which may not have seen it. */
-  #dueAfterLook = Infinity;
-  #lastLookAt = -Infinity;
-  #looking: Promise<void> | null = null;
+  #dueAfterPoll = Infinity;
+  #lastPollAt = -Infinity;
+  #polling: Promise<void> | null = null;
   #failures = 0;
   #isStopped = false;
 
@@ -49,19 +49,19 @@ export class WakeTimer {
   expect(delayMs: number): void {
     const now = performance.now();
     this.#arm(
-      Math.max(now + Math.min(delayMs + TIMER_SLACK_MS, this.#tickMs), this.#lastLookAt + MIN_SPACING_MS),
+      Math.max(now + Math.min(delayMs + TIMER_SLACK_MS, this.#tickMs), this.#lastPollAt + MIN_SPACING_MS),
     );
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#disarm();
-    await this.#looking;
+    await this.#polling;
   }
 
   #arm(at: number): void {
-    if (this.#looking !== null) {
-      this.#dueAfterLook = Math.min(this.#dueAfterLook, at);
+    if (this.#polling !== null) {
+      this.#dueAfterPoll = Math.min(this.#dueAfterPoll, at);
       return;
     }
     if (this.#isStopped || at >= this.#dueAt || !this.#options.hasIdleFetches()) {
@@ -72,7 +72,7 @@ export class WakeTimer {
     this.#timer = startLongTimer(Math.ceil(at - performance.now()), () => {
       this.#disarm();
       if (this.#options.hasIdleFetches()) {
-        this.#looking = this.#look();
+        this.#polling = this.#poll();
       }
     });
   }
@@ -85,11 +85,11 @@ export class WakeTimer {
     }
   }
 
-  async #look(): Promise<void> {
-    this.#lastLookAt = performance.now();
+  async #poll(): Promise<void> {
+    this.#lastPollAt = performance.now();
     let nextMs: number | null = null;
     try {
-      nextMs = await this.#options.look();
+      nextMs = await this.#options.poll();
       this.#failures = 0;
     } catch (error) {
       this.#failures += 1;
@@ -98,10 +98,10 @@ export class WakeTimer {
         this.#options.log.warn('fetch-desk.look-failed', { error: message });
       }
     }
-    this.#looking = null;
-    const dueAfterLook = this.#dueAfterLook;
-    this.#dueAfterLook = Infinity;
-    this.#arm(dueAfterLook);
+    this.#polling = null;
+    const dueAfterPoll = this.#dueAfterPoll;
+    this.#dueAfterPoll = Infinity;
+    this.#arm(dueAfterPoll);
     this.expect(nextMs ?? this.#tickMs);
   }
 }

@@ -18,7 +18,7 @@ import { WakeTimer } from './wake-timer.ts';
  * When the first fetch goes idle on a queue, a poll must find out when its next lock or retry is due. That poll is delayed by
  * this much, because under load most waits have ended by then.
  */
-export const FIRST_LOOK_DELAY_MS = 50;
+export const FIRST_POLL_DELAY_MS = 50;
 
 export interface WakeUpsOptions {
   readonly database: Database;
@@ -40,7 +40,7 @@ export interface WakeUpsOptions {
  * Raises the counts of a notification. Several tasks indicate a burst, which continues while the notification travels. Claims
  * have found up to 2.5 times the announced number, and waking too few fetches would cost a second claim.
  */
-function withThoseBehind(counts: ReadonlyMap<string, number>): ReadonlyMap<string, number> {
+function withBurstMargin(counts: ReadonlyMap<string, number>): ReadonlyMap<string, number> {
   return new Map([...counts].map(([key, count]) => [key, count === 1 ? 1 : 2 * count + 8]));
 }
 
@@ -63,14 +63,14 @@ export class WakeUps {
     this.#options = options;
     const { database, replicaId, log, tickMs, waiting } = options;
     this.timer = new WakeTimer({
-      look: () => this.#look(),
+      poll: () => this.#poll(),
       hasIdleFetches: () => waiting.size > 0,
       log,
       ...(tickMs === undefined ? {} : { tickMs }),
     });
-    const heard = (counts: ReadonlyMap<string, number>): void =>
-      this.addNamed(withThoseBehind(counts), 'elsewhere');
-    this.#notifier = new TaskNotifier({ database, replicaId, log, heard });
+    const onNotification = (counts: ReadonlyMap<string, number>): void =>
+      this.addNamed(withBurstMargin(counts), 'elsewhere');
+    this.#notifier = new TaskNotifier({ database, replicaId, log, onNotification });
   }
 
   start(): Promise<void> {
@@ -96,7 +96,7 @@ export class WakeUps {
     if (this.#isClosed || counts.size === 0) return;
     for (const [queue, count] of counts) {
       this.#addWakes(queue, count, origin);
-      this.#options.empty.heard(queue, performance.now());
+      this.#options.empty.noteWakeUp(queue, performance.now());
     }
     this.#options.work();
   }
@@ -118,7 +118,7 @@ export class WakeUps {
         known.set(key, (known.get(key) ?? 0) + count);
         continue;
       }
-      for (const { key } of queues) empty.heard(key, performance.now());
+      for (const { key } of queues) empty.noteWakeUp(key, performance.now());
       this.timer.expect(0);
       if (origin === 'here') this.#notifier.notify(channel, count);
     }
@@ -161,15 +161,15 @@ export class WakeUps {
   }
 
   /** Polls for all idle fetches with one statement, and wakes one fetch on each queue that has a task. */
-  async #look(): Promise<number | null> {
+  async #poll(): Promise<number | null> {
     const { database, meter, live, waiting, empty, services, retryDelayMs } = this.#options;
     if (!services.list.isCurrent()) await services.list.catchUp();
     const pairs = live.pairsOf(waiting.awaitedQueues().filter((queue) => !services.isClosed(queue)));
     if (pairs.length === 0) return null;
-    const askedAt = performance.now();
+    const queriedAt = performance.now();
     const delays = await nextVisibleAt(database, pairs);
     for (const { queue } of pairs) {
-      if (delays.get(queue) !== 0) empty.foundEmpty(queue, askedAt);
+      if (delays.get(queue) !== 0) empty.foundEmpty(queue, queriedAt);
     }
     meter.add('sutra_fetch_looks_total', 1);
     const visible = [...delays].filter(([, delayMs]) => delayMs === 0).map(([queue]) => queue);

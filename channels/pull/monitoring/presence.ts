@@ -121,11 +121,11 @@ function isSameDemand({ channels }: FetchDemand, other: FetchDemand): boolean {
 }
 
 function rowOf({
-  demand: { workerId, access, channels: asked },
+  demand: { workerId, access, channels: requested },
   slots,
   isStreaming,
 }: Contact): PollerContact {
-  const channels = [...new Set(asked)].toSorted();
+  const channels = [...new Set(requested)].toSorted();
   return {
     id: sha256(JSON.stringify([workerId, channels, access])).toString('base64url'),
     lockOwner: workerId,

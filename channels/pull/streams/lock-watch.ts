@@ -65,7 +65,7 @@ export class LockWatch {
       const refusal = explained[index]?.refusal ?? null;
       if (refusal === null || !stream.locks.has(lockToken)) continue;
       stream.forget(lockToken);
-      stream.peer.cancel(lock, refusal);
+      stream.worker.cancel(lock, refusal);
     }
   }
 }

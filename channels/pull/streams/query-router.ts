@@ -50,7 +50,7 @@ export class QueryRouter {
   constructor(options: QueryRouterOptions, directory: StreamDirectory) {
     this.#options = options;
     this.#directory = directory;
-    directory.on('query', () => this.look());
+    directory.on('query', () => this.poll());
     directory.on('answer', (id) => this.#answered(id));
   }
 
@@ -80,13 +80,13 @@ export class QueryRouter {
   }
 
   /** Polls for offered queries now, and again every second while a stream of this replica takes queries. */
-  look(): void {
+  poll(): void {
     if (this.#isStopped || this.#directory.queryNames.length === 0) return;
     this.#mayBeOffered = true;
     void this.dispatch();
     this.#timer ??= setTimeout(() => {
       this.#timer = null;
-      this.look();
+      this.poll();
     }, TAKER_POLL_MS).unref();
   }
 
@@ -185,7 +185,7 @@ export class QueryRouter {
     try {
       await Promise.all([this.#directory.listen(), store.offerQuery(database, query, dispatchWaitMs)]);
       this.#directory.hint('query', query.id);
-      this.look();
+      this.poll();
       return await this.#follow(query, pause, signal);
     } finally {
       this.#waiting.delete(query.id);

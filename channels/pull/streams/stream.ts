@@ -40,7 +40,7 @@ export interface StreamLock extends TaskLock {
 export type StreamDemand = Omit<FetchDemand, 'access'>;
 
 /** The worker's end of a stream. */
-export interface StreamPeer {
+export interface StreamWorker {
   /** Fetches tasks on behalf of the caller that opened the stream. */
   fetch(demand: StreamDemand, signal: AbortSignal): Promise<readonly LockedTask[]>;
   cancel(lock: StreamLock, refusal: EngineError): void;
@@ -82,7 +82,7 @@ export type PushTasks = (tasks: readonly LockedTask[]) => void;
 export class Stream {
   readonly id = newId();
   readonly terms: StreamTerms;
-  readonly peer: StreamPeer;
+  readonly worker: StreamWorker;
   /** The stream's channels, except those that its worker has declined. */
   channels: readonly string[];
   readonly #host: StreamHost;
@@ -96,9 +96,9 @@ export class Stream {
   #hasStickyTasks = false;
   #state: 'active' | 'draining' | 'closed' = 'active';
 
-  constructor(terms: StreamTerms, peer: StreamPeer, host: StreamHost) {
+  constructor(terms: StreamTerms, worker: StreamWorker, host: StreamHost) {
     this.terms = terms;
-    this.peer = peer;
+    this.worker = worker;
     this.channels = terms.channels;
     this.#host = host;
   }
@@ -207,7 +207,7 @@ export class Stream {
       });
       this.#roomChanged();
       if (this.#state === 'closed') this.endQuery(query.id, { kind: 'lost' });
-      else this.peer.query(query);
+      else this.worker.query(query);
     });
   }
 
@@ -248,10 +248,10 @@ export class Stream {
       if (hasMore) this.#hasStickyTasks = true;
       if (tasks.length > 0) return tasks;
     }
-    if (push === null) return this.peer.fetch(demand, signal);
+    if (push === null) return this.worker.fetch(demand, signal);
     open.standing = new StandingFetch({
       demand,
-      fetch: (part, ending) => this.peer.fetch(part, ending),
+      fetch: (part, ending) => this.worker.fetch(part, ending),
       deliver: async (tasks) => {
         open.givenCount += tasks.length;
         const held = await this.#handOut(tasks);

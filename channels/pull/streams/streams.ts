@@ -16,7 +16,7 @@ import { StreamDirectory } from './directory.ts';
 import { LockWatch } from './lock-watch.ts';
 import { QueryRouter } from './query-router.ts';
 import { StickyRouting, type StickyOptions } from './sticky-routing.ts';
-import { Stream, type StreamHost, type StreamPeer, type StreamTerms } from './stream.ts';
+import { Stream, type StreamHost, type StreamWorker, type StreamTerms } from './stream.ts';
 
 export interface StreamsOptions extends StickyOptions {
   readonly matching: Settings['matching'];
@@ -69,7 +69,7 @@ export class Streams {
   }
 
   /** Opens a stream, which gets work after `activate`. @throws EngineError SUTRA.STREAM.TOO_MANY_SLOTS, CAPACITY, MOVED */
-  open(terms: StreamTerms, peer: StreamPeer): Stream {
+  open(terms: StreamTerms, worker: StreamWorker): Stream {
     const { slots } = terms;
     const { maxSlotsPerStream, maxSlots } = this.settings;
     if (this.#isStopping) throw streamError('SUTRA.STREAM.MOVED', 'This replica is stopping.');
@@ -82,7 +82,7 @@ export class Streams {
       const message = `With this worker the replica would have ${total} slots, and sutra.matching.max-slots is ${maxSlots}.`;
       throw streamError('SUTRA.STREAM.CAPACITY', message, { value: total, limit: maxSlots });
     }
-    const stream = new Stream(terms, peer, this.#host);
+    const stream = new Stream(terms, worker, this.#host);
     this.#slotCount = total;
     this.#contacts.set(stream, null);
     return stream;
@@ -96,7 +96,7 @@ export class Streams {
     announce();
     await added;
     if (this.sticky.isInUse) stream.noticeStickyTask();
-    if (stream.terms.queries.length > 0) this.queries.look();
+    if (stream.terms.queries.length > 0) this.queries.poll();
   }
 
   /** Takes over a lock that the worker got on an earlier stream. The caller has checked that it holds it. */

@@ -17,9 +17,9 @@ export const capacityGate: Gate = {
     const allowed = new Map<WaitingFetch, number | Stop>();
     for (const fetch of fetches) {
       const before = given.get(fetch.workerId) ?? 0;
-      const verdict = allow(fetch, loads.get(fetch.workerId), before);
-      if (typeof verdict === 'number') given.set(fetch.workerId, before + verdict);
-      allowed.set(fetch, verdict);
+      const allowance = allow(fetch, loads.get(fetch.workerId), before);
+      if (typeof allowance === 'number') given.set(fetch.workerId, before + allowance);
+      allowed.set(fetch, allowance);
     }
     return { allowed };
   },

@@ -1,7 +1,7 @@
 /** Reads a form as a context. Unlike a browser, it refuses bytes that are not text. Source: URL Standard §5.1, RFC 7578. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { charsetOf, toUtf8 } from '../../../base/http/charset.ts';
-import { readMultipart, textOf } from '../../../base/http/multipart.ts';
+import { readMultipart, decodeField } from '../../../base/http/multipart.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { setProperty, type Context, type Value } from '../values/value.ts';
 import { FormatError } from './format-error.ts';
@@ -65,7 +65,7 @@ export function readMultipartForm(body: Uint8Array, contentType: string, shape: 
     .filter(({ fileName, content }) => fileName !== '' || content.length > 0)
     .map((part): Field => {
       const { name, fileName: filename, contentType: type, content } = part;
-      if (filename === null) return [name, textOf(part)];
+      if (filename === null) return [name, decodeField(part)];
       return [
         name,
         { filename, contentType: type ?? 'text/plain', base64: Buffer.from(content).toString('base64') },

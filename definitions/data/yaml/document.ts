@@ -3,7 +3,7 @@
  * value. `<<` is an ordinary key, which the typed reader then reports as unknown.
  */
 import { isAlias, isMap, isNode, isScalar, visit, type YAMLMap } from 'yaml';
-import { findYamlMishap } from '../../../base/file-text.ts';
+import { findYamlTypo } from '../../../base/file-text.ts';
 import {
   MAX_FAULTS,
   parseYaml,
@@ -31,8 +31,8 @@ export function composeYaml(text: string, limits: YamlLimits): YamlText {
     }
     return undefined;
   });
-  const mishap = faults[0]?.kind === 'syntax' ? findYamlMishap(text) : null;
-  if (mishap !== null) faults.unshift({ kind: 'syntax', ...mishap });
+  const typo = faults[0]?.kind === 'syntax' ? findYamlTypo(text) : null;
+  if (typo !== null) faults.unshift({ kind: 'syntax', ...typo });
   return { ...parsed, faults: faults.slice(0, MAX_FAULTS) };
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { EngineError } from '../../../base/engine-error.ts';
-import { readMultipart, textOf, type FormPart } from '../../../base/http/multipart.ts';
+import { readMultipart, decodeField, type FormPart } from '../../../base/http/multipart.ts';
 
 const FORM = 'multipart/form-data; boundary=b';
 
@@ -167,7 +167,7 @@ describe('the reader of multipart bodies', () => {
       `--b\r\n${PART}\r\n--b--`,
       valid(`Content-Transfer-Encoding: 8bit\r\nContent-Type: text/plain; charset=UTF-8\r\n${PART}`),
     ]) {
-      assert.deepEqual(read(body).map(textOf), ['x'], JSON.stringify(body));
+      assert.deepEqual(read(body).map(decodeField), ['x'], JSON.stringify(body));
     }
     assert.deepEqual(read(valid(PART), 'Multipart/Form-Data; charset=utf-8; boundary="b"').length, 1);
     assert.deepEqual(read('--b--\r\n'), []);
@@ -182,7 +182,7 @@ describe('the reader of multipart bodies', () => {
   it('refuses a field that is not UTF-8 when its text is wanted', () => {
     const [part] = read(valid('Content-Disposition: form-data; name="a"\r\n\r\n\xff'));
     assert.ok(part !== undefined);
-    assert.throws(() => textOf(part), { code: 'SUTRA.COMPAT.MULTIPART_INVALID' });
+    assert.throws(() => decodeField(part), { code: 'SUTRA.COMPAT.MULTIPART_INVALID' });
   });
 
   it('reads what any writer of forms writes, as it was given', async () => {

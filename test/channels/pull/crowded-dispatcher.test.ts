@@ -5,7 +5,11 @@ import { syncBuiltinESMExports } from 'node:module';
 import { after, before, describe, test } from 'node:test';
 import { setImmediate as nextRound } from 'node:timers/promises';
 import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
-import { BEAT_MS, CROWD, LONG_WAIT_MS } from '../../../channels/pull/dispatch/wait-length.ts';
+import {
+  ALIGNMENT_MS,
+  MIN_ALIGNED_FETCHES,
+  LONG_WAIT_MS,
+} from '../../../channels/pull/dispatch/wait-length.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { anyDatabase } from '../../support/database.ts';
@@ -25,7 +29,7 @@ for (const target of anyDatabase()) {
     after(() => database.close());
 
     test('who joins a crowd waits until the last beat; those before wait as long as they asked', async (context) => {
-      context.mock.method(performance, 'now', () => BEAT_MS + OFF_BEAT_MS);
+      context.mock.method(performance, 'now', () => ALIGNMENT_MS + OFF_BEAT_MS);
       context.mock.timers.enable({ apis: ['setTimeout'] });
       syncBuiltinESMExports();
       // No channel is live, so nothing but its timer ends a wait.
@@ -41,7 +45,7 @@ for (const target of anyDatabase()) {
           maxTasks: 1,
           lockDurationMs: null,
         };
-        const answers = Array.from({ length: CROWD + 3 }, () =>
+        const answers = Array.from({ length: MIN_ALIGNED_FETCHES + 3 }, () =>
           dispatcher.fetch({ ...demand, waitMs: LONG_WAIT_MS }, never),
         );
         await nextRound();
@@ -50,7 +54,12 @@ for (const target of anyDatabase()) {
           context.mock.timers.tick(stepMs);
           return dispatcher.waitingCount;
         });
-        assert.deepEqual(waitingCounts, [CROWD + 3, CROWD, CROWD, 0]);
+        assert.deepEqual(waitingCounts, [
+          MIN_ALIGNED_FETCHES + 3,
+          MIN_ALIGNED_FETCHES,
+          MIN_ALIGNED_FETCHES,
+          0,
+        ]);
         assert.deepEqual((await Promise.all(answers)).flat(), []);
       } finally {
         context.mock.timers.reset();

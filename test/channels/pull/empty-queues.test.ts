@@ -5,10 +5,15 @@ import { EmptyQueues } from '../../../channels/pull/dispatch/empty-queues.ts';
 /** What happens before the answer comes to a question that was asked at 10; whether the channel is empty at a time. */
 const cases: readonly (readonly [string, (empty: EmptyQueues) => void, atMs: number, isEmpty: boolean])[] = [
   ['is empty a moment later', () => {}, 20, true],
-  ['is empty whatever was heard before the question', (empty) => empty.heard('a', 9), 20, true],
-  ['is empty whatever is heard of another', (empty) => empty.heard('b', 11), 20, true],
-  ['E1: is not when something was heard meanwhile', (empty) => empty.heard('a', 11), 20, false],
-  ['E1: is not when something was heard at the same instant', (empty) => empty.heard('a', 10), 20, false],
+  ['is empty whatever was heard before the question', (empty) => empty.noteWakeUp('a', 9), 20, true],
+  ['is empty whatever is heard of another', (empty) => empty.noteWakeUp('b', 11), 20, true],
+  ['E1: is not when something was heard meanwhile', (empty) => empty.noteWakeUp('a', 11), 20, false],
+  [
+    'E1: is not when something was heard at the same instant',
+    (empty) => empty.noteWakeUp('a', 10),
+    20,
+    false,
+  ],
   ['E1: is not when deployments changed meanwhile', (empty) => empty.bind(['a'], 11), 20, false],
   ['is empty after deployments changed before the question', (empty) => empty.bind(['a'], 9), 20, true],
   ['E2: is not a quarter of a second later', () => {}, 260, false],

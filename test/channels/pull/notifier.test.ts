@@ -21,7 +21,7 @@ for (const target of postgresqlOnly()) {
       use: (here: TaskNotifier) => Promise<void>,
     ): Promise<void> {
       const notifier = (replicaId: string, hear: typeof heard): TaskNotifier =>
-        new TaskNotifier({ database, replicaId, heard: hear, log: silentLog });
+        new TaskNotifier({ database, replicaId, onNotification: hear, log: silentLog });
       const here = notifier('here', () => assert.fail('a replica hears itself (B3)'));
       const there = notifier('there', heard);
       await Promise.all([here.start(), there.start()]);

@@ -6,7 +6,7 @@
  * V2 Variables that the model declares sensitive are hidden from every caller.
  * V3 A write works like `POST /sutra/instances/{id}/variables`: it is a turn, with a reason in the history.
  */
-import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
+import { decodeField, type FormPart } from '../../../../base/http/multipart.ts';
 import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { bytesAnswer, jsonAnswer, type Answer } from '../../http/answer.ts';
@@ -132,7 +132,7 @@ function uploaded(parts: readonly FormPart[], name: string): Context {
   if (data === undefined || parts.length > (valueType === undefined ? 1 : 2)) {
     throw requestInvalid('data', 'is one part, with valueType as the only other one');
   }
-  const type = valueType === undefined ? 'Bytes' : textOf(valueType).trim();
+  const type = valueType === undefined ? 'Bytes' : decodeField(valueType).trim();
   const value = Buffer.from(data.content).toString('base64');
   const valueInfo = { filename: data.fileName ?? name, mimetype: mediaTypeOf(data.contentType) };
   const typed = /^file$/i.test(type) ? { type, value, valueInfo } : { type, value };

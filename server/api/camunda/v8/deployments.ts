@@ -1,6 +1,6 @@
 /** `POST /v2/deployments`: the uploaded models become a package. */
 import { EngineError } from '../../../../base/engine-error.ts';
-import { textOf, type FormPart } from '../../../../base/http/multipart.ts';
+import { decodeField, type FormPart } from '../../../../base/http/multipart.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
@@ -87,7 +87,7 @@ function readUpload(parts: readonly FormPart[]): PackageRequest {
   let tenantId: string | null = null;
   for (const part of parts) {
     if (part.name === 'tenantId' && tenantId === null) {
-      tenantId = textOf(part);
+      tenantId = decodeField(part);
     } else if (part.name === 'resources') {
       files.push({ fileName: fileNameOf(part.fileName), content: part.content });
     } else {

@@ -13,7 +13,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { streamError } from '../../../../channels/pull/streams/codes.ts';
-import type { QueryOutcome, Stream, StreamPeer } from '../../../../channels/pull/streams/stream.ts';
+import type { QueryOutcome, Stream, StreamWorker } from '../../../../channels/pull/streams/stream.ts';
 import type { Movable } from '../../../../channels/pull/streams/streams.ts';
 import { tasksFor, type CallerTasks } from '../../caller-tasks.ts';
 import { encodeProblem, problemOf } from '../../errors/problem.ts';
@@ -174,7 +174,7 @@ export class StreamSocket implements Movable {
     const free = this.#tasks.takePlace();
     void this.#closed.then(free, free);
     clearTimeout(this.#deadline);
-    const peer: StreamPeer = {
+    const worker: StreamWorker = {
       fetch: async (demand, signal) => (await this.#tasks.fetchInPlace(demand, signal)).tasks,
       cancel: (lock, refusal) => this.#cancel(lock, refusal),
       // A registration may have been revoked while its worker was idle.
@@ -184,7 +184,7 @@ export class StreamSocket implements Movable {
           (error: unknown) => this.#reject(error),
         ),
     };
-    const stream = streams.open({ ...terms, ...admitted }, peer);
+    const stream = streams.open({ ...terms, ...admitted }, worker);
     this.#stream = stream;
     await streams.activate(stream, () => {
       this.#calls = new StreamCalls(this.#deps, this.#routes, this.#opening, stream, workerId);

@@ -1,5 +1,5 @@
 /** `deployment`: uploads, and what is deployed. */
-import { textOf, type FormPart } from '../../../../../base/http/multipart.ts';
+import { decodeField, type FormPart } from '../../../../../base/http/multipart.ts';
 import type { Scope } from '../../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../../engine/store/driver/connection-errors.ts';
 import {
@@ -170,7 +170,7 @@ class UploadFields {
 
   #take(field: Field, part: FormPart): void {
     if (this.#texts.has(field)) throw requestInvalid(field, 'is given more than once');
-    const text = textOf(part).trim();
+    const text = decodeField(part).trim();
     if (text.length > MAX_FIELD_CHARACTERS) {
       throw requestInvalid(field, `has more than ${String(MAX_FIELD_CHARACTERS)} characters`);
     }
