@@ -1,6 +1,7 @@
 /**
  * Finds the route of a request and runs it. Hot routes and the paths of HTTP channels are found in maps, because Express
  * costs 0.1 ms a request, a third of a whole task. Express's router gets every other request.
+ * Node's own HTTP parser is a large part of the remaining cost, but a custom parser is not worth its risk.
  *
  * R1 Where several routes fit a path, the one with the most literal segments wins.
  * R2 A request without a route is refused in the protocol of its path, with the methods that the path has.
