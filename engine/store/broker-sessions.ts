@@ -13,7 +13,7 @@ export interface SessionClaim {
 
 export interface SessionLock {
   readonly isHeld: boolean;
-  /** Of any holder. */
+  /** Whether the current or an earlier holder of the lock has subscribed. */
   readonly hasSubscribed: boolean;
 }
 

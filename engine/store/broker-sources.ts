@@ -1,11 +1,11 @@
-/** The places that channels consume or have consumed, until the engine has removed what it made for them on their broker. */
+/** Records each broker source that a channel consumes, until the engine has removed the resources that it created for it. */
 import type { Statement } from './driver/database.ts';
 import { returningNothing, returningRows } from './driver/returning.ts';
 
 export interface BrokerSource {
   readonly key: string;
   readonly deploymentId: string;
-  /** JSON. */
+  /** The source's endpoint as JSON. */
   readonly endpoint: string;
 }
 
@@ -45,7 +45,7 @@ LEFT JOIN deployment AS a ON a.tenant = d.tenant AND a.module = d.module AND a.s
 WHERE s.transport = $1::text`,
 };
 
-/** Each with the active deployment of its module, if there is one. */
+/** Reads a transport's sources, each with the id of its module's active deployment, if there is one. */
 export const readBrokerSources = returningRows<
   BrokerSource & { readonly activeId: string | null },
   [transport: string]

@@ -5,7 +5,7 @@ import type { Statement } from './driver/database.ts';
 export interface StoredContract {
   readonly channel: string;
   readonly digest: string;
-  /** JSON. */
+  /** The contract as JSON. */
   readonly document: string;
 }
 

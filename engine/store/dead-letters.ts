@@ -1,10 +1,9 @@
 /**
- * Dead letters: what nobody could process, kept for a person.
+ * Stores dead letters: inputs that could not be processed, and are kept for an operator.
  *
- * L1 Each letter has one open incident, with the letter's own id, until the letter goes.
- * L2 A letter goes in the commit of the turn that it became, or by a person's decision, or by its retention.
- * L3 What is written of a letter raises its `attempts`: whoever has read it and locks it by both knows that it is
- *    still what was read.
+ * L1 Each letter has one open incident, with the letter's own id, until the letter is deleted.
+ * L2 A letter is deleted by the commit that replays it, by an operator, or by retention.
+ * L3 Every update of a letter raises `attempts`, so locking it by id and `attempts` proves that it is unchanged.
  */
 import * as lists from '../../base/operate/list-filters.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -84,7 +83,7 @@ FROM kept`,
 
 export interface KeptLetter {
   readonly id: string;
-  /** 1: it was not there before. */
+  /** The count is 1 if the dead letter is new. */
   readonly attempts: number;
 }
 
@@ -118,7 +117,7 @@ export function insertDeadLetters(
   ]);
 }
 
-/** A letter as it was read (L3). */
+/** Identifies one version of a dead letter, because every update raises `attempts` (L3). */
 export interface LetterKey {
   readonly id: string;
   readonly attempts: number;
@@ -139,7 +138,7 @@ export const LOCK_DEAD_LETTERS = {
   text: `${SELECT_DEAD_LETTERS} FOR UPDATE OF d SKIP LOCKED`,
 };
 
-/** The ids of those that are now locked by this transaction. */
+/** Locks dead letters without waiting, and returns the ids of the locked ones. */
 export const lockDeadLetters = returningIds(LOCK_DEAD_LETTERS, { bind: keyColumns });
 
 /** Uses the primary key. Tells a letter that is locked elsewhere (present) from one that has gone or changed. */

@@ -1,8 +1,8 @@
 /**
- * Deployments: the packages' bytes, and which of them start instances, drain, or are retired.
+ * Stores deployments: the files of each package, and whether it is active, draining or retired.
  *
- * At most one deployment of a (tenant, module) is active: the index `deployment_active` is the last word. What
- * an active one starts by itself, on a timer or a signal, is armed and disarmed in the same commits.
+ * The unique index `deployment_active` allows one active deployment for each tenant and module. The commit that activates or
+ * drains a deployment also adds or removes its start timers and start signals.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -30,11 +30,11 @@ export interface NewDeployment {
   readonly files: readonly DeploymentFile[];
   /** The edition of the rules by which the files were compiled. */
   readonly edition: number;
-  /** The paths at which its instances are indexed. */
+  /** The variable paths by which the deployment's instances are indexed for search. */
   readonly searchable?: readonly string[] | undefined;
-  /** The key is the name of a declared store. */
+  /** Maps the name of each declared data store to its table. */
   readonly storeTables?: ReadonlyMap<string, StoreTable>;
-  /** Milliseconds by process id. */
+  /** Maps a process id to the retention of its instances, in milliseconds. */
   readonly retention?: ReadonlyMap<string, number> | undefined;
 }
 
@@ -53,10 +53,10 @@ export interface StartTriggers {
   readonly signals: readonly SignalStartRow[];
 }
 
-/** The triggers of a deployment that becomes active at `nowMs`, by the database's clock. May throw: nothing is kept. */
+/** Computes the triggers of a deployment that becomes active at database time `nowMs`. An error rolls the activation back. */
 export type StartTriggersAt = (nowMs: number) => StartTriggers;
 
-/** A deployment that was put together from the tenant's active ones, and must not undo a change to them. */
+/** Guards a deployment that was built from the tenant's active deployments, so that it cannot undo a concurrent change to them. */
 export interface Succession {
   /** The tenant's active deployments, as they were read. */
   readonly seenIds: readonly string[];
@@ -91,8 +91,8 @@ FROM unnest($2::text[], $3::bytea[]) AS f (path, content)`,
 };
 
 /**
- * Two deployments of one module that are activated at once take turns. Row locks would not do: neither sees
- * the other's row, which is not committed yet. The number is arbitrary, apart from the migrations' one.
+ * Serialises concurrent activations in one module. Row locks would not work, because neither transaction sees the other's
+ * uncommitted row. The lock's number is arbitrary, but must differ from that of the migrations' lock.
  */
 export const LOCK_MODULE: Statement = {
   name: 'lock_module',
@@ -134,8 +134,8 @@ RETURNING earlier.state <> 'active' AS "hasChanged",
 };
 
 /**
- * Stores a package and makes it the one that starts instances, in one commit: there is no stored package
- * that was never active. False, and nothing is changed, when this very package is stored already.
+ * Stores a package and activates it in one commit, so every stored package has been active. Returns false, and changes nothing,
+ * if the same package is already stored.
  */
 export function insertDeployment(
   database: Database,
@@ -196,7 +196,7 @@ export function activateDeployment(
   });
 }
 
-/** Successions of one tenant take turns. Taken before `LOCK_MODULE`. */
+/** Serialises the deployments that build on a tenant's active deployments. Take this lock before `LOCK_MODULE`. */
 export const LOCK_TENANT: Statement = {
   name: 'lock_tenant',
   text: `
@@ -263,7 +263,7 @@ WHERE id = $1::text AND state IN ('active', 'draining')
 RETURNING id`,
 };
 
-/** It starts no more instances. False when there is no live deployment of this id. */
+/** Stops a deployment from starting instances. Returns false if no live deployment has this id. */
 export function drainDeployment(database: Database, id: string): Promise<boolean> {
   return database.transaction((connection) => drain(connection, id));
 }
@@ -275,7 +275,7 @@ async function drain(connection: Connection, id: string): Promise<boolean> {
   return true;
 }
 
-/** A scan: there are as many rows as deployments were made. */
+/** Scans the table, which has only one row for each deployment. */
 export const LIST_LIVE_DEPLOYMENTS: Statement = {
   name: 'list_live_deployments',
   text: `
@@ -285,7 +285,7 @@ WHERE state IN ('active', 'draining')
 ORDER BY deployed_at, id`,
 };
 
-/** Active and draining ones, the oldest first. */
+/** Lists the active and draining deployments, oldest first. */
 export const listLiveDeployments = returningRows<LiveDeploymentRow>(LIST_LIVE_DEPLOYMENTS);
 
 export const IS_DEPLOYMENT_KNOWN: Statement = {
@@ -296,7 +296,7 @@ FROM deployment
 WHERE id = $1::text`,
 };
 
-/** Was this very package ever stored, whatever became of it? */
+/** Returns whether this exact package was ever stored, whatever its state is now. */
 export async function isDeploymentKnown(database: Database, id: string): Promise<boolean> {
   const found = await database.run<IdRow>(IS_DEPLOYMENT_KNOWN, [id]);
   return found.length === 1;
@@ -351,13 +351,13 @@ WHERE deployment_id = $1::text
 ORDER BY path COLLATE "C"`,
 };
 
-/** The package's files by path; none when there is no such deployment. */
+/** Returns the package's files sorted by path, or an empty list if the deployment does not exist. */
 export const readDeploymentFiles = returningRows<DeploymentFile, [id: string]>(READ_DEPLOYMENT_FILES);
 
 /**
- * Uses `instance_live` and `external_task_fetch`: the first id from this one on that has a row is this one, or
- * it is not. Asked with `EXISTS`, a planner that expects thousands of rows of each deployment reads the table
- * until it finds one, which for a deployment without any is to its end.
+ * Builds SQL that tests whether a table has a row of deployment `d`, by reading one entry of an index such as `instance_live` or
+ * `external_task_fetch`. With `EXISTS`, a planner that expects thousands of rows for each deployment would scan until it finds
+ * one, and so read the whole table for a deployment that has none.
  */
 const hasRowIn = (table: string, condition = 'true', collation = ''): string => `(
     SELECT r.deployment_id
@@ -370,16 +370,16 @@ const hasRowIn = (table: string, condition = 'true', collation = ''): string => 
 const HAS_LIVE_INSTANCE = hasRowIn('instance', 'r.ended_at IS NULL');
 const HAS_OPEN_TASK = hasRowIn('external_task', `r.state = 'open' AND NOT r.held`, 'COLLATE "C"');
 
-/** Uses the primary key of `instance_call`: an instance of another deployment that has called a process of this one. */
+/** Tests whether an instance of another deployment has called a process of `d`. Uses the primary key of `instance_call`. */
 const HAS_CALLER = hasRowIn('instance_call');
 
-/** Uses `signal_delivery_start`: a start by a signal that was thrown while the deployment was active. */
+/** Tests whether a signal that was thrown while `d` was active has yet to start its instance. Uses `signal_delivery_start`. */
 const HAS_SIGNAL_START = hasRowIn('signal_delivery');
 
 /**
- * A failed instance is live (it can be repaired) and keeps its held tasks; a poisoned delivery is an outbox
- * row; a failed task is not an open one. The outbox, small by construction, is read only for a deployment that
- * has nothing else left: it has no index for this question (`OFFSET 0` keeps the planner from joining it).
+ * A failed instance, which can be repaired and keeps its held tasks, prevents retirement. So does a poisoned delivery, but not a
+ * failed task. The outbox is small and has no index by deployment, so it is read only for a deployment that has nothing else left
+ * (`OFFSET 0` keeps the planner from joining it).
  */
 export const RETIRE_DEPLOYMENTS: Statement = {
   name: 'retire_deployments',
@@ -398,15 +398,15 @@ RETURNING d.id`,
 };
 
 /**
- * Retires the deployments of which nothing is left and that have drained for at least `drainedForMs`, and
- * answers their ids. Until a replica has heard that a deployment drains, it starts instances on it: the time
- * must be longer than any replica takes to hear of it. `keptIds` do not retire: calls are bound to them.
+ * Retires the deployments that have no work left and have drained for at least `drainedForMs`, and returns their ids. That time
+ * must be longer than any replica needs to learn of the draining, because it starts instances until then. The deployments in
+ * `keptIds` are not retired, because calls are bound to them.
  */
 export const retireDeployments = returningIds(RETIRE_DEPLOYMENTS, {
   bind: (drainedForMs: number, keptIds: readonly string[] = []) => [drainedForMs, keptIds],
 });
 
-/** The outbox is read whole, once: asked about each deployment, it would be as often as there are retired ones. */
+/** Scans the outbox once. A correlated subquery would scan it again for each retired deployment. */
 export const REOPEN_DEPLOYMENTS: Statement = {
   name: 'reopen_deployments',
   text: `
@@ -421,9 +421,8 @@ RETURNING d.id`,
 };
 
 /**
- * Drains again what was retired although something of it is there, which would get no more messages and no
- * workers: a replica that heard too late that it drains started an instance on it, or a person gave a task
- * of an ended instance a new budget.
+ * Sets retired deployments that still have work back to draining, so that they get messages and workers. This happens if a
+ * replica learned of the draining too late and started an instance, or an operator retried a task of an ended instance.
  */
 export const reopenDeployments = returningIds(REOPEN_DEPLOYMENTS);
 
@@ -431,11 +430,11 @@ export interface VersionRow {
   readonly id: string;
   readonly tenant: string;
   readonly module: string;
-  /** Its place among all deployments of its module, in the order in which they became active; 1 is the first. */
+  /** The deployment's position in its module, from 1, in the order of activation. */
   readonly versionNumber: number;
 }
 
-/** A scan: there are as many rows as deployments were made. */
+/** Scans the table, which has only one row for each deployment. */
 export const LIST_VERSIONS: Statement = {
   name: 'list_versions',
   text: `

@@ -67,7 +67,7 @@ export async function readInstallation(connection: Connection): Promise<Installa
 }
 
 /**
- * Refuses a server that is too old. A database that cannot store every text is only logged, because release 0.1.0 ran on it.
+ * Refuses a server that is too old. An encoding other than UTF8 is only logged, because release 0.1.0 accepted it.
  * @throws SUTRA.STORE.DATABASE_UNSUITABLE
  */
 export function checkSuitable({ database, encoding, serverVersion }: Installation, log: Log): void {

@@ -1,16 +1,15 @@
 /**
- * Brings the schema of a database to what this engine needs.
+ * Migrates a database to the schema that this engine needs.
  *
- * M1 All that is missing is applied in one transaction, under an advisory lock that ends with it: whoever
- *    boots first migrates, the others wait and find it done; a process that dies leaves nothing behind.
- * M2 Forward only. A migration that was applied with another text, or one that this engine does not know,
- *    is refused before anything is changed.
- * M3 When nothing is missing, it only reads: a role that may create nothing can start the engine.
+ * M1 All missing migrations are applied in one transaction, under an advisory lock. The first replica to start migrates, and the
+ *    others wait and find it done. If the process dies, everything is rolled back.
+ * M2 Migrations only go forward. An applied migration that has changed or is unknown is refused before anything is written.
+ * M3 If no migration is missing, it only reads, so a role that may create nothing can start the engine.
  * M4 A migration has no time limit, and neither has the wait for another engine's. Both report to the log.
- * M5 A migration that waits for a table makes running replicas queue behind it. So it waits briefly, rolls back, lets them
- *    work, and tries again. It takes its tables before it begins (`migration-locks.ts`).
+ * M5 A migration that waits for a table blocks running replicas. So it waits briefly, rolls back, lets them work, and tries
+ *    again. It locks its tables before it begins (`migration-locks.ts`).
  *
- * knex's own migrator is not used: its lock is a row that a killed process leaves behind, and it keeps no checksums.
+ * Knex's migrator is not used, because its lock is a row that outlives a killed process, and it keeps no checksums.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -69,7 +68,7 @@ import * as orderedSends from './migrations/0043-ordered-sends.ts';
 import * as unknownOutcomes from './migrations/0044-unknown-outcomes.ts';
 
 export interface Migration {
-  /** Counts up from 1 without gaps. */
+  /** Versions count up from 1 without gaps. */
   readonly version: number;
   readonly name: string;
   readonly sql: string;
@@ -132,12 +131,12 @@ const TAKE_LOCK: Statement = {
   isLong: true,
 };
 
-/** One wait for a lock (M5). Longer than the second after which autovacuum gives way. */
+/** The time limit of one attempt to get a lock (M5). It exceeds the second after which autovacuum yields its lock. */
 const LOCK_ATTEMPT_MS = 3_000;
 const PAUSE_MS = 2_000;
 const PROGRESS_MS = 10_000;
 
-/** lock_not_available and deadlock_detected. */
+/** The SQLSTATEs lock_not_available and deadlock_detected, after which a migration is retried. */
 const BLOCKED = new Set(['55P03', '40P01']);
 
 const LEDGER = `
@@ -149,7 +148,7 @@ CREATE TABLE schema_migration (
   applied_at  timestamptz NOT NULL DEFAULT now()
 )`;
 
-/** The server ends the migration of a process that died, and does not run it to its end. Not every server can. */
+/** Makes the server abort a migration whose client has died. A server without this setting ignores it. */
 const WATCH_CLIENT = `
 DO $$ BEGIN
   PERFORM set_config('client_connection_check_interval', '1s', true);
@@ -165,7 +164,7 @@ export function checksumOf(migration: Migration): string {
 }
 
 export interface MigrateOptions {
-  /** Default: this engine's own. */
+  /** The migrations to apply. By default they are all those of this engine. */
   readonly migrations?: readonly Migration[];
   /** A migration waits this long for locks that others hold. By default there is no limit. */
   readonly lockWaitMs?: number;
@@ -280,7 +279,7 @@ class MigrationRun {
     else await transaction.run(lockTables(tablesNamedBy(pending, this.#known), lockMs), []);
     for (const migration of pending) {
       this.#current = migration;
-      // A new database takes them all in a moment.
+      // The migrations of a new database are not logged one by one, because they take only a moment.
       if (hasLedger) this.#log.info('migration.started', { name: migration.name });
       await transaction.run(scriptOf(migration), []);
       await run(RECORD_MIGRATION, [migration.version, migration.name, checksumOf(migration)]);

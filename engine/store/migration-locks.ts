@@ -8,10 +8,13 @@
 import pg from 'pg';
 import type { Statement } from './driver/database.ts';
 
-/** Far below the default `deadlock_timeout`, so that the server aborts no replica's transaction. */
+/** The wait for each table after the first. It is far below the default `deadlock_timeout`, so no replica is aborted. */
 const FURTHER_LOCK_MS = 50;
 
-/** Fails with lock_not_available if it has not got them after about `waitMs`. Needs `lock_timeout` to be `waitMs`, and leaves it so. */
+/**
+ * Builds a statement that locks all tables, or fails with lock_not_available after about `waitMs`. The session's `lock_timeout`
+ * must be `waitMs`.
+ */
 export function lockTables(tables: readonly string[], waitMs: number): Statement {
   const body = `
 DECLARE

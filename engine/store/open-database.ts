@@ -12,9 +12,9 @@ export interface OpenDatabaseOptions {
   /** Without `sutra.datasource.url`, the database is embedded. */
   readonly url: string | null;
   readonly poolMax: number;
-  /** `sutra.datasource.schema`. */
+  /** The value of the setting `sutra.datasource.schema`. */
   readonly schema?: string | null;
-  /** `sutra.datasource.idle-in-transaction-timeout`. */
+  /** The value of the setting `sutra.datasource.idle-in-transaction-timeout`. */
   readonly idleInTransactionMs?: number;
   /** `sutra.data-dir`: a directory, or `memory:`. */
   readonly dataDir: string;

@@ -2,7 +2,7 @@
 import type { Statement } from './driver/database.ts';
 import { returningIds, returningOne, returningRows } from './driver/returning.ts';
 
-/** The functions notify it. */
+/** The SQL functions `sutra_send` and `sutra_enqueue` notify the engine on this channel. */
 export const SENT_NOTIFICATION = 'sutra_sent';
 
 /** These rows are never encrypted, because the database has no keys. */
@@ -16,7 +16,7 @@ export interface SentRow {
   readonly body: Uint8Array;
 }
 
-/** Rows with the same key are taken in order. No label has a slash. */
+/** Returns the key within which rows are taken in order. It is unambiguous, because tenant and module names have no slash. */
 export function moduleKeyOf({ kind, tenant, module }: SentRow): string {
   return `${kind}/${tenant}/${module}`;
 }
@@ -74,7 +74,7 @@ WHERE p.bytes_before < $3::integer
 ORDER BY p.position`,
 };
 
-/** The oldest rows of each module, without locking them. `skippedKeys` are of modules and of channels. */
+/** Reads the oldest rows of each module without locking them. `skippedKeys` names the modules and channels to leave out. */
 export const peekSent = returningRows<
   SentRow,
   [skippedKeys: readonly string[], maxCount: number, maxBytes: number]

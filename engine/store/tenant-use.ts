@@ -2,7 +2,10 @@
 import type { Statement } from './driver/database.ts';
 import { returningOne, returningRows } from './driver/returning.ts';
 
-/** Rows are locked in the order of their names, so that replicas cannot deadlock. A row whose time has passed says nothing. */
+/**
+ * Charges tenants' rate limits, locking rows in name order to avoid deadlocks. It deletes rows whose allowance has long been
+ * full.
+ */
 export const SPEND_ALLOWANCES: Statement = {
   name: 'spend_allowances',
   text: `

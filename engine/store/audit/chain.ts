@@ -2,9 +2,9 @@
  * Builds the hash chain of the audit log. Triggers write its links; this file seals them, which gives each a position and a
  * hash that covers all links before it.
  *
- * C1 No request waits for the chain. Only sealing takes its lock.
- * C2 A link is committed with the write that it describes, so a kill leaves only unsealed links, which any replica seals.
- * C3 Retention deletes links only from the front, and leaves one whose time shows that the rest was due.
+ * - No request waits for the chain. Only sealing takes its lock.
+ * - A link is committed with the write that it describes, so a kill leaves only unsealed links, which any replica seals.
+ * - Retention deletes links only from the front, and leaves one whose time shows that the rest was due.
  */
 import { sha256 } from '../../../base/sha256.ts';
 import type { Database, Statement } from '../driver/database.ts';
@@ -15,7 +15,7 @@ import type { Purge } from '../maintenance/purge.ts';
 /** The name of the backfill that links the entries from before the chain. */
 export const AUDIT_BACKFILL = 'audit-links';
 
-/** The size is a guess, for a batch that takes some ten milliseconds. */
+/** The number of links in one batch. It is a guess, so that a batch takes tens of milliseconds. */
 const BATCH = 1_000;
 
 export interface LinkContent {
@@ -30,7 +30,7 @@ export interface LinkContent {
 export const LINK_CONTENT = `l.kind, l.entry_id AS "entryId", l.entry_at AS "entryAt", l.request_hash AS "requestHash",
   l.outcome_hash AS "outcomeHash", l.written_at AS "writtenAt"`;
 
-/** These repeat the trigger's hashes of the entry `e`, so that a check trusts no function in the database. */
+/** SQL for the hashes of the audit entry `e`. It repeats the trigger's, so that a check trusts no function in the database. */
 export const REQUEST_HASH = `sha256(convert_to(jsonb_build_array(e.id, (extract(epoch FROM e.at) * 1000000)::bigint, e.actor_id,
   e.actor_name, e.action, e.target)::text, 'UTF8'))`;
 export const OUTCOME_HASH = `sha256(convert_to(jsonb_build_array(e.tenant, e.module, e.tenants, e.status, e.code, e.detail)::text, 'UTF8'))`;
@@ -78,7 +78,7 @@ FROM jsonb_to_recordset($2::jsonb) AS s (id uuid, position bigint, previous text
 WHERE l.id = ANY ($1::uuid[]) AND l.id = s.id`,
 };
 
-/** Seals the oldest unsealed links. True: more may be left. */
+/** Seals the oldest unsealed links, and returns true if more may be left. */
 export function sealLinks(database: Database): Promise<boolean> {
   return database.transaction(async (transaction) => {
     const [, [last], links] = await Promise.all([

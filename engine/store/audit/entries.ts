@@ -8,11 +8,11 @@ import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from '
 
 type Detail = Readonly<Record<string, unknown>>;
 
-/** A request concerned the data of this tenant and module. */
+/** The tenant and module whose data an audited request concerned. */
 export interface AuditPlace {
   readonly tenant: string | null;
   readonly module: string | null;
-  /** Instead of `tenant`, if there are several. */
+  /** This list replaces `tenant` if the request concerned several tenants. */
   readonly tenants: readonly string[] | null;
 }
 
@@ -30,7 +30,7 @@ export interface AuditOutcome {
   /** The status is null until the request is answered. */
   readonly status: number | null;
   readonly code: string | null;
-  /** Added to the entry's detail. */
+  /** These fields are merged into the audit entry's detail. */
   readonly detail: Detail;
 }
 
@@ -85,7 +85,7 @@ const COLUMNS = `id, at,
   CASE WHEN actor_id IS NOT NULL THEN jsonb_build_object('id', actor_id, 'name', actor_name) END AS actor,
   tenant, module, tenants, action, target, status, code, detail`;
 
-/** LIST_AUDIT_ENTRIES. Uses `audit_entry_at`. */
+/** Lists a page of the audit log. Uses `audit_entry_at`. */
 export async function listAuditEntries(
   database: Database,
   scope: Scope,
@@ -125,7 +125,7 @@ export async function listAuditEntries(
   return scope === null ? found : { ...found, rows: found.rows.map((entry) => withinScope(entry, scope)) };
 }
 
-/** An entry of several tenants tells none of them about the others. */
+/** Trims an entry that concerns several tenants, so that the caller learns nothing about tenants outside its scope. */
 function withinScope(entry: AuditEntry, scope: NonNullable<Scope>): AuditEntry {
   const tenants = entry.tenants?.filter((name) => scope.some(({ tenant }) => (tenant ?? name) === name));
   return tenants === undefined

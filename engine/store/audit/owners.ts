@@ -1,4 +1,4 @@
-/** Finds the tenants and modules to which ids belong, whatever they are the ids of. */
+/** Finds the tenants and modules that own the given ids, which may name instances, tasks or other audited objects. */
 import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';

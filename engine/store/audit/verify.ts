@@ -19,7 +19,7 @@ export const FAULT_KINDS = ['changed', 'missing', 'inserted', 'chain-broken', 'a
 
 export interface AuditFault {
   readonly kind: (typeof FAULT_KINDS)[number];
-  /** A fault of the chain itself has no entry. */
+  /** The id is null if the damage is in the hash chain and not in an entry. */
   readonly entryId: string | null;
   /** This is the time of the entry, or of the link at which the chain is broken. */
   readonly at: Date | null;
@@ -28,7 +28,7 @@ export interface AuditFault {
 export interface Verification {
   readonly faults: AuditFault[];
   entryCount: number;
-  /** Entries from before the chain that the backfill has not reached. */
+  /** The number of entries that are older than the hash chain, and that the backfill has not linked yet. */
   unchainedCount: number;
   purgedUpTo: Date | null;
   /** The anchor names the last link that was read. */
@@ -41,7 +41,7 @@ export interface Verification {
 export const ANCHOR_FORM = /^[1-9]\d{0,14}:[0-9a-f]{64}$/;
 
 const PAGE_ROWS = 2_000;
-/** A request takes no further page after this time. */
+/** A verification request starts no further page after it has run this long. */
 const STEP_MS = 2_000;
 const FIRST_ID = '00000000-0000-0000-0000-000000000000';
 const LIST = 'verify_audit';
@@ -83,7 +83,7 @@ interface LinkRow extends LinkContent {
   readonly previousHash: Buffer | null;
   readonly hash: Buffer | null;
   readonly purgedUpTo: Date | null;
-  /** This is null if there is no such entry. */
+  /** Whether the audit entry matches the link's hashes, or null if the entry does not exist. */
   readonly isSame: boolean | null;
 }
 
@@ -96,8 +96,8 @@ WHERE position = $1::bigint`,
 };
 
 /**
- * Checks as much as fits into one request.
- * @param anchor of an earlier check; it must still be in the chain
+ * Verifies as much of the audit log as fits into one request.
+ * @param anchor the last link of an earlier check, which must still be in the chain
  * @throws EngineError SUTRA.OPERATE.CURSOR_INVALID
  */
 export async function verifyAudit(

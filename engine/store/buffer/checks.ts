@@ -64,7 +64,7 @@ export const TAKE_BUFFER_CHECKS_EXCEPT = {
   text: takeChecks(notSetAside('$1', 'lookup_key')),
 };
 
-/** Looks at the oldest `limit` checks, except those of the keys in `away`. Returns the ones that have messages. */
+/** Takes the oldest `limit` checks, skipping the keys in `excludedKeys`, and returns the checks that have messages. */
 export async function takeBufferChecks(
   runner: StatementRunner,
   away: readonly string[],
@@ -78,7 +78,7 @@ export async function takeBufferChecks(
   return { rows, hasMore: rows.length > 0 || count === limit };
 }
 
-/** Uses `buffered_message_lookup`. The later messages of a group can go nowhere that its first one cannot. */
+/** Reads each group's oldest message: if it cannot be delivered, neither can later ones. Uses `buffered_message_lookup`. */
 export const READ_BUFFER_HEADS = {
   name: 'read_buffer_heads',
   text: `
@@ -124,7 +124,7 @@ SELECT $2::text
 WHERE $3::boolean`,
 };
 
-/** @param isRenewed a new check of the key takes their place, at the end of the line */
+/** Deletes the checks of a key. With `isRenewed`, it adds a new check for that key at the end of the queue. */
 export async function finishBufferChecks(
   runner: StatementRunner,
   { ids, lookupKey }: BufferCheck,
@@ -134,8 +134,8 @@ export async function finishBufferChecks(
 }
 
 /**
- * Uses `buffered_message_recheck`. Each recheck comes after twice the time of the one before. They cover what writes no
- * check: an ambiguous key that has become unique, and a wait opened by a replica that did not know of the buffer yet.
+ * Uses `buffered_message_recheck`. The time between rechecks doubles. Rechecks cover the cases that write no check: an ambiguous
+ * key that has become unique, and a wait opened by a replica that did not know of the buffer yet.
  */
 export const RECHECK_BUFFERED_MESSAGES = {
   name: 'recheck_buffered_messages',
@@ -167,8 +167,8 @@ export async function recheckBufferedMessages(runner: StatementRunner, limit: nu
 }
 
 /**
- * Uses `buffered_message_expiry` and `buffer_check_pkey`. A message stays while a check is open that was written before
- * it expired (C2). Only a dead letter needs the body; it takes about 8 MiB of these, and the first whatever its size.
+ * Uses `buffered_message_expiry` and `buffer_check_pkey`. A message stays while a check from before its expiry is open (C2). Only
+ * dead letters need their bodies. One run returns about 8 MiB of bodies, and always the first, whatever its size.
  */
 export const DELETE_EXPIRED_MESSAGES = {
   name: 'delete_expired_messages',

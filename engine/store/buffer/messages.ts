@@ -118,7 +118,7 @@ CROSS JOIN LATERAL (
 ) AS g`,
 };
 
-/** Expired messages are left out. */
+/** Reads the groups of unexpired messages in the given queues. */
 export const readBufferQueues = returningRows<MessageGroup, [queueKeys: readonly string[]]>(
   READ_BUFFER_QUEUES,
 );
@@ -242,7 +242,7 @@ WHERE buffered_message.id = ANY($1::uuid[]) AND buffered_message.id = r.id`,
 
 export type Receivers = Pick<BufferedMessage, 'id' | 'receivedBy'>;
 
-/** The rows are locked by this transaction. */
+/** Stores which processes have received each publication. The transaction must have locked the rows. */
 export function recordReceivers(runner: StatementRunner, rows: readonly Receivers[]): Promise<unknown> {
   return runner.run(RECORD_RECEIVERS, [
     rows.map(({ id }) => id),
@@ -259,5 +259,5 @@ WHERE id = ANY($1::uuid[])
 RETURNING id`,
 };
 
-/** Returns how many were there. It waits for a commit that is delivering one of them. */
+/** Returns the number of deleted messages. It waits for any commit that is delivering one of them. */
 export const deleteBufferedMessages = returningCount<[ids: readonly string[]]>(DELETE_BUFFERED_MESSAGES);

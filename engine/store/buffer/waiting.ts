@@ -50,7 +50,7 @@ export function insertWaiting(runner: StatementRunner, rows: readonly WaitingWri
 
 export interface WaitingCount extends ChannelName {
   readonly count: number;
-  /** Of those that need a place. */
+  /** The number of waiting messages that need room to start an instance. */
   readonly startCount: number;
   readonly oldestAgeMs: number;
 }
@@ -84,7 +84,7 @@ export interface WaitingHead {
   readonly keys: readonly string[];
   readonly needsPlace: boolean;
   readonly bodyBytes: number;
-  /** An earlier message has one of its keys. */
+  /** Whether an earlier waiting message shares an ordering key with this message. */
   readonly isBehind: boolean;
 }
 
@@ -125,7 +125,7 @@ WHERE m.position = ANY (ARRAY(SELECT (SELECT min(position) FROM waiting_key WHER
 ORDER BY m.position`,
 };
 
-/** The oldest message of each key, unless it needs a place. */
+/** Returns the oldest waiting message of each key, except messages that need room to start an instance. */
 export const firstWaitingOfKeys = returningRows<WaitingHead, [keys: readonly string[]]>(
   FIRST_WAITING_OF_KEYS,
 );

@@ -6,7 +6,7 @@ export type PayloadType = 'text' | 'bytea' | 'jsonb';
 export interface Sealing {
   /** The primary key's columns in order, with their types. */
   readonly key: Readonly<Record<string, string>>;
-  /** SQL for the owner that the values are sealed for. */
+  /** An SQL expression for the owner, such as an instance id or a tenant, to which the encrypted values are bound. */
   readonly owner: string;
   readonly columns: Readonly<Record<string, PayloadType>>;
   /** The rows have no locks of their own: they may be changed only under the lock of their instance. */
@@ -19,11 +19,11 @@ export interface Sealing {
 export interface Ownership {
   /** The column with the id of the instance or run. */
   readonly column: string;
-  /** A condition that loses no row, and lets an index find them. $1 is the ids. */
+  /** An extra SQL condition that holds for all rows of the instances in $1, and lets an index find them. */
   readonly within?: string;
-  /** A condition on the rows that erasure leaves. They hold nothing of a person. */
+  /** An SQL condition for the rows that erasure keeps, because they hold no personal data. */
   readonly except?: string;
-  /** The instance can go on without these rows, so a lost key sets them aside one by one. */
+  /** The instance can run without these rows, so the loss of their encryption key sets aside only the rows, not the instance. */
   readonly isDispensable?: true;
   /** The rows may stay after retention has deleted the instance. Its subject keys stay as long. */
   readonly mayOutlive?: true;

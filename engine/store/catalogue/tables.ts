@@ -7,8 +7,8 @@
 import type { TableFacts } from './table-facts.ts';
 
 /**
- * No row of the instances in $1 is older than this. The hour is for transactions that began before the one that made an
- * instance. If the row of one has gone, its age is not known.
+ * SQL for a time before all rows of the instances in $1. The extra hour covers transactions that began before an instance was
+ * created. If an instance's row has been deleted, its age is unknown and there is no lower bound.
  */
 const SINCE = `(
     SELECT CASE WHEN count(*) = cardinality($1::uuid[]) THEN min(created_at) - interval '1 hour' ELSE '-infinity' END

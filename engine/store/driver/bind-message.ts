@@ -1,13 +1,12 @@
 /**
- * The values of a statement as the message that binds them. Source: PostgreSQL manual, "Message Formats", Bind.
+ * Encodes a statement's parameters as a Bind message. Source: PostgreSQL manual, "Message Formats", Bind.
  *
- * Arrays go in the binary form: a batch sends its rows as columns, and as text each element would be quoted here and parsed
- * there, bodies in hexadecimal. The form is that of `array_recv` in PostgreSQL: the number of dimensions, whether there
- * are nulls, the element's type, length and lower bound, then each element with its length.
+ * Arrays are sent in binary, because a batch sends its rows as column arrays. As text, each element would be quoted and parsed
+ * again, and bodies would be hexadecimal. The format is that of PostgreSQL's `array_recv`: the number of dimensions, whether
+ * there are nulls, the element type, the length and lower bound, then each element with its length.
  *
- * P1 An array that this module does not encode goes as text, which means the same; what is wrong with it, such as an id
- *    that is none, is the server's to say.
- * P2 A value that is refused leaves nothing behind for the next message.
+ * - An array that this module cannot encode is sent as text. The server then reports any error, such as an invalid UUID.
+ * - A refused value leaves no bytes in the next message.
  */
 import { boundValue } from './database-values.ts';
 import type { Statement } from './database.ts';
@@ -30,10 +29,10 @@ const OID = {
 };
 const ARRAY_CAST = /\$(\d+)::([a-z ]+)\[\]/g;
 
-/** The inner key is a parameter's position, from 0. The types can be cached because statements are constants. */
+/** Caches each statement's array element types by parameter position, from 0. That is safe because statements are constants. */
 const elementTypes = new WeakMap<Statement, ReadonlyMap<number, number>>();
 
-/** One for all: a message is written in one go. */
+/** All statements share this writer, because each message is written synchronously. */
 const out = new MessageWriter();
 
 /**

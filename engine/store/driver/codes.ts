@@ -1,4 +1,4 @@
-/** The error codes of the store: what can be wrong with the database itself. */
+/** The error codes for problems with the database itself. */
 import type { CodeTable } from '../../../base/engine-error.ts';
 
 export const storeCodes = {

@@ -13,7 +13,7 @@ export type UnavailableOutcome = 'not-done' | 'unknown';
 
 const unavailable: StoreCode = 'SUTRA.PERSISTENCE_UNAVAILABLE';
 
-/** read_only_sql_transaction: a standby, after a failover. */
+/** The SQLSTATE read_only_sql_transaction. It occurs when the server is a standby after a failover. */
 const READ_ONLY = '25006';
 
 /** invalid_sql_statement_name: a pooler gave the connection another server session. */
@@ -22,13 +22,12 @@ export const STATEMENT_LOST = '26000';
 /** deadlock_detected: possible against a migration, which locks tables in an order of its own. */
 const DEADLOCK = '40P01';
 
-/** disk_full. */
 export const DISK_FULL = '53100';
 
 /** idle_in_transaction_session_timeout. The server has rolled back, and reads nothing that is sent afterwards. */
 export const IDLE_TOO_LONG = '25P03';
 
-/** The causes that a caller is told by name: SQLSTATEs, and what the driver finds out by itself. */
+/** The causes of an outage that error messages name. Each key is a SQLSTATE, or a condition that the driver detects. */
 const outages = {
   [DISK_FULL]: 'its disk is full',
   [IDLE_TOO_LONG]:
@@ -39,7 +38,7 @@ const outages = {
 } as const;
 export type OutageCode = keyof typeof outages;
 
-/** An error like the driver's own, for a connection that is given up. */
+/** Creates an error in the form of the driver's errors, for a connection that the engine abandons. */
 export function outageError(code: OutageCode): Error {
   return Object.assign(new Error(outages[code]), { code });
 }
@@ -75,7 +74,7 @@ const serverStruggles = new Set([
 const systemCodes =
   /^(ECONN\w+|ENOTFOUND|EAI_\w+|ETIMEDOUT|EHOSTUNREACH|EHOSTDOWN|ENETUNREACH|ENETDOWN|ENETRESET|EADDRNOTAVAIL|EPROTO|EPIPE|EACCES|ENOENT|ERR_STREAM_\w+|ERR_TLS_\w+|ERR_SSL_\w+)$/;
 
-/** Texts of the driver and the pool, which give these errors no code. */
+/** Matches the messages of connection errors to which the driver and the pool give no code. */
 const driverTexts =
   /^(Connection terminated|Client has encountered a connection error|Client was closed|timeout expired|timeout exceeded|Query read timeout|The server does not support SSL|There was an error establishing an SSL|Unable to acquire a connection|aborted$|Knex: Timeout acquiring|Received unexpected )/;
 
@@ -85,7 +84,7 @@ export function codeOf(error: unknown): string {
   return typeof error.code === 'string' ? error.code : '';
 }
 
-/** Must the connection that raised this be thrown away? */
+/** Returns whether the connection that raised this error must be discarded. */
 export function isConnectionLost(error: unknown): boolean {
   if (error instanceof EngineError) return error.code === unavailable;
   const code = codeOf(error);
@@ -113,7 +112,7 @@ export function hasIdledTooLong(error: unknown): boolean {
   return codeOf(causeOf(error)) === IDLE_TOO_LONG;
 }
 
-/** The guard of the payload tables has refused the session's encryption keys. Its message names no more than their ids. */
+/** Returns whether a trigger refused a write because of the session's encryption keys. Its message reveals only key ids. */
 export function isKeyRefusal(error: unknown): error is pg.DatabaseError {
   return error instanceof pg.DatabaseError && error.constraint === 'encryption_keys';
 }
@@ -124,7 +123,7 @@ export function isRepeatable(error: unknown): boolean {
   return isStalePlan(cause) || codeOf(cause) === DEADLOCK || codeOf(cause) === STATEMENT_LOST;
 }
 
-/** The driver's error behind a coded one. */
+/** Unwraps the driver's error from an EngineError. */
 export function causeOf(error: unknown): unknown {
   return error instanceof EngineError ? error.cause : error;
 }
@@ -145,7 +144,7 @@ export function persistenceUnavailable(
 /** The error that callers see: coded when the database cannot be used, else the driver's own. */
 export function asStoreError(error: unknown, outcome: UnavailableOutcome = 'not-done'): unknown {
   if (error instanceof EngineError) return error;
-  // The server refused these before it did anything, and it runs no commit after a refusal.
+  // These errors mean that nothing was committed, because the server runs no commit after it refuses a statement.
   if (isReadOnly(error)) return persistenceUnavailable('it is read-only', error);
   if (codeOf(error) === IDLE_TOO_LONG) return persistenceUnavailable('it ended the transaction', error);
   if (codeOf(error) === STATEMENT_LOST) return persistenceUnavailable('a pooler changed the session', error);

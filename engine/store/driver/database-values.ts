@@ -81,7 +81,7 @@ function asRepeatedInstant(): Parse {
 }
 
 function asBytes(text: string): Buffer {
-  // Every session sets it. Should the setting get lost, an error is better than a wrong body.
+  // Every session sets `bytea_output` to hex. If that setting is lost, an error is better than a corrupt body.
   if (!text.startsWith('\\x'))
     throw new RangeError('the session writes bytea with another bytea_output than hex');
   return Buffer.from(text.slice(2), 'hex');
@@ -169,8 +169,8 @@ function arrayText(elements: readonly (BoundValue | null)[]): string {
 }
 
 /**
- * A parameter that is not null, of the statement `name`, at `position` from 0.
- * @throws TypeError for a value that V2 refuses.
+ * Converts a non-null parameter of the statement `name` to the form in which it is sent. `position` counts from 0.
+ * @throws TypeError for a value that cannot be bound (V2)
  */
 export function boundValue(value: unknown, name: string, position: number): BoundValue {
   if (!Array.isArray(value)) return boundElement(value, name, position);

@@ -1,14 +1,13 @@
 /**
- * What the engine needs of PostgreSQL, whether it is a server (`pg-database.ts`) or the embedded one
- * (`embedded/database.ts`). Both give the same types: `bigint` and `count` as numbers (refused beyond
- * 2^53), `timestamptz` as `Date`, `bytea` as `Buffer`, `jsonb` as parsed JSON, `uuid` as string; the whole
- * table, and what may be bound, is in `database-values.ts`. JSON is bound as its text.
+ * The engine's interface to PostgreSQL, for a server (`pg-database.ts`) or the embedded database (`embedded/database.ts`). Both
+ * return the same types: `bigint` and `count` as numbers (refused beyond 2^53), `timestamptz` as `Date`, `bytea` as `Buffer`,
+ * `jsonb` as parsed JSON, and `uuid` as a string. JSON is bound as a string. `database-values.ts` has all rules.
  *
- * D1 `transaction` commits when `work` resolves and rolls back when it rejects; the connection is never
- *    returned to the pool inside a transaction.
+ * D1 `transaction` commits when `work` resolves and rolls back when it rejects. The connection is never returned to the pool
+ *    inside a transaction.
  * D2 A connection that failed is discarded, not reused.
- * D3 When the database cannot be reached, calls reject with `SUTRA.PERSISTENCE_UNAVAILABLE` within a
- *    bounded time; nothing is queued without bound.
+ * D3 When the database cannot be reached, calls reject with `SUTRA.PERSISTENCE_UNAVAILABLE` within a bounded time. Nothing is
+ *    queued without bound.
  * D4 With a synchronous standby, `transaction` resolves only when the standby has all that it wrote or read.
  */
 import type { Knex } from 'knex';
@@ -19,32 +18,31 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 export interface Statement {
   readonly name: string;
   readonly text: string;
-  /** It cannot run in a transaction (VACUUM), and depends on no session setting. */
+  /** The statement cannot run in a transaction, like VACUUM, and depends on no session setting. */
   readonly isOutsideTransaction?: true;
-  /** The engine waits for its answer however long that takes (a migration). */
+  /** The engine waits for the statement without a time limit, as it does for a migration. */
   readonly isLong?: true;
 }
 
 export type Connection = StatementRunner;
 
-/** An open transaction. */
 export interface Transaction extends StatementRunner {
   /**
-   * Sends COMMIT right behind the statements under way, instead of waiting for their answers: a round trip less. When one
-   * of them fails, the server rolls back. Nothing may be run afterwards, and `work` must reject for the failure of a
-   * statement alone: what it finds out by itself comes too late. Sends nothing when a statement could not even be sent.
+   * Sends COMMIT right after the pending statements, without waiting for their results, which saves a round trip. If one of them
+   * fails, the server rolls back. Afterwards `work` may run no statement, and may reject only because a statement failed: it can
+   * no longer prevent the commit. No COMMIT is sent if a statement could not be sent.
    */
   commitBehind(): void;
 }
 
 export interface TransactionOptions {
-  /** Its work may keep this process busy for several times `sutra.datasource.idle-in-transaction-timeout`. */
+  /** The transaction may keep this process busy for several times `sutra.datasource.idle-in-transaction-timeout`. */
   readonly hasLongPauses?: boolean;
 }
 
 export interface Database extends StatementRunner {
   readonly kind: 'postgresql' | 'embedded';
-  /** `migrate` sets it when it has read the installation. */
+  /** The database's character encoding, which is known once `migrate` has run. */
   encoding?: string | undefined;
   /** This many transactions can be under way at once. The embedded database allows one. */
   readonly poolSize: number;
@@ -67,9 +65,9 @@ export interface Database extends StatementRunner {
   notify(channel: string, payload: string): Promise<void>;
   /** Calls `onNotification` for each notification until the returned function is called. Reconnects by itself. */
   listen(channel: string, onNotification: (payload: string) => void): Promise<() => Promise<void>>;
-  /** Statements sent so far, transaction control included. For measurements. */
+  /** Counts the statements sent so far, including transaction control, for measurements. */
   statementCount(): number;
-  /** Transactions committed so far. For measurements. */
+  /** Counts the transactions committed so far, for measurements. */
   commitCount(): number;
   close(): Promise<void>;
 }

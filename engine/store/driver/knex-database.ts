@@ -38,13 +38,13 @@ import { SET_SETTINGS } from './session-settings.ts';
 /** PostgreSQL refuses payloads of 8,000 bytes and more. */
 const MAX_NOTIFY_BYTES = 7_900;
 
-/** Above any sensible number of callers (the intake admits 10,000); a guard against a leak, not a limit. */
+/** The most callers that may wait for a connection. It only guards against a leak, since the intake admits 10,000. */
 const MAX_WAITING_COUNT = 20_000;
 
-/** Every write fails while the database is read-only or its disk is full; the log says so once in this time. */
+/** A read-only database or a full disk fails every write, so each is logged only once in this interval. */
 const REPEAT_LOG_MS = 60_000;
 
-/** With little `work_mem`, the server writes about a megabyte to a temporary file for it. That needs no privilege. */
+/** Tests for disk space without any privilege: with a small `work_mem`, the server writes a temporary file of about 1 MB. */
 const WRITE_TEMPORARY_FILE: Statement = { name: '', text: 'SELECT count(*) FROM generate_series(1, 100000)' };
 
 export const NOTIFY: Statement = {
@@ -71,7 +71,7 @@ export interface KnexDatabaseParts {
   /** Called when a connection turns out not to keep its server session. */
   readonly onLostSession?: () => void;
   readonly listen: Listen;
-  /** Closes what is beside the pool. Called once, after the pool has drained. */
+  /** Closes the resources other than the pool. It is called once, after the pool has drained. */
   readonly closeRest: () => Promise<void>;
 }
 
@@ -282,7 +282,7 @@ export class KnexDatabase implements Database {
   }
 }
 
-/** K5. Clients repeat a request by themselves only if it was not done, so a plain read must keep saying that. */
+/** Marks the outcome of a lost write as unknown (K5). A plain read stays `not-done`, because clients retry only then. */
 function failureOf({ text }: Statement, error: unknown): unknown {
   const isRead = /^\s*(?:SELECT|WITH)\b/i.test(text) && !/\b(?:INSERT|UPDATE|DELETE|MERGE)\b/i.test(text);
   return asStoreError(error, isRead ? 'not-done' : 'unknown');

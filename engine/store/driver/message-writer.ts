@@ -1,15 +1,15 @@
 /**
- * The bytes of messages to PostgreSQL, written once into the memory from which they are sent. The driver's writer makes a
- * buffer for each value and copies it twice, and to make a buffer costs more than to fill it.
+ * Writes messages to PostgreSQL directly into the buffer from which they are sent. The driver's own writer allocates a buffer for
+ * each value and copies it twice, and allocating costs more than filling.
  *
- * W1 What `take` has given is never written to again.
- * W2 Positions count from the beginning of the message, and stay right when it has to move to more room.
- * W3 No more than `SLAB_BYTES` are kept between two messages.
+ * W1 The bytes that `take` has returned are never overwritten.
+ * W2 Positions count from the start of the message, and stay valid when it moves to a larger buffer.
+ * W3 At most `SLAB_BYTES` are kept between two messages.
  */
 
 /** The size is a guess at the largest statement of a usual batch. */
 export const SLAB_BYTES = 128 * 1024;
-/** Characters up to which a loop here is cheaper than a call into the runtime. A guess. */
+/** Up to this many characters, a JavaScript loop copies a string faster than `Buffer.write`. The number is a guess. */
 const SHORT_TEXT = 32;
 
 export class MessageWriter {
@@ -26,7 +26,7 @@ export class MessageWriter {
     this.#end = this.#start + position;
   }
 
-  /** The message; the next one begins. */
+  /** Returns the finished message, and starts the next one. */
   take(): Buffer {
     const message = this.#slab.subarray(this.#start, this.#end);
     this.#start = this.#end;
@@ -131,7 +131,7 @@ const DIGITS = Int8Array.from({ length: 128 }, (_, code) =>
   '0123456789abcdef'.indexOf(String.fromCharCode(code).toLowerCase()),
 );
 
-/** -1: no hexadecimal digit. */
+/** Returns the value of a hexadecimal digit, or -1 for any other character. */
 function digitOf(text: string, index: number): number {
   return DIGITS[text.charCodeAt(index)] ?? -1;
 }

@@ -1,6 +1,6 @@
 /**
- * One transaction on one connection: not begun, open, then settled for good. What is run in one go of this process is
- * one round trip: `BEGIN` travels with the first statements, and `COMMIT` may with the last (`commitBehind`).
+ * One transaction on one connection. Its states are not begun, open and settled. The statements of one tick share a round trip:
+ * `BEGIN` is sent with the first statements, and `COMMIT` may be sent with the last (`commitBehind`).
  *
  * It keeps K1 to K3 of `knex-database.ts`, and D4 of `database.ts`.
  */
@@ -34,10 +34,10 @@ SELECT pg_catalog.pg_logical_emit_message(true, 'sutra', ''::text)
 WHERE current_setting('synchronous_standby_names') <> '' AND NOT pg_is_in_recovery()`,
 };
 
-/** A server without a synchronous standby is asked again after this, because it can get one at any time. */
+/** The interval at which a server without a synchronous standby is checked again, because it can get one at any time. */
 const STANDBY_CHECK_MS = 1_000;
 
-/** Makes a minute of the default limit. A guess: six times the longest pause that the limits allow for one request. */
+/** Extends the idle timeout, by default to a minute. That is a guess: six times the longest pause that one request may cause. */
 const LONG_PAUSE_FACTOR = 6;
 
 export interface TransactionHost {
@@ -47,7 +47,7 @@ export interface TransactionHost {
   readonly encoding: string | undefined;
   /** Called for each statement that is sent. */
   readonly count: () => void;
-  /** The connection must not be lent again. */
+  /** Marks the connection so that the pool does not reuse it. */
   readonly dispose: (why: unknown) => void;
 }
 
@@ -56,14 +56,14 @@ export class OpenTransaction implements Transaction {
   readonly cipher: PayloadCipher;
   readonly encoding: string | undefined;
   readonly #host: TransactionHost;
-  /** Collects statements, and has not left yet. */
+  /** Collects the statements for the next round trip. */
   #trip: Pipeline | null = null;
   #hasBegun = false;
   #hasSent = false;
   readonly #idleLimitMs: number;
   #isSettled = false;
   #failure: { readonly error: unknown } | null = null;
-  /** `COMMIT` was sent. Null within: it failed, or was passed over behind a failure. */
+  /** This is set once `COMMIT` is sent. It resolves to the command tag, or to null if the commit failed or was skipped. */
   #commit: Promise<string | null> | null = null;
 
   constructor(host: TransactionHost) {
@@ -116,7 +116,7 @@ export class OpenTransaction implements Transaction {
     if (client.standbyCheckAt === undefined || performance.now() < client.standbyCheckAt) return;
     (this.#trip ??= new Pipeline(client)).add(AWAIT_STANDBY, []).then(
       ({ rows }) => (client.standbyCheckAt = rows.length > 0 ? 0 : performance.now() + STANDBY_CHECK_MS),
-      // The COMMIT behind it fails with the same error.
+      // The error can be ignored, because the following COMMIT fails with it too.
       () => {},
     );
   }
@@ -183,7 +183,7 @@ export class OpenTransaction implements Transaction {
   #send(): void {
     if (this.#trip === null) return;
     const { client } = this.#host;
-    // The server has ended the session by now. If the trip were sent, a reset could hide that, and the outcome would be unknown.
+    // Past the idle timeout the server has ended the session. Sending more could cause a reset, and so an unknown outcome.
     if (
       this.#hasSent &&
       isIdle(client) &&

@@ -2,12 +2,12 @@
  * Opens one connection as libpq would: it tries the hosts in turn, each with and without TLS as `sslmode` says, until a
  * server has the wanted `target_session_attrs`.
  *
- * N1 The host that worked last is tried first, so that a dead host delays one connection and not every one.
- * N2 A failure gives the reason of each host, and no part of a password.
- * N3 The only start-up parameters are those that every pooler takes, and the URL's own `options`.
- * N4 A server whose commits wait for a missing standby is passed over. Each further commit would hold one of its
- *    connection slots until the standby is back, even after its client has left.
- * N5 A commit whose wait for the standby was cancelled fails, although PostgreSQL reports it as done.
+ * - The host that worked last is tried first, so that a dead host delays one connection and not every one.
+ * - A failure gives the reason of each host, and no part of a password.
+ * - The only start-up parameters are those that every pooler takes, and the URL's own `options`.
+ * - A server whose commits wait for a missing standby is passed over. Each further commit would hold one of its
+ *   connection slots until the standby is back, even after its client has left.
+ * - A commit whose wait for the standby was cancelled fails, although PostgreSQL reports it as done.
  */
 import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
@@ -52,7 +52,7 @@ SELECT pg_backend_pid() AS "pid",
       AND has_function_privilege(oid, 'EXECUTE')
   ) AS "mayEmit"`;
 
-/** Takes milliseconds. A role sees the waits of its own sessions. */
+/** Lists the role's own sessions, and whether each has waited for the standby for more than $1 milliseconds. */
 const READ_SESSIONS = `
 SELECT pid,
   wait_event = 'SyncRep' AND state_change < now() - $1::integer * interval '1 millisecond' AS "isStuck"
@@ -71,7 +71,7 @@ export interface Connected {
   readonly hasPooler: boolean;
 }
 
-/** Says why a server is not the wanted one, or null. */
+/** Returns the reason why a server does not match `target_session_attrs`, or null if it matches. */
 type Objection = (facts: ServerFacts) => string | null;
 
 const objections = {
@@ -247,7 +247,7 @@ interface Purpose {
   /** The default `application_name`. */
   readonly name: string;
   readonly database: string | null;
-  /** Closes the connection. */
+  /** Aborting this signal closes the connection. */
   readonly signal?: AbortSignal;
 }
 
@@ -256,7 +256,7 @@ interface Failure {
   readonly error: unknown;
 }
 
-/** Nothing answered, so the other kind of encryption would do no better. */
+/** Returns whether the host did not answer at all, so that another attempt with or without TLS is pointless. */
 function isUnreachable(error: unknown): boolean {
   const isSilent = error instanceof Error && /^(?:timeout expired|Query read timeout)/.test(error.message);
   return isSilent || /^(?:ECONNREFUSED|ENOTFOUND|EAI_|ETIMEDOUT|EHOST|ENET|ENOENT)/.test(codeOf(error));
@@ -276,7 +276,7 @@ function connectionFailure(failures: readonly Failure[], isAmbiguous: boolean): 
     ? `the connection failed (${code || 'no code'}). The URL has an @ after its host, so the reason is not shown: it may ` +
       'quote the password. In a password, write / as %2F and @ as %40'
     : [...new Set(reasons)].join('; ');
-  // No `cause`: whoever prints the error would print what the message leaves out.
+  // The error has no `cause`, because printing that could reveal the password, which the message leaves out.
   return Object.assign(new Error(message), { code });
 }
 

@@ -1,10 +1,10 @@
 /**
  * A PostgreSQL server as the engine's database.
  *
- * P1 Opening connects to nothing: the first statement does, and so does every one after an outage.
- * P2 A call waits at most `acquireMs` for a connection and `statementMs` for an answer; a server that fell
- *    silent is given up about a second and `connectMs` after a statement was sent (`pg-watch.ts`), else after `silenceMs`.
- * P3 No error of an idle connection reaches the process: the connection is marked, and the pool drops it.
+ * - Opening connects to nothing: the first statement does, and so does every one after an outage.
+ * - A call waits at most `acquireMs` for a connection and `statementMs` for an answer; a server that fell
+ *   silent is given up about a second and `connectMs` after a statement was sent (`pg-watch.ts`), else after `silenceMs`.
+ * - No error of an idle connection reaches the process: the connection is marked, and the pool drops it.
  */
 import knexFactory from 'knex';
 import type { Knex } from 'knex';
@@ -30,7 +30,7 @@ export interface PgDatabaseOptions {
   readonly timeouts?: PgTimeouts;
 }
 
-/** Guesses, but for their order. */
+/** The values are guesses, but their order of size matters. */
 export const defaultTimeouts: PgTimeouts = {
   connectMs: 4_000,
   acquireMs: 5_000,
@@ -39,7 +39,7 @@ export const defaultTimeouts: PgTimeouts = {
   silenceMs: 40_000,
 };
 
-/** A pooled connection is closed when it was unused for so long. */
+/** A pooled connection is closed after it has been unused for this long. */
 const IDLE_CONNECTION_MS = 60_000;
 
 /** Opens the pool. Rejects only for a URL that cannot be read. @throws SUTRA.STORE.URL_INVALID */
@@ -86,9 +86,9 @@ function createKnex(sessions: PgSessions, poolMax: number, timeouts: PgTimeouts)
     client: 'pg',
     // Knex makes no pool unless it has a `connection`.
     connection: {},
-    // Given, so that knex does not ask the server; it changes nothing that we use.
+    // A fixed version keeps knex from querying the server for it. It affects no feature that we use.
     version: '15.0',
-    // knex repeats on the console what the caller gets as an error.
+    // Knex's log is off, because it would print the errors that the caller also receives.
     log: { warn: () => {}, error: () => {}, debug: () => {}, deprecate: () => {} },
     pool: {
       min: 0,
@@ -96,7 +96,7 @@ function createKnex(sessions: PgSessions, poolMax: number, timeouts: PgTimeouts)
       acquireTimeoutMillis: timeouts.acquireMs,
       createTimeoutMillis: timeouts.acquireMs,
       idleTimeoutMillis: IDLE_CONNECTION_MS,
-      // An outage is told to one waiting caller for each failed attempt, not to each after its whole wait.
+      // Each failed attempt to connect rejects one waiting caller at once, so callers do not wait out their timeout.
       propagateCreateError: true,
     },
   });

@@ -3,9 +3,9 @@
  *
  * States: idle (no channel), connecting, listening, waiting (for the next attempt), closed.
  *
- * L1 What is sent while the connection is away is lost: a notification is a hint.
- * L2 `listen` resolves after the first attempt, whether it connected or not; attempts go on until `close`.
- * L3 Between two attempts nothing keeps the process alive. After `close` there is neither a connection nor a timer.
+ * - Notifications that are sent while the connection is down are lost. They are only hints.
+ * - `listen` resolves after the first attempt, whether it connected or not; attempts go on until `close`.
+ * - Between two attempts nothing keeps the process alive. After `close` there is neither a connection nor a timer.
  */
 import { EventEmitter } from 'node:events';
 import type pg from 'pg';
@@ -14,7 +14,7 @@ import type { Log } from '../../telemetry/observe.ts';
 
 type OnNotification = (payload: string) => void;
 
-/** Delay before the n-th attempt in a row; half of it is jitter, so that replicas do not come back in step. */
+/** The delay before reconnecting grows from this value. Half of it is jitter, so that replicas do not reconnect together. */
 const FIRST_DELAY_MS = 200;
 const MAX_DELAY_MS = 2_000;
 
@@ -84,7 +84,7 @@ export class PgListener {
   async #listenOn(client: pg.Client, channel: string): Promise<void> {
     if (this.#listened.has(channel)) return;
     this.#listened.add(channel);
-    // Without the comment, a replica of release 0.2.0 would take this one for 0.1.0.
+    // Without the SQL comment, a replica of release 0.2.0 would mistake this replica for one of 0.1.0.
     await this.#send(client, `LISTEN ${quoteIdentifier(channel)} /* sutra */`);
   }
 
@@ -96,7 +96,7 @@ export class PgListener {
     }
   }
 
-  /** The connection is gone: try again after a delay, unless this was the close. */
+  /** Handles a lost connection: it reconnects after a delay, unless the listener was closed. */
   #lost(client: pg.Client): void {
     if (this.#client !== client) return;
     this.#client = null;

@@ -27,14 +27,14 @@ import {
 } from './session-settings.ts';
 
 export interface PgTimeouts {
-  /** A TCP connection and the server's greeting. Shorter than `acquireMs`, so that its error is the one seen. */
+  /** The time allowed to connect and log in. It is shorter than `acquireMs`, so that callers see the connection's error. */
   readonly connectMs: number;
   readonly acquireMs: number;
-  /** The server cancels a statement after this. Long for an engine whose statements take milliseconds. */
+  /** The server cancels a statement after this time. It is generous, since the engine's statements take milliseconds. */
   readonly statementMs: number;
   /** The server ends a session that holds a transaction open and sends nothing: its row locks block others. */
   readonly idleInTransactionMs: number;
-  /** Longer than `statementMs`: it is for a silence that `pg-watch.ts` cannot explain. */
+  /** The client's own limit for a response. It exceeds `statementMs`, and covers outages that `pg-watch.ts` cannot detect. */
   readonly silenceMs: number;
 }
 
@@ -67,7 +67,7 @@ export class PgSessions {
     this.#log = log;
   }
 
-  /** A connection for the pool. */
+  /** Opens and configures a connection for the pool. */
   async open(): Promise<PooledClient> {
     const connected = await this.#connect('sutra');
     const { client, facts } = connected;
@@ -139,13 +139,13 @@ export class PgSessions {
     return connected;
   }
 
-  /** `dbname` wins over the path, as in libpq. Release 0.1.0 ignored it, so tables in the other database win over both. */
+  /** `dbname` overrides the URL's path, as in libpq, unless the path's database has our tables: release 0.1.0 ignored `dbname`. */
   async #findDatabase(): Promise<string | null> {
     const { database, parameters } = this.#target;
     const named = parameters.get('dbname') ?? database;
     if (named === database) return named;
     const other = await this.#connector.connect('sutra', database).catch((error: unknown) => {
-      // No such database, or not for this role. After any other failure it is not known what the database holds.
+      // These codes mean that the database is missing or closed to this role. After other errors its contents are unknown.
       if (/^(?:3D000|28000|42501|08P01)$/.test(codeOf(error))) return null;
       throw error;
     });
@@ -201,7 +201,7 @@ export class PgSessions {
     const { client } = connected;
     const isKept = connected.hasPooler ? await this.#hearsNotification(client) : await keepsStatement(client);
     if (isKept) return true;
-    // A pooler in statement mode refuses this, and so the start says what is wrong.
+    // A pooler in statement mode refuses transactions, so trying one here makes the start fail with that reason.
     await client.query('BEGIN');
     await client.query('ROLLBACK');
     this.#logShared();
@@ -237,7 +237,7 @@ export class PgSessions {
   }
 }
 
-/** A timeout as PostgreSQL reads it: `500`, `10s`. Infinity for 0, and for a form that is left to the server. */
+/** Parses a PostgreSQL timeout such as `500` or `10s`. Returns Infinity for 0, and for a form that it does not know. */
 function limitMsOf(text: string): number {
   const [, count = '', unit = ''] = /^([1-9]\d*) *([a-z]*)$/.exec(text) ?? [];
   return Number(count) * (UNIT_MS[unit] ?? 0) || Infinity;

@@ -13,7 +13,7 @@ const SESSION_ATTRIBUTES = [
 ] as const;
 export type SessionAttributes = (typeof SESSION_ATTRIBUTES)[number];
 
-/** Settings that node-postgres takes as parameters of their own, and `search_path`, which other drivers do. */
+/** The session settings that may be URL parameters. node-postgres accepts the timeouts, and other drivers `search_path`. */
 const SETTING_PARAMETERS = [
   'statement_timeout',
   'lock_timeout',

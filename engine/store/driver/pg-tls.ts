@@ -1,8 +1,8 @@
 /**
- * libpq's `sslmode`, as the attempts to make at one host. Source: PostgreSQL manual, libpq, "SSL Support".
+ * Translates libpq's `sslmode` into the connection attempts for one host. Source: PostgreSQL manual, libpq, "SSL Support".
  *
- * It is stricter than libpq in one way: a URL that asks for TLS without naming one of libpq's modes (`ssl=true`, a
- * certificate file alone, a misspelt mode) gets `verify-full`.
+ * It is stricter than libpq in one way: a URL that asks for TLS without naming one of libpq's modes (`ssl=true`, a certificate
+ * file alone, a misspelt mode) gets `verify-full`.
  */
 import { readFileSync } from 'node:fs';
 import type { ConnectionOptions, SecureVersion } from 'node:tls';
@@ -53,7 +53,7 @@ function sslModeOf(parameters: Parameters): SslMode | null {
   return ssl !== undefined || parameters.get('sslnegotiation') === 'direct' ? 'verify-full' : null;
 }
 
-/** libpq's default is `prefer`. On this machine TLS protects nothing and costs time, so it is tried second. */
+/** libpq's default is `prefer`. For a local server TLS protects nothing and costs time, so it is tried second. */
 function defaultMode({ host, address }: DatabaseHost): SslMode {
   // The driver reads PGSSLMODE and PGHOST.
   const defaults = new pg.Client({ host: address ?? host });

@@ -3,10 +3,10 @@
  * timeout cannot tell them from a slow statement. So when a connection has waited for a second, a new connection asks
  * the server about it.
  *
- * W1 A slow statement on a server that answers is left alone, and so is a server that refuses the new connection.
- * W2 A host that answers on no connection loses all of them. It is then skipped until it answers again.
- * W3 A pause of this process is never taken for the server's silence.
- * W4 Once a host takes writes, connections to the other hosts are no longer used.
+ * - A slow statement on a server that answers is left alone, and so is a server that refuses the new connection.
+ * - A host that answers on no connection loses all of them. It is then skipped until it answers again.
+ * - A pause of this process is never taken for the server's silence.
+ * - Once a host takes writes, connections to the other hosts are no longer used.
  */
 import type { DatabaseHost } from '../../../base/database-url.ts';
 import type { Log } from '../../telemetry/observe.ts';
@@ -14,7 +14,7 @@ import { outageError, type OutageCode } from './connection-errors.ts';
 import type { Connected, PgConnector, ServerState } from './pg-connector.ts';
 import { abandon, dispose, isIdle, type PooledClient } from './pooled-client.ts';
 
-/** Waits are counted in ticks, which do not pass while this process pauses. Guesses: statements take milliseconds. */
+/** Waits are counted in ticks, so a pause of this process does not count. The times are guesses, far above a statement's. */
 const TICK_MS = 250;
 const STALLED_TICKS = 4;
 const PAUSE_MS = 1_000;
@@ -32,7 +32,7 @@ interface Watched {
 interface Probe {
   /** The host's connections when the probe began. */
   readonly connections: readonly Watched[];
-  /** Since then, one of them has received something or this process has paused. */
+  /** The probe cannot prove an outage, because a connection has received data or this process has paused since it began. */
   isDoubtful: boolean;
   state: ServerState | null;
 }
@@ -93,7 +93,7 @@ export class PgWatch {
       if (watched.waitedTicks > 0 && watched.waitedTicks % STALLED_TICKS === 0) suspects.add(host);
     }
     for (const host of suspects) if (!this.#probes.has(host)) this.#beginProbe(host);
-    // Not when the probe ends: after a pause, timers fire before the sockets are read.
+    // A probe's result is handled on the next tick, because after a pause timers fire before the sockets are read.
     for (const [host, probe] of this.#probes) {
       if (probe.state === null) continue;
       this.#probes.delete(host);
@@ -119,7 +119,7 @@ export class PgWatch {
       const impatient = connections.filter(({ client }) => client.isLong !== true);
       this.#abandon(impatient, 'STANDBY_MISSING');
     } else if (state.kind === 'answers') {
-      // The host's address leads to another server now, or the server has closed them unheard.
+      // A session is missing if the address now leads to another server, or the server closed it without our noticing.
       const gone = connections.filter(({ pid }) => pid !== null && !state.pids.has(pid));
       this.#abandon(gone, 'SESSION_GONE');
     }

@@ -1,17 +1,17 @@
 /**
- * Statements that go to the database together and are answered together: PostgreSQL's own pipelining, with one `Sync`
- * behind all of them. Source: PostgreSQL manual, "Frontend/Backend Protocol", Extended Query and Pipelining.
+ * Sends several statements in one round trip, with a single `Sync` after the last. Source: PostgreSQL manual, "Frontend/Backend
+ * Protocol", Extended Query and Pipelining.
  *
- * The driver's queries end in a `Sync` each, at which the server writes what it has and wakes this process, and ask for the
- * description of their columns each time. For a turn that comes alone, these cost more than its rows do.
+ * The driver ends each query with a `Sync`, at which the server flushes its output and wakes this process. It also requests the
+ * column descriptions each time. For a batch of one turn, that costs more than the rows do.
  *
- * R1 Statements are executed in the order in which they were added. Each is answered exactly once.
- * R2 Behind a statement that fails nothing is executed, not even `COMMIT` or `ROLLBACK`: all of them get its error.
- * R3 The last statement is answered as done only when the server is ready again: outside a transaction that is its commit.
- * R4 A statement counts as prepared on a connection once it has run there to its end; until then it is prepared anew.
- * R5 A failure, too, is answered only when the server is ready again: it tells of one before it lets go of the locks, and
- *    whoever went on at once, over another connection, would find the rows of the failed statement held.
- * R6 When a prepared statement no longer fits the tables, all statements are prepared anew, on every connection.
+ * R1 Statements are executed in the order in which they were added. Each is settled exactly once.
+ * R2 After a statement fails, the rest are skipped, even `COMMIT` and `ROLLBACK`. They all get its error.
+ * R3 The last statement resolves only when the server is ready again. Outside a transaction, it has committed by then.
+ * R4 A statement counts as prepared on a connection once it has completed there. Until then it is prepared each time.
+ * R5 A failure is also reported only when the server is ready again. The server sends the error before it releases its locks, so
+ *    a caller that went on at once on another connection would find the rows still locked.
+ * R6 When a prepared statement no longer fits the tables, all statements are prepared again, on every connection.
  */
 import pg from 'pg';
 import { bindMessage } from './bind-message.ts';
@@ -41,11 +41,11 @@ interface Call extends StatementAnswer<AnyRow> {
   readonly resolve: (answer: StatementAnswer<AnyRow>) => void;
   readonly reject: (error: unknown) => void;
   tag: string;
-  /** A value of its answer that has no form here. */
+  /** The error from parsing a value of the result, or null if all values could be parsed. */
   unreadable: unknown;
 }
 
-/** Messages without values, of the unnamed portal. As one piece with the others they cost the socket one write. */
+/** These constant protocol messages address the unnamed portal. They are joined with the Bind messages into one socket write. */
 const DESCRIBE_PORTAL = Buffer.from([0x44, 0, 0, 0, 6, 0x50, 0]);
 const EXECUTE = Buffer.from([0x45, 0, 0, 0, 9, 0, 0, 0, 0, 0]);
 const SYNC = Buffer.from([0x53, 0, 0, 0, 4]);
@@ -56,12 +56,12 @@ const READY_AFTER_ERROR_MS = 1_000;
 /** The longest time that a timer of the runtime holds: 24 days. */
 const LONGEST_WAIT_MS = 2 ** 31 - 1;
 
-/** The inner key is a statement's name. The maps are bounded, because statements are constants. */
+/** The prepared statements of each connection, by name. The maps are bounded, because statements are constants. */
 let preparedOn = new WeakMap<pg.Client, Map<string, Prepared>>();
 
 /** The methods named `handle…` are called by the driver, with the server's messages. */
 export class Pipeline extends pg.Query {
-  /** Read by the driver. Zero: the connection's own limit. */
+  /** The driver reads this timeout. Zero selects the connection's own limit. */
   query_timeout = 0;
   readonly #client: PooledClient;
   readonly #hasNames: boolean;
@@ -103,7 +103,7 @@ export class Pipeline extends pg.Query {
       const { name, text, isPrepared } = prepared;
       if (!isPrepared) {
         flush();
-        // A run that failed may have left it there; to close what is not there is no error.
+        // A failed run may have left the statement prepared. Closing a statement that does not exist is not an error.
         if (name !== '') connection.close({ type: 'S', name }, true);
         connection.parse({ name, text, types: [] }, true);
       }
@@ -158,7 +158,7 @@ export class Pipeline extends pg.Query {
       this.#answer(error);
       return;
     }
-    // Class 42: the types that were inferred for its parameters may no longer fit.
+    // After an error of SQLSTATE class 42, the parameter types of a prepared statement may no longer fit the tables.
     const wasPrepared = this.#calls[this.#doneCount]?.prepared.isPrepared === true;
     if (isStalePlan(error) || (wasPrepared && error.code?.startsWith('42') === true))
       preparedOn = new WeakMap();
@@ -201,7 +201,7 @@ function rowReader(fields: readonly pg.FieldDef[]): ReadRow {
     name,
     parse: resultTypes.getTypeParser(dataTypeID),
   }));
-  // All rows have one shape from their beginning, however many columns there are.
+  // Each row starts as a copy of this object, so all rows have the same object shape, however many columns there are.
   const nulls: AnyRow = Object.fromEntries(columns.map(({ name }) => [name, null]));
   return (texts) => {
     const row = { ...nulls };

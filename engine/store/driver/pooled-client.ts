@@ -1,20 +1,20 @@
 import type pg from 'pg';
 import { KEYS_SETTING, SET_SETTINGS } from './session-settings.ts';
 
-/** A pooled connection, with the mark by which knex throws it away at its next use. */
+/** A pooled connection. Knex discards it at its next use if `__knex__disposed` is set. */
 export type PooledClient = pg.Client & {
   __knex__disposed?: unknown;
   /** Behind a pooler in transaction mode, each transaction begins with `SET_SETTINGS` and these values. */
   transactionSettings?: readonly unknown[];
-  /** The encryption keys that its session names. */
+  /** The encryption keys that the connection's session has declared. */
   keyLabels?: string | null;
-  /** Its session's `idle_in_transaction_session_timeout`. Absent: none. */
+  /** The session's `idle_in_transaction_session_timeout`, if it has one. */
   idleLimitMs?: number;
   /** The last round trip was answered at this time of `performance.now()`. */
   answeredAt?: number;
   /** From this time on, if it is set, a commit asks whether the server has a synchronous standby (`open-transaction.ts`). */
   standbyCheckAt?: number;
-  /** It has run a statement without a time limit since it was lent. */
+  /** The connection has run a statement without a time limit since it was taken from the pool. */
   isLong?: boolean;
 };
 
@@ -45,7 +45,7 @@ export function abandon(client: PooledClient, error: Error): void {
   client.connection.stream.destroy();
 }
 
-/** No statement is under way. */
+/** Returns whether the connection has no statement in progress. */
 export function isIdle(client: PooledClient): boolean {
   return Reflect.get(client, 'readyForQuery') === true;
 }

@@ -1,6 +1,6 @@
 import { EngineError } from '../../../base/engine-error.ts';
 
-/** Each SQLSTATE has a text of ours, because the server's own message quotes the value. */
+/** Our own message for each SQLSTATE. The server's message is not used, because it quotes the value. */
 const REASONS: Readonly<Record<string, string>> = {
   '22001': 'a string is too long',
   '22003': 'a number is out of range',

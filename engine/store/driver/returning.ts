@@ -46,7 +46,7 @@ export function returningOne<Row, Values extends unknown[] = []>(statement: Stat
   return returning<Row, Values, Row>(statement, {}, onlyRow);
 }
 
-/** The column `id` of each row. */
+/** Makes a function that runs the statement and returns the `id` of each row. */
 export function returningIds<Values extends unknown[] = [], Id = string>(
   statement: Statement,
   options?: Options<{ readonly id: Id }, Values>,

@@ -1,29 +1,29 @@
 /**
- * Rows that a statement is given as parameters, declared once for its text and for its values.
+ * Passes rows to a statement as parameters. One declaration yields both the SQL and the values.
  *
- * Many rows are an array for each column. One row is its plain values: PostgreSQL sets a statement up anew each time that it
- * runs, and for a turn that comes alone, arrays, joins and sorts cost more than its rows do.
+ * Many rows are sent as one array for each column, and a single row as plain values. PostgreSQL initialises a plan at each
+ * execution, and for a batch of one turn, arrays, joins and sorts cost more than the rows do.
  *
- * G1 Both forms are the same relation, so a statement is written once for both.
+ * - Both forms are the same relation, so a statement is written once for both.
  */
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import { noCipher } from '../encryption/no-cipher.ts';
 
 export type Form = 'one' | 'many';
 
-/** Its type in SQL, and its value in a row. */
+/** A column's SQL type, and the function that reads its value from a row. */
 type Column<Row> = readonly [type: string, valueOf: (row: Row, cipher: PayloadCipher) => unknown];
 
 /** The columns stand in the order of their parameters. */
 export type Columns<Row> = Readonly<Record<string, Column<Row>>>;
 
-/** Pieces of SQL. */
+/** The SQL fragments by which a statement refers to the rows in its parameters. */
 export interface GivenText {
   /** A subquery with the columns by name; it needs an alias. */
   readonly rows: string;
   /** After `=`, this SQL matches any value of the first column. */
   readonly anyKey: string;
-  /** A condition: `found`, which stands behind FROM and has at most one row for each of them, has one for each. */
+  /** Builds the SQL condition that every given row is in `found`, a FROM item that has at most one match for each row. */
   readonly areAllIn: (found: string) => string;
 }
 
@@ -43,7 +43,7 @@ export class RowParameters<Row> {
   /** @param before how many parameters of the statement stand before these */
   text(form: Form, before = 0): GivenText {
     const parameters = this.#columns.map(([type], index) => `$${before + index + 1}::${type}`);
-    // In the select list `unnest` hands on row by row; in FROM it would first copy each array into a store of its own.
+    // In the select list `unnest` streams its rows. In FROM it would first copy each array into a tuple store.
     const values = form === 'one' ? parameters : parameters.map((parameter) => `unnest(${parameter}[])`);
     const rows = `(SELECT ${values.map((value, index) => `${value} AS ${this.#names[index] ?? ''}`).join(', ')})`;
     const [key = ''] = parameters;
@@ -56,8 +56,8 @@ export class RowParameters<Row> {
   }
 
   /**
-   * @param cipher needed if a column is a payload
-   * @throws RangeError when the form is for one row, and they are not one
+   * @param cipher is needed if a column is a payload
+   * @throws RangeError if the form is `one` and there is not exactly one row
    */
   values(form: Form, rows: readonly Row[], cipher = noCipher): unknown[] {
     if (form === 'many') return this.#columns.map((column) => rows.map((row) => column[1](row, cipher)));

@@ -4,12 +4,12 @@ import type { Statement } from './database.ts';
 /** The newest format of the database that this build reads and writes (`../format/format.ts`). */
 export const NEWEST_FORMAT = 4;
 
-/** The key of a shared advisory lock. It tells the connection that listens from that of an old release (`../format/old-releases.ts`). */
+/** The LISTEN connection holds this shared advisory lock, which old releases do not take (`../format/old-releases.ts`). */
 export const LISTENER_LOCK = '1937077345, 2';
 
 /** The meaning of statements and the form of results depend on these, so nothing overrides them. Names are in lower case. */
 export const requiredSettings: Readonly<Record<string, string>> = {
-  // Claims and locks are written for it: a statement that waited for a row must see what was committed meanwhile.
+  // Claims and locks rely on this level: a statement that waited for a row must see what was committed meanwhile.
   default_transaction_isolation: 'read committed',
   timezone: 'UTC',
   datestyle: 'ISO, MDY',
@@ -21,21 +21,20 @@ export const requiredSettings: Readonly<Record<string, string>> = {
   transform_null_equals: 'off',
   // Only a warning tells that a commit has not reached the synchronous standby.
   client_min_messages: 'warning',
-  // The database's triggers check the writes of replicas by these, and leave other sessions alone.
+  // Triggers read these settings to check a replica's writes. They ignore sessions that are not replicas.
   'sutra.format': String(NEWEST_FORMAT),
   'sutra.release': 'later',
 };
 
 /** These settings steer the planner. The URL may override them. */
 export const plannerSettings: Readonly<Record<string, string>> = {
-  // A queue table is empty one moment and full the next. The plan of a prepared statement that is made while
-  // the table is empty reads it whole, which is cheap then, and is kept until the next ANALYZE, whatever the
-  // table holds meanwhile. Every hot statement has an index made for it; what has none (a few small tables)
-  // is still read whole, because there is no other way. For such a planner, to read another index from end to
-  // end is as good: what the setting cannot prevent, the statements do (test/store/empty-table-plans.test.ts).
+  // A queue table is empty one moment and full the next. A plan that is prepared while the table is empty scans it, and is kept
+  // until the next ANALYZE, however the table grows. So sequential scans are off, and every hot statement has its own index. A
+  // few small tables without a suitable index are still scanned. The planner may also read an unsuitable index from end to end,
+  // which the statements themselves must prevent (test/store/empty-table-plans.test.ts).
   enable_seqscan: 'off',
-  // A statement for one row or two looks cheaper to the planner when it knows the values, so it would plan each of them
-  // anew, which takes longer than to run it. All hot statements are written for any values.
+  // A custom plan looks cheaper for one or two rows, so PostgreSQL would plan each execution again, which takes longer than
+  // running it. All hot statements are written to work well with a generic plan.
   plan_cache_mode: 'force_generic_plan',
   // Our statements take milliseconds, and compiling one takes tens of them.
   jit: 'off',
@@ -53,7 +52,7 @@ export const IDLE_SETTING = 'idle_in_transaction_session_timeout';
 /** The session's encryption keys, which the guard of the payload tables checks. */
 export const KEYS_SETTING = 'sutra.encryption_keys';
 
-/** Takes names, values, and whether they end with the transaction. */
+/** Changes session settings. The parameters are their names, their values, and whether they end with the transaction. */
 export const SET_SETTINGS: Statement = {
   name: 'set_settings',
   text: `

@@ -44,22 +44,22 @@ export interface EmbeddedDatabaseOptions {
   /** Without a directory, the data is kept in memory and goes with the process. */
   readonly directory: string | null;
   readonly log?: Log;
-  /** A tar file of a data directory, as `dump` gives it, to begin with. Default: that of an empty one, if the build made it. */
+  /** The database starts from this tar file, made by `dump`. Default: the build's snapshot of an empty database, if it exists. */
   readonly snapshotFile?: string;
   /** The start waits this long for another process that holds the directory. The default is that of `lockDirectory`. */
   readonly lockPatienceMs?: number;
 }
 
 export interface EmbeddedDatabase extends Database {
-  /** The data directory as a tar file, between two statements. For tests. */
+  /** Returns the data directory as a tar file, taken between two statements. Tests and the build use it. */
   dump(): Promise<Uint8Array>;
-  /** Stops the clock at an instant, until it is set again or the thread ends. For scenarios, whose time is not ours. */
+  /** Freezes the database's clock until it is set again or the thread ends. Scenarios use it for their virtual time. */
   setClock(nowMs: number): Promise<void>;
-  /** Ends the thread as a fault would. For tests. */
+  /** Ends the database's thread abruptly, so that tests can simulate a crash. */
   kill(): Promise<void>;
 }
 
-/** The one session serves everybody, so a wait for it is longer than for one of a server's. */
+/** All callers share one session, so they may wait longer for it than for a connection to a server. */
 const ACQUIRE_MS = 30_000;
 const SILENCE_MS = 60_000;
 /** The pause after a failed start, so that retries do not keep a core busy. */
@@ -83,7 +83,7 @@ export async function openEmbeddedDatabase(options: EmbeddedDatabaseOptions): Pr
   });
 }
 
-/** The database of whatever thread `openHost` gives; `closeHost` is called after the pool has drained. */
+/** Creates a database on the thread that `openHost` returns. `closeHost` is called after the pool has drained. */
 export function embeddedDatabaseOver(
   openHost: () => Promise<EmbeddedHost>,
   log: Log,
@@ -122,7 +122,7 @@ function createKnex(openHost: () => Promise<EmbeddedHost>, listener: EmbeddedLis
     version: '18.0',
     log: { warn: () => {}, error: () => {}, debug: () => {}, deprecate: () => {} },
     pool: {
-      // Kept when idle: the session that listens is this one.
+      // The only connection stays open when it is idle, because it also listens for notifications.
       min: 1,
       max: 1,
       acquireTimeoutMillis: ACQUIRE_MS,
@@ -153,14 +153,14 @@ function disableReaping(knex: Knex): void {
   Object.assign(pool, { _startReaping: () => {} });
 }
 
-/** The locked directory and the thread on it, which it starts again when it died. */
+/** Owns the directory lock and the database's thread, and restarts the thread after it dies. */
 class EmbeddedRuntime {
   readonly #dataDirectory: string | null;
   readonly #lock: DirectoryLock | null;
   readonly #log: Log;
   #host: EmbeddedHost;
   #restarting: Promise<void> | null = null;
-  /** Why the last start failed, until one succeeds. */
+  /** The error of the last failed restart. A successful restart clears it. */
   #failure: Error | null = null;
   #isClosed = false;
 
@@ -239,7 +239,7 @@ class EmbeddedRuntime {
     }
   }
 
-  /** Another process has the directory: touch it no more. */
+  /** Stops the database permanently, because another process has taken over its directory. */
   async #abandon(): Promise<void> {
     this.#isClosed = true;
     await this.kill();
@@ -254,7 +254,7 @@ export function startHost(
   return usable(place, EmbeddedHost.start({ directory, snapshotFile }));
 }
 
-/** Gives the error of an attempt to use `directory` its code, unless it has one. */
+/** Awaits an operation on `directory`, and turns an uncoded error into SUTRA.STORE.DIRECTORY_UNUSABLE. */
 async function usable<Value>(directory: string, attempt: Promise<Value>): Promise<Value> {
   try {
     return await attempt;

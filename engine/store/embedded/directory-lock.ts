@@ -1,15 +1,14 @@
 /**
- * Exclusive use of a directory by one process, on file systems without usable `flock` from Node.
+ * Gives one process exclusive use of a directory, without `flock`, which Node does not offer.
  *
- * The lock is a series of files `lock.1`, `lock.2`, …; the one with the highest number rules, and tells who
- * holds it. Taking over means creating the next number, which can succeed only once. A file is removed only
- * when a higher one exists, so a slow rival that read an old state can never create a number that rules.
+ * The lock is a series of files `lock.1`, `lock.2`, …, of which the highest names the holder. A process takes over by creating
+ * the next number, which can succeed only once. A file is removed only when a higher one exists, so a slow process that read an
+ * old state can never create the highest number.
  *
  * D1 At most one live process holds the lock.
- * D2 A holder that died, however it died, is replaced without help. On the same machine and in the same
- *    process namespace that is decided by asking for its process; elsewhere (another container or machine on
- *    a shared volume) by its heartbeat: the file's time stands still.
- * D3 A holder that finds itself replaced (it was stopped for long) is told, once.
+ * D2 A dead holder is replaced automatically. On the same machine and in the same process namespace, its process is looked up.
+ *    Elsewhere, as on a shared volume, it counts as dead when its heartbeat stops updating the file's time.
+ * D3 A holder that was replaced during a long pause is notified once.
  */
 import { randomUUID } from 'node:crypto';
 import { link, readdir, readFile, readlink, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
@@ -20,14 +19,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
 
 const HEARTBEAT_MS = 2_000;
-/** Three beats missed. Only ever waited for when the holder's process cannot be asked for. */
+/** A holder counts as dead after three missed heartbeats. This applies only if its process cannot be looked up. */
 const SILENCE_MS = 6_500;
 
 /** A lock file describes its holder with these fields. */
 interface Holder {
   readonly nonce: string;
   readonly pid: number;
-  /** Tells this process from a later one of the same id; null where the system does not say. */
+  /** The start time distinguishes the process from a later one with the same id. It is null if the system does not report it. */
   readonly startedAt: string | null;
   /** The process id has a meaning only within this machine, boot and process namespace. */
   readonly realm: string;
@@ -48,7 +47,7 @@ export interface LockOptions {
   readonly silenceMs?: number;
 }
 
-/** A restart overlaps with the end of its predecessor: a killed process is still there for a moment. */
+/** The default wait for a live holder of the lock. At a restart, the killed process may still exist for a moment. */
 const PATIENCE_MS = 2_000;
 const RETRY_MS = 100;
 
@@ -74,7 +73,7 @@ export async function lockDirectory(directory: string, options: LockOptions): Pr
       await removeLower(directory, number, now);
       return hold(directory, number, self, options.lost);
     }
-    // A rival was here in between and is ahead: this number never ruled.
+    // Another process has created a higher number meanwhile, so this file does not hold the lock.
     await rm(pathOf(directory, number), { force: true });
   }
 }
@@ -106,13 +105,13 @@ async function readTop(directory: string): Promise<Top | null> {
       const { mtimeMs } = await stat(path);
       return { number, holder: parseHolder(text), changedAtMs: mtimeMs };
     } catch (error) {
-      // Replaced between the listing and the reading: list again.
+      // If the lock file was replaced after the directory was listed, the loop lists it again.
       if (!isMissing(error)) throw error;
     }
   }
 }
 
-/** Returns null if the text is not ours. Such a file holds no lock. */
+/** Returns null if the lock file's content is not valid. Such a file holds no lock. */
 function parseHolder(text: string): Holder | null {
   try {
     const value: unknown = JSON.parse(text);
@@ -156,7 +155,7 @@ async function isRunning(holder: Holder): Promise<boolean> {
   try {
     process.kill(holder.pid, 0);
   } catch (error) {
-    // EPERM: it runs, under another user.
+    // EPERM means that the process is running under another user.
     if (!hasCode(error, 'EPERM')) return false;
   }
   if (holder.startedAt === null) return holder.pid !== process.pid || heldNonces.has(holder.nonce);
@@ -175,7 +174,7 @@ async function isBeating(directory: string, top: Top, silenceMs: number): Promis
   return false;
 }
 
-/** Creates the file complete or not at all; false when the number is taken. */
+/** Creates a lock file atomically. Returns false if its number is taken. */
 async function create(directory: string, number: number, holder: Holder): Promise<boolean> {
   const draft = await writeDraft(directory, holder);
   try {
@@ -226,7 +225,7 @@ function hold(directory: string, number: number, self: Holder, lost: () => void)
     clearInterval(timer);
     await beating;
     heldNonces.delete(self.nonce);
-    // The file stays, because the highest number must. If we were replaced, this leaves a lower one, which is harmless.
+    // The file is marked as released, since the highest number must stay. After a takeover this leaves a harmless lower file.
     const draft = await writeDraft(directory, { ...self, isReleased: true });
     await rename(draft, path);
   };

@@ -27,8 +27,8 @@ function say(message: FromWorker, transfer: ArrayBuffer[] = []): void {
 }
 
 /**
- * A new directory is complete before it gets its name (E2 of `database.ts`). It is made by the thread that goes on to
- * use it: another would compile PostgreSQL a second time.
+ * Opens the data directory. A new one is initialised under a temporary name and then renamed (E2 of `database.ts`). This thread
+ * does that itself, because another thread would have to compile PostgreSQL a second time.
  */
 async function open({ directory, snapshotFile }: EmbeddedWorkerData): Promise<PGlite> {
   if (directory === null) return start(null, snapshotFile);
@@ -66,9 +66,9 @@ async function readSnapshot(file: string): Promise<Uint8Array<ArrayBuffer>> {
   return file.endsWith('.gz') ? gunzipSync(bytes) : bytes;
 }
 
-/** The session outlives the driver's connection: leave no transaction, statement or setting of the last. */
+/** Clears the transaction, statements and settings of the previous connection, because the session outlives connections. */
 async function reset(database: PGlite, settings: string): Promise<void> {
-  // Outside a transaction this is only a warning.
+  // Outside a transaction, ROLLBACK only causes a warning.
   await database.exec('ROLLBACK');
   await database.exec('DISCARD ALL');
   await database.exec(settings);
@@ -89,10 +89,10 @@ async function execute(database: PGlite, request: Uint8Array): Promise<Uint8Arra
   return answer;
 }
 
-/** The database has no other clock than this thread's, and nothing else here reads it. */
+/** Sets the database's clock by replacing `Date.now`, which nothing else in this thread reads. */
 function setClock(nowMs: number | null): void {
   Date.now = () => nowMs ?? realNow();
-  // After the clock has gone back, an alarm of PostgreSQL can be years ahead. Node would warn, and ring it every millisecond.
+  // After the clock has gone back, a PostgreSQL timer can be years ahead. Node would warn, and fire it every millisecond.
   Object.assign(globalThis, {
     setTimeout: (ring: () => void, ms = 0) => realSetTimeout(ring, Math.min(ms, MAX_TIMER_MS)),
   });
@@ -131,7 +131,7 @@ async function serve(): Promise<void> {
   const database = await open(workerData as EmbeddedWorkerData);
   let previous: Promise<void> = Promise.resolve();
   port.on('message', (message: ToWorker) => {
-    // A rejection here is not a statement's error (those are answered in `bytes`): let the thread die of it.
+    // A rejection is left unhandled so that it ends the thread. Errors of statements do not reject: they are sent as `bytes`.
     previous = previous.then(() => handle(database, message));
   });
   say({ kind: 'ready' });

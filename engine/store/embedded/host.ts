@@ -3,10 +3,10 @@
  *
  * States: starting, running, dead (it ended by itself), closed.
  *
- * H1 One socket is attached at a time; a later one takes over, and answers to the earlier are dropped.
- * H2 When the thread dies, the attached socket is destroyed with an error, at once: nobody waits for an
- *    answer that cannot come.
- * H3 After `close` the thread is gone, and nothing of it keeps the process alive.
+ * - One socket is attached at a time; a later one takes over, and answers to the earlier are dropped.
+ * - When the thread dies, the attached socket is destroyed with an error, at once: nobody waits for an
+ *   answer that cannot come.
+ * - After `close` the thread is gone, and nothing of it keeps the process alive.
  */
 import type { Worker } from 'node:worker_threads';
 import { startThread } from '../../../base/threads/start-thread.ts';
@@ -26,7 +26,7 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** The one session's other end, as the host uses it. */
+/** The methods of the driver's socket that the host calls. */
 interface SessionSocket {
   push(bytes: Uint8Array): boolean;
   destroy(error?: Error): unknown;
@@ -93,14 +93,14 @@ export class EmbeddedHost {
     return message.bytes;
   }
 
-  /** Stops the database's clock at an instant; `now()` is that from the next statement on. Null lets it run again. */
+  /** Freezes the database's `now()` at this time, from the next statement on. Null restores the real time. */
   async setClock(nowMs: number | null): Promise<void> {
     const set = this.#expect('clockSet');
     this.#post({ kind: 'clock', nowMs });
     await set;
   }
 
-  /** Lets the process end while the thread is idle, or (`ref`) keeps it up. */
+  /** Lets the process exit although the database's thread is running. `ref` undoes this. */
   unref(): void {
     this.#worker.unref();
   }
@@ -109,7 +109,7 @@ export class EmbeddedHost {
     this.#worker.ref();
   }
 
-  /** Ends the thread wherever it is. */
+  /** Terminates the thread at once, without closing the database. */
   async kill(): Promise<void> {
     await this.#worker.terminate();
     await this.#exited;

@@ -1,8 +1,8 @@
 /**
- * Listening on the embedded database: its one session is also the one that hears.
+ * Listens for notifications on the embedded database, in the same session that runs its statements.
  *
- * A notification reaches this process with the answer to the statement that sent it. Whenever the pool makes
- * a new connection (the old one failed), it listens again before it is lent.
+ * A notification arrives with the result of the statement that sent it. When the pool replaces a failed connection, the new one
+ * listens again before it is used.
  */
 import { EventEmitter } from 'node:events';
 import type { Knex } from 'knex';
@@ -14,7 +14,7 @@ export class EmbeddedListener {
   readonly #listeners = new EventEmitter<Record<string, [payload: string]>>().setMaxListeners(0);
   #knex: Knex | null = null;
 
-  /** The pool whose connection listens; it is made with this listener, so it comes after. */
+  /** Sets the pool whose connection listens. The constructor cannot take it, because the pool is created with this listener. */
   useKnex(knex: Knex): void {
     this.#knex = knex;
   }
@@ -34,7 +34,7 @@ export class EmbeddedListener {
 
   async #forget(channel: string, onNotification: OnNotification): Promise<void> {
     if (this.#listeners.off(channel, onNotification).listenerCount(channel) > 0) return;
-    // After a close, or while the thread is away, there is no session to tell.
+    // A failure is ignored: after a close, or while the thread is down, no session is listening.
     await this.#knex?.raw(`UNLISTEN ${quoteIdentifier(channel)}`).catch(() => {});
   }
 }

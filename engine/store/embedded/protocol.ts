@@ -8,7 +8,7 @@ export interface EmbeddedWorkerData {
 }
 
 export type ToWorker =
-  /** A connection begins: what the previous one left in the session is dropped. */
+  /** Starts a connection, and discards the session state of the previous connection. */
   | { readonly kind: 'connect'; readonly settings: string }
   /** Whole messages of PostgreSQL's frontend protocol. */
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array<ArrayBuffer> }

@@ -51,7 +51,7 @@ export async function dumpMigratedDatabase(): Promise<Uint8Array> {
   const database = await openEmbeddedDatabase({ directory: null });
   try {
     await migrate(database);
-    // Nothing creates a database in it, and without the templates the snapshot is a third smaller.
+    // The template databases are never used, and without them the snapshot is a third smaller.
     await database.knex.raw('UPDATE pg_database SET datistemplate = false');
     for (const name of ['template0', 'template1']) await database.knex.raw(`DROP DATABASE ${name}`);
     // Without a checkpoint, every start from the snapshot would replay the log.

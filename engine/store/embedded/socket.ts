@@ -1,9 +1,8 @@
 /**
- * The driver's "socket" to the embedded database: what it writes goes to the worker thread, what the worker
- * answers is what it reads.
+ * A socket for the driver that exchanges its bytes with the embedded database's worker thread.
  *
- * The start-up exchange is answered here, because the thread has one session that is already there:
- * `connect` resets it, and the greeting that the driver then expects is two fixed messages.
+ * The socket answers the start-up message itself, because the thread's only session already exists. `connect` resets that
+ * session, and the driver then expects only two fixed messages.
  */
 import { Duplex } from 'node:stream';
 import { asError } from '../../../base/as-error.ts';
@@ -16,7 +15,7 @@ const GREETING = Buffer.from([0x52, 0, 0, 0, 8, 0, 0, 0, 0, 0x5a, 0, 0, 0, 5, 0x
 
 /** The start-up message alone begins with its length, whose first byte is 0; all others with a letter. */
 const STARTUP_BYTE = 0;
-/** The driver's good-bye (`Terminate`), which the shared session must not hear. */
+/** The first byte of the driver's `Terminate` message, which must not reach the shared session. */
 const TERMINATE_BYTE = 0x58;
 
 export class EmbeddedSocket extends Duplex {
@@ -43,7 +42,7 @@ export class EmbeddedSocket extends Duplex {
     this.#host = host;
   }
 
-  /** Ends the thread that it is attached to. */
+  /** Terminates the database thread to which this socket is attached. */
   killHost(): void {
     void this.#host?.kill();
   }
@@ -65,7 +64,7 @@ export class EmbeddedSocket extends Duplex {
   }
 
   override _read(): void {
-    // Pushed as it comes: the driver asks for no more than it can take.
+    // The host pushes data as it arrives. No backpressure is needed, because the driver reads all that it requested.
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: Done): void {
@@ -89,7 +88,7 @@ export class EmbeddedSocket extends Duplex {
     done(error);
   }
 
-  /** Each chunk is one whole message, or several: the driver writes no halves. */
+  /** Sends the driver's messages to the thread. Each chunk holds only whole messages. */
   #forward(chunks: readonly Buffer[]): void {
     const messages = chunks.filter((chunk) => chunk[0] !== STARTUP_BYTE && chunk[0] !== TERMINATE_BYTE);
     if (chunks.some((chunk) => chunk[0] === STARTUP_BYTE)) this.push(GREETING);

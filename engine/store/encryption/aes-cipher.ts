@@ -3,11 +3,11 @@
  *
  *   "enc1" (3 bytes) | marker (12) | key's fingerprint (6) | salt (12) | nonce (12) | ciphertext | tag (16)
  *
- * E1 A stored value is an envelope exactly if it begins with "enc1" and the database's random marker. A replica that writes
- *    without encryption puts a value that begins so into an envelope with the public key `none`.
- * E2 Random nonces are safe for 2^32 values under one key (NIST SP 800-38D §8.3), which a busy engine writes in a day. So
- *    values are encrypted with a key derived from a salt, and the salt changes long before that.
- * E3 Empty values stay as they are: an envelope shows the length anyway.
+ * - A stored value is an envelope exactly if it begins with "enc1" and the database's random marker. A replica that writes
+ *   without encryption puts a value that begins so into an envelope with the public key `none`.
+ * - Random nonces are safe for 2^32 values under one key (NIST SP 800-38D §8.3), which a busy engine writes in a day. So
+ *   values are encrypted with a key derived from a salt, and the salt changes long before that.
+ * - Empty values stay as they are: an envelope shows the length anyway.
  */
 import {
   createCipheriv,
@@ -51,11 +51,14 @@ export class AesCipher implements PayloadCipher {
   readonly #derived = new Map<string, KeyObject>();
   #writing: { readonly head: Buffer; readonly key: KeyObject; count: number } | null = null;
 
-  /** @param marker `encryption.marker` @param keys the first one writes */
+  /**
+   * @param marker the database's random UUID, from the column `encryption.marker`
+   * @param keys the first key encrypts, and all keys decrypt
+   */
   constructor(marker: string, keys: readonly [EncryptionKey, ...EncryptionKey[]], log: Log) {
     const [writer] = keys;
     const labels = keys.map(({ label }) => label).join(',');
-    // A UUID has fixed bits in the middle.
+    // The middle of the UUID is left out, because some of its bits are not random.
     const random = Buffer.from(marker.slice(0, 8) + marker.slice(9, 13) + marker.slice(24), 'hex');
     this.keyLabels = labels === NO_KEY.label ? null : labels;
     this.marker = Buffer.concat([FORMAT, random]);

@@ -8,7 +8,7 @@ import { requireFormat } from '../format/format.ts';
 export interface KeyState {
   readonly marker: string;
   readonly revision: number;
-  /** Stored values may be encrypted with these, so every replica must have them. */
+  /** Stored values may be encrypted with these keys, so every replica must have them. */
   readonly needed: readonly string[];
   readonly writable: readonly string[];
   readonly retired: readonly string[];
@@ -32,7 +32,7 @@ INSERT INTO encryption DEFAULT VALUES
 ON CONFLICT DO NOTHING`,
 };
 
-/** A database whose tables were emptied gets the row again. */
+/** Reads the state of the encryption keys, and creates its row again if the tables were emptied. */
 export async function readKeyState(connection: Connection): Promise<KeyState> {
   for (;;) {
     const [state] = await connection.run<KeyState>(READ_KEY_STATE, []);
@@ -58,7 +58,7 @@ export async function writeKeyState(connection: Connection, state: KeyState): Pr
   );
 }
 
-/** The table's own trigger creates the guard. */
+/** A trigger on `encryption_guard` creates the trigger that checks encryption keys on the named table. */
 export const GUARD_TABLE: Statement = {
   name: 'guard_table',
   text: `
@@ -67,7 +67,7 @@ VALUES ($1::text)
 ON CONFLICT DO NOTHING`,
 };
 
-/** Writers queue behind a wait for their table, so it is short. Longer than the second after which autovacuum gives way. */
+/** The wait for a table lock is short, because it blocks writers. It exceeds the second after which autovacuum yields. */
 const LIMIT_LOCK_WAIT: Statement = { name: '', text: 'SET LOCAL lock_timeout = 1500' };
 const LOCK_NOT_AVAILABLE = '55P03';
 const MAX_LOCK_TRIES = 40;
@@ -90,7 +90,7 @@ export async function guardTables(database: Database, { guardedTables }: KeyStat
   }
 }
 
-/** $2: null, or only among these transactions. */
+/** Lists the transactions that are writing to the tables in $1. If $2 is not null, it lists only those in $2. */
 export const LIST_PAYLOAD_WRITERS: Statement = {
   name: 'list_payload_writers',
   text: `

@@ -1,11 +1,11 @@
 /**
  * Gives a replica's database the cipher for its keys.
  *
- * K1 A key is recorded as needed before anything is written with it. From then on the database refuses the writes, claims
- *    and readiness probes of replicas without it.
- * K2 A replica that lacks a needed key records nothing, so a wrong key cannot lock the others out.
- * K3 The first key writes, unless `sutra db rekey` has retired it and the replica has a writable one. So a replica with an
- *    outdated order neither stops nor undoes a rotation.
+ * - A key is recorded as needed before anything is written with it. From then on the database refuses the writes, claims
+ *   and readiness probes of replicas without it.
+ * - A replica that lacks a needed key records nothing, so a wrong key cannot lock the others out.
+ * - The first key writes, unless `sutra db rekey` has retired it and the replica has a writable one. So a replica with an
+ *   outdated order neither stops nor undoes a rotation.
  */
 import { keyIdOf, NO_KEY, parseEncryptionKeys, type EncryptionKey } from '../../../base/encryption-keys.ts';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -16,7 +16,7 @@ import { guardTables, readKeyState, writeKeyState, type KeyState } from './key-s
 
 export type Keys = readonly [EncryptionKey, ...EncryptionKey[]];
 
-/** A replica that the database refuses reads the state at most this often. */
+/** A replica whose keys the database refuses reloads the key state at most once in this interval. */
 const REREAD_MS = 1_000;
 
 /** @throws SUTRA.ENCRYPTION.KEYS_INVALID */
@@ -37,7 +37,7 @@ export function missingKeys({ needed }: KeyState, keys: Keys): string | null {
   return reasons.length === 0 ? null : `sutra.encryption.keys ${reasons.join(' and ')}`;
 }
 
-/** The labels with that of `key`, which `none` never is. */
+/** Adds the key's label to the list of needed keys, unless the key is `none`. */
 export function neededWith(needed: readonly string[], key: EncryptionKey): readonly string[] {
   return key === NO_KEY || needed.includes(key.label) ? needed : [...needed, key.label];
 }
@@ -102,7 +102,7 @@ export class Keyring {
   #refused(): void {
     if (performance.now() < this.#rereadAt) return;
     this.#rereadAt = performance.now() + REREAD_MS;
-    // The next refusal tries again.
+    // A failed reload is ignored, because the next refused write starts another.
     this.load().catch(() => {});
   }
 }

@@ -1,6 +1,6 @@
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 
-/** The cipher of a database that has just been opened. */
+/** This cipher changes nothing. A database uses it until its encryption keys are loaded. */
 export const noCipher: PayloadCipher = {
   keyLabels: null,
   seal: (value) => value,

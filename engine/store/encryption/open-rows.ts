@@ -4,10 +4,10 @@ import { HEAD_LENGTH, type Payload, type PayloadCipher } from '../../ports/paylo
 
 type PayloadField<Row> = { [Field in keyof Row]: Row[Field] extends Payload ? Field : never }[keyof Row];
 
-/** Changes the rows in place, and returns them. */
+/** Decrypts the rows in place, and returns them. */
 export type OpenRows<Row> = <Rows extends readonly Row[]>(cipher: PayloadCipher, rows: Rows) => Rows;
 
-/** @param fields from text and bytea columns @param jsonFields from jsonb columns */
+/** Makes a function that decrypts rows. `fields` come from text and bytea columns, and `jsonFields` from jsonb columns. */
 export function opening<Row>(
   ownerOf: (row: Row) => string,
   fields: readonly PayloadField<Row>[],
@@ -43,10 +43,10 @@ export function isDamage(error: unknown): boolean {
 /** SQL that selects the beginning of a payload, which says whether it is encrypted. */
 export const headOf = (column: string): string => `substr(${column}, 1, ${HEAD_LENGTH}) AS head`;
 
-/** A row that has a payload's stored size, and `headOf` it. */
+/** A row with the first bytes of a payload, as `headOf` selects them. */
 export type WithHead<Row> = Row & { readonly head: string | Uint8Array };
 
-/** Turns the stored size into the size that the payload has for its reader. */
+/** Replaces a payload's stored size with its decrypted size. */
 export function withOpenSize<Field extends string, Row extends Readonly<Record<Field, number>>>(
   cipher: PayloadCipher,
   field: Field,

@@ -1,9 +1,9 @@
 /**
  * Brings all stored payloads under the first key, and then releases the other keys.
  *
- * R1 First the other keys stop being writable. Once the transactions under way have ended, no replica adds a value under one.
- * R2 The other keys stay needed until one snapshot of all tables shows no value under them.
- * R3 It keeps no position: a value's first bytes say whether it is done. So it can be stopped anywhere and run again.
+ * - First the other keys stop being writable. Once the transactions under way have ended, no replica adds a value under one.
+ * - The other keys stay needed until one snapshot of all tables shows no value under them.
+ * - It keeps no position: a value's first bytes say whether it is done. So it can be stopped anywhere and run again.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keyIdOf, NO_KEY } from '../../../base/encryption-keys.ts';
@@ -16,16 +16,16 @@ import { awaitWriters, guardTables, readKeyState, writeKeyState, type KeyState }
 import { keysOf, missingKeys, neededWith, type Keys } from './keyring.ts';
 import { TableRewriter, type RowKey } from './rewrite-rows.ts';
 
-/** One transaction holds at most so many rows, and so many bytes plus one row. Guesses: some tens of milliseconds. */
+/** One transaction rewrites at most this many rows, and `BATCH_BYTES` plus one row. Both are guesses at tens of milliseconds. */
 const BATCH_ROWS = 250;
 const BATCH_BYTES = 2 * 1024 * 1024;
 
-/** Longer than the engine lets a transaction be idle. */
+/** The longest wait for a locked row. It exceeds the time for which the engine lets a transaction be idle. */
 const MAX_LOCKED_MS = 60_000;
 
 export interface RekeyProgress {
   readonly table: string;
-  /** The count covers all tables. */
+  /** The number of rows rewritten so far, in all tables. */
   readonly doneCount: number;
   /** The total is counted at the start. Replicas rewrite and delete rows too, so fewer may be done in the end. */
   readonly totalCount: number;
@@ -33,7 +33,7 @@ export interface RekeyProgress {
 
 export interface RekeyOptions {
   readonly keys: string | null;
-  /** The first key may be `none`. */
+  /** Whether to decrypt all payloads, which requires `none` as the first key. */
   readonly isDecrypting: boolean;
   readonly onProgress: (progress: RekeyProgress) => void;
   readonly log: Log;
@@ -109,7 +109,7 @@ async function releaseOthers(database: Database, state: KeyState, [target]: Keys
   throw interrupted(`the keys in use have changed meanwhile, to ${now.needed.map(keyIdOf).join(', ')}`);
 }
 
-/** One statement, so that a value which moves between tables is seen in one of them. It reads every table. */
+/** Counts the rows to rewrite in all tables. It is one statement, so a value that moves between tables is not missed. */
 function countPending(database: Database, rewriters: readonly TableRewriter[]): Promise<TableCount[]> {
   const text = rewriters.map(({ counting }) => counting).join('\nUNION ALL');
   const counting: Statement = { name: '', text, isLong: true };

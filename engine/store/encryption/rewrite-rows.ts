@@ -1,8 +1,8 @@
 /**
  * The statements that bring one table's payloads under the cipher's first key, beside running replicas.
  *
- * W1 Nothing here waits for a row, so it cannot deadlock. A row that is locked elsewhere is left for another try.
- * W2 Only payload columns change: no time, lock or counter.
+ * - Nothing here waits for a row, so it cannot deadlock. A row that is locked elsewhere is left for another try.
+ * - Only payload columns change: no time, lock or counter.
  */
 import { NO_KEY } from '../../../base/encryption-keys.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -26,7 +26,7 @@ type StoredRow = Readonly<Record<string, unknown>> & { key: RowKey; address: str
 
 const statement = (text: string): Statement => ({ name: '', text });
 
-/** SQL: the payload in that column of the row `t` is an envelope that begins with the bytes. */
+/** Builds the SQL condition that a column of the row `t` holds an encrypted value that begins with these bytes. */
 export function beginsWith(column: string, type: PayloadType, bytes: Buffer): string {
   const value = type === 'jsonb' ? `t.${column} #>> '{}'` : `t.${column}`;
   return type === 'bytea'
@@ -49,7 +49,7 @@ export class TableRewriter {
     this.#keyText = `ARRAY[${this.#keyNames.map((name) => `t.${name}::text`).join(', ')}]`;
   }
 
-  /** A query of the table's name, its rows to rewrite, and those among them that have another key. */
+  /** SQL that returns the table's name, the number of rows to rewrite, and how many of those use an old key. */
   get counting(): string {
     return `
 SELECT '${this.#table.name}' AS name, count(*) AS "pendingCount", count(*) FILTER (WHERE ${this.#isPending(false)}) AS "oldKeyCount"
@@ -73,7 +73,7 @@ LIMIT ${limit}`;
     return connection.run<ScannedRow>(statement(text), after ?? []);
   }
 
-  /** Rewrites those of the rows that it can lock. Returns how many, and the keys of those that still need it. */
+  /** Rewrites the rows that it can lock. Returns their number, and the keys of the rows that still need rewriting. */
   async rewrite(
     transaction: Connection,
     keys: readonly RowKey[],
@@ -137,7 +137,7 @@ RETURNING 1`;
     return cipher.seal(cipher.open(stored as Payload, owner), owner);
   }
 
-  /** SQL: the row `t` has a value under another key, or with `isPlainPending` one that is not encrypted. */
+  /** Builds the SQL condition that the row `t` has a value under an old key or, with `isPlainPending`, an unencrypted value. */
   #isPending(isPlainPending = this.#cipher.writer !== NO_KEY): string {
     const { marker, prefix } = this.#cipher;
     const conditions = this.#columns.map(([name, type]) => {

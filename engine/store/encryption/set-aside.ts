@@ -1,9 +1,9 @@
 /**
- * Lets a database go on without keys that are lost: moves the rows that need one to the table `set_aside`, and releases the keys.
+ * Lets a database run without lost encryption keys. It moves the rows that need them to `set_aside`, and releases the keys.
  *
- * A1 An instance or run goes whole if it cannot go on, or cannot be found by its values. A record of its past goes alone.
- * A2 Dedup keys stay, without their replies. So no message is processed a second time.
- * A3 It is one transaction that locks the tables, so no replica writes with a lost key in between.
+ * - A whole instance or run is moved if it cannot continue or be found by its values. A row of its past is moved by itself.
+ * - Dedup keys stay, without their replies. So no message is processed a second time.
+ * - One transaction locks the tables and does all of this, so no replica writes with a lost key meanwhile.
  */
 import { keyIdOf } from '../../../base/encryption-keys.ts';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -59,7 +59,7 @@ export function setAside(
     if (!isDryRun) {
       await writeKeyState(transaction, {
         ...state,
-        // The new key shuts out a replica that still has only a lost one.
+        // Requiring the new key shuts out any replica that has only a lost key.
         needed: neededWith(state.needed.filter(isKept), keys[0]),
         writable: state.writable.filter(isKept),
         retired: [...new Set([...state.retired, ...lost])],
@@ -86,7 +86,7 @@ function lostLabels(state: KeyState, keys: Keys, lostIds: readonly string[]): re
   return lost;
 }
 
-/** One statement, which reads every table. It answers the rows of each. */
+/** Builds one statement that sets aside the rows with lost keys in all tables, and returns their number for each table. */
 function moving(prefixes: readonly Buffer[], isDryRun: boolean): string {
   const isLost = (table: string): string =>
     Object.entries(PAYLOAD_TABLES.find(({ name }) => name === table)?.columns ?? {})

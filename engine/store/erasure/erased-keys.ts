@@ -1,6 +1,6 @@
 /** The dedup keys of erased messages. Only a hash is left, by which a repetition is still known as a duplicate. */
 
-/** The hash is not keyed: the database computes it, so that a batch need not while no key is erased. */
+/** Builds SQL for a dedup key's hash. It uses no secret, so the database can compute it, and only once a key has been erased. */
 export const keyHashOf = (row: string): string =>
   `sha256(convert_to(jsonb_build_array(${row}.tenant, ${row}.module, ${row}.channel, ${row}.dedup_key)::text, 'UTF8'))`;
 

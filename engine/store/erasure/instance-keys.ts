@@ -8,7 +8,7 @@ import type { Statement } from '../driver/database.ts';
 import { returningIds, returningRows } from '../driver/returning.ts';
 import { valueIdOf } from '../instances/values.ts';
 
-/** The length and the outline let a search pass over nearly all of a text without hashing it. */
+/** Identifies a value by its hash. The length and the outline let a search skip most substrings without hashing them. */
 export interface Fingerprint {
   readonly hash: string;
   readonly length: number;
@@ -30,7 +30,7 @@ export function printOf(value: string): Fingerprint {
   return { hash: valueIdOf(value), length: value.length, outline: outlineOf(value, 0, value.length) };
 }
 
-/** Returns the text that is stored for a key. Equal keys have equal texts. */
+/** Returns the string that is stored for a key. Equal keys give equal strings. */
 export function keyData(tenant: string, { module, name, print }: KeyPrint): string {
   return JSON.stringify({ tenant, module, name, print });
 }

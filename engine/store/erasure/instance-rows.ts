@@ -1,10 +1,10 @@
 /**
  * Deletes everything that belongs to instances or runs. It reads no payload, so it also works for one that is damaged.
  *
- * E1 It locks the instances first. A turn that comes later finds none, and a cached row fails its confirmation.
- * E2 Tasks and deliveries are withdrawn before the rest is deleted. That waits for the commits that are ending one of them,
- *    so the statement after it sees their receipts and incidents.
- * E3 No receipt keeps the token of a lock, so a late report cannot store its result or its error.
+ * - It locks the instances first. A turn that comes later finds none, and a cached row fails its confirmation.
+ * - Tasks and deliveries are withdrawn before the rest is deleted. That waits for the commits that are ending one of them,
+ *   so the statement after it sees their receipts and incidents.
+ * - No receipt keeps the token of a lock, so a late report cannot store its result or its error.
  */
 import { OWNED_TABLES, type OwnedTable } from '../catalogue/selections.ts';
 import type { Connection, Statement } from '../driver/database.ts';
@@ -30,7 +30,7 @@ FROM (${OWNED_TABLES.map(
 WHERE count > 0`,
 };
 
-/** Counts the rows by table. The result is empty if nothing of them is stored. */
+/** Counts the rows of these instances in each table. Tables without any are left out. */
 export async function countInstanceRows(
   connection: Connection,
   ids: readonly string[],
@@ -76,7 +76,7 @@ FROM erased_inbox
 ON CONFLICT DO NOTHING`,
 };
 
-/** Call it in a transaction. */
+/** Deletes all rows of these instances. It must run in a transaction. */
 export async function eraseInstanceRows(transaction: Connection, ids: readonly string[]): Promise<void> {
   await transaction.run(LOCK_ERASED_INSTANCES, [ids]);
   await withdrawErased(transaction, ids);

@@ -1,4 +1,4 @@
-/** Reads the rows of any searched table, opened and a page at a time, and deletes those that belong to no instance. */
+/** Reads decrypted pages of the tables that erasure searches, and deletes rows that belong to no instance. */
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { isDamage } from '../encryption/open-rows.ts';
@@ -10,7 +10,7 @@ export interface SearchedRow {
   readonly table: SearchedTable;
   /** The values of the primary key, as text. */
   readonly key: readonly string[];
-  /** A row that belongs to an instance or run is named after it. */
+  /** If the row belongs to an instance or run, `kind` and `id` identify that instance or run. */
   readonly kind: string;
   readonly id: string;
   /** This is null if the row's instance has gone, so that its tenant is no longer known. */
@@ -18,7 +18,7 @@ export interface SearchedRow {
   /** This is null if the row belongs to the whole tenant, and empty for a Camunda 8 publication. */
   readonly module: string | null;
   readonly isErasable: boolean;
-  /** The opened columns, with JSON and arrays as JSON text. A damaged value is left out. */
+  /** The decrypted columns, with JSON and arrays as JSON strings. A damaged value is left out. */
   readonly values: Readonly<Record<string, string | Uint8Array>>;
   readonly isDamaged: boolean;
 }

@@ -37,13 +37,13 @@ export function insertSubjects(runner: StatementRunner, rows: readonly SubjectRo
   ]);
 }
 
-/** A clause of a WITH that deletes the rows of instances. From then on the retention of their subject keys counts. */
+/** Builds a WITH clause that marks instances as deleted in `instance_subject`, which starts their subject keys' retention. */
 export const leaveSubjects = (ids: string): string => `
 left_subject AS (
   UPDATE instance_subject SET gone_at = now() WHERE instance_id = ANY (${ids})
 )`;
 
-/** Uses `instance_subject_search`. $2: null, or only this deployment. */
+/** Finds instances by subject key, only in deployment $2 unless that is null. Uses `instance_subject_search`. */
 export const FIND_SUBJECT_INSTANCES: Statement = {
   name: 'find_subject_instances',
   text: `

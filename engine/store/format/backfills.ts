@@ -2,14 +2,14 @@
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
 
-/** A pass over a table, by its ids. */
+/** One pass of a backfill over a table, in the order of the ids. */
 export interface BackfillPass {
   readonly name: string;
   readonly afterId: string;
-  /** Rows that have not changed since then are filled. */
+  /** Rows that have not changed since this time are already filled. */
   readonly since: Date;
   readonly nextSince: Date;
-  /** No replica that writes unfilled rows is left. */
+  /** The pass is the last one, because no older replica can write unfilled rows any more. */
   readonly isLast: boolean;
 }
 
@@ -33,8 +33,8 @@ RETURNING name, after_id AS "afterId", since, next_since AS "nextSince", is_last
 export const takeBackfill = returningFirst<BackfillPass, [names: string[]]>(TAKE_BACKFILL);
 
 /**
- * $4: the last id of the batch, or null at the end of the pass. $5: false if a row was missed, which the next pass must then cover.
- * Passes come ever more rarely: the pause is a tenth of the time since the migration.
+ * Records a batch's progress. $4 is its last id, or null at the end of the pass. $5 is false if it missed a row, which the next
+ * pass must then cover. The pause between passes grows: it is a tenth of the time since the migration.
  */
 export const ADVANCE_BACKFILL: Statement = {
   name: 'advance_backfill',
@@ -70,7 +70,7 @@ export async function advanceBackfill(
 
 export interface PendingBackfill {
   readonly name: string;
-  /** Its first pass is done: only rows that older replicas write may still lack values. */
+  /** The backfill's first pass is done, so only rows that older replicas write may still lack values. */
   readonly hasPassed: boolean;
   readonly dueInMs: number;
 }

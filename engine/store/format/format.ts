@@ -43,12 +43,15 @@ export async function readFormat(connection: Connection): Promise<number> {
 
 const known = new WeakMap<Database, number>();
 
-/** The number as this replica last read it. The database's may be higher. */
+/** Returns the format number that this replica last read. The database's number may have risen since. */
 export function knownFormat(database: Database): number {
   return known.get(database) ?? 1;
 }
 
-/** Reads the number for `knownFormat`. @throws EngineError SUTRA.STORE.FORMAT_UNKNOWN */
+/**
+ * Reads the database's format number, and caches it for `knownFormat`.
+ * @throws EngineError SUTRA.STORE.FORMAT_UNKNOWN
+ */
 export async function refreshFormat(database: Database): Promise<number> {
   const format = await readFormat(database);
   known.set(database, Math.max(format, knownFormat(database)));
@@ -58,8 +61,8 @@ export async function refreshFormat(database: Database): Promise<number> {
 }
 
 /**
- * Call it in the transaction that stores something which replicas below `format` would mishandle.
- * @param feature as the operator knows it: `sutra.auth.mode: required`
+ * Raises the database's format. Call it in the transaction that stores data which replicas below `format` would mishandle.
+ * @param feature the feature's name for operators, such as `sutra.auth.mode: required`
  * @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING
  */
 export async function requireFormat(transaction: Connection, format: Format, feature: string): Promise<void> {
@@ -80,7 +83,7 @@ export function withFormat<Result>(
   });
 }
 
-/** The first half of `requireFormat`. A turn shares its commit, so its caller asks this beforehand. */
+/** Returns whether the format must rise, and throws if an old replica prevents it. Turns share a commit, so call it earlier. */
 export async function mustRaiseFormat(
   connection: Connection,
   format: Format,
@@ -102,5 +105,5 @@ export async function mustRaiseFormat(
   );
 }
 
-/** The second half of `requireFormat`. */
+/** Raises the database's format without checking for older replicas. Call `mustRaiseFormat` first. */
 export const raiseFormat = returningNothing<[format: Format]>(RAISE_FORMAT);

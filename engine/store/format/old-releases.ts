@@ -10,14 +10,14 @@ import type { Connection, Statement } from '../driver/database.ts';
 import { LISTENER_LOCK } from '../driver/session-settings.ts';
 import type { Replica } from './replicas.ts';
 
-/** A replica that has work writes many times within this time, which is a guess. */
+/** An old replica counts as alive this long after a write. It is a guess: a busy replica writes many times in that time. */
 const QUIET_MS = 3_000;
 const PROBE_INTERVAL_MS = 250;
 
-/** The server otherwise shows a transaction the sessions as they were when it first looked. */
+/** Refreshes `pg_stat_activity`, which otherwise stays the same after a transaction's first read of it. */
 const FORGET_SESSIONS: Statement = { name: 'forget_sessions', text: 'SELECT pg_stat_clear_snapshot()::text' };
 
-/** A listener is known by its last statement or, where another role may not see that, by its name. */
+/** Recognises an old replica's LISTEN connection by its last statement or, if this role may not see that, by its name. */
 export const LIST_OLD_REPLICAS: Statement = {
   name: 'list_old_replicas',
   text: `
@@ -51,7 +51,7 @@ export async function listOldReplicas(connection: Connection): Promise<Replica[]
   return connection.run<Replica>(LIST_OLD_REPLICAS, []);
 }
 
-/** Returns the wanted replicas that are alive. One that has just stopped has also written lately, so this waits for its next write. */
+/** Returns the wanted replicas that are alive. A replica known only by a recent write may have stopped, so it must write again. */
 export async function findOldReplicas(
   connection: Connection,
   isWanted: (replica: Replica) => boolean,

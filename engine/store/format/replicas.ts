@@ -1,15 +1,15 @@
-/** The replicas that use the database, by their heartbeats. */
+/** Tracks the replicas that use the database by their heartbeats. */
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 
 export const HEARTBEAT_MS = 5_000;
-/** A replica that has missed this many is taken for dead. If it is only frozen, the database refuses its writes. */
+/** A replica that has missed this many heartbeats counts as dead. If it wakes after the format rose, its writes are refused. */
 const MISSED_BEATS = 4;
 const IS_ALIVE = `seen_at > clock_timestamp() - interval '${HEARTBEAT_MS * MISSED_BEATS} milliseconds'`;
 
 export interface Replica {
   readonly release: string;
-  /** It reads every format up to this one. */
+  /** The newest database format that the replica can read. */
   readonly format: number;
   /** The host is null if it is unknown or a Unix socket. */
   readonly host: string | null;
@@ -49,7 +49,7 @@ WHERE id = $1::uuid`,
 
 export const forgetReplica = returningNothing<[id: string]>(FORGET_REPLICA);
 
-/** A scan: there is a row for each replica. */
+/** Scans the table, which has only one row for each replica. */
 export const LIST_REPLICAS: Statement = {
   name: 'list_replicas',
   text: `

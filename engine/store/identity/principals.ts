@@ -6,7 +6,7 @@ import { onlyRow, returningNothing, returningRows } from '../driver/returning.ts
 
 export const PRINCIPALS_CHANGED = 'sutra_principals';
 
-/** `Grant` is the type of a role with its scope, which the store only keeps. */
+/** `Grant` is the type of a role with its scope. The store saves grants without interpreting them. */
 export interface PrincipalFields<Grant> {
   readonly name: string;
   readonly subject: string | null;
@@ -60,7 +60,7 @@ WHERE name > $1::text
 ORDER BY name`,
 };
 
-/** All whose name sorts after `afterName`. Their number is limited where they are created. */
+/** Lists all principals whose name sorts after `afterName`. It needs no limit, because their total number is capped. */
 export function listPrincipals<Grant>(
   runner: StatementRunner,
   afterName: string,

@@ -1,4 +1,4 @@
-/** Aliases as a turn's commit uses them: find instances, find taken unique values, register, drop. */
+/** The statements by which a commit finds instances by alias, checks unique aliases, and inserts and deletes aliases. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 
@@ -13,7 +13,7 @@ export interface AliasRow extends AliasKey {
   readonly instanceId: string;
 }
 
-/** A turn locks every instance that holds its value, so their number is bounded. */
+/** The most instances that a message may find by one alias value. It is limited because the turn locks all of them. */
 export const MAX_ALIAS_HOLDERS = 2_000;
 
 const selectHolders = (ending: string): string => `
@@ -28,8 +28,8 @@ CROSS JOIN LATERAL (
 ) AS a`;
 
 /**
- * Uses `alias_pkey`; an order inside the lateral part would offer all of `alias_instance` as well. It reads one
- * instance more than the limit, so that the caller can tell "too many" without reading them all.
+ * Uses `alias_pkey`. An ORDER BY in the lateral subquery could make the planner scan `alias_instance`. It reads one instance more
+ * than the limit, so that the caller can detect too many without reading them all.
  */
 export const FIND_INSTANCES_BY_ALIAS = {
   name: 'find_instances_by_alias',
@@ -53,7 +53,7 @@ export const findUniqueConflicts = returningRows<AliasRow, [keys: readonly Alias
   { bind: aliasColumns },
 );
 
-/** Inserted in one order everywhere: racing commits wait for each other instead of deadlocking. */
+/** All commits insert aliases in the same order, so racing commits wait for each other instead of deadlocking. */
 export const INSERT_ALIASES = {
   name: 'insert_aliases',
   text: `

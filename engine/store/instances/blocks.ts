@@ -1,4 +1,4 @@
-/** Policy blocks: the permanent entry, and the fence around the instance's tasks, written by one statement. */
+/** Stores policy blocks. One statement records the block permanently and stops the instance's tasks. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningFirst } from '../driver/returning.ts';
@@ -11,7 +11,7 @@ export interface NewBlock {
   readonly actor: string | null;
 }
 
-/** Uses `external_task_instance`. A blocked task stays held, which keeps it from every way to a lock. */
+/** Uses `external_task_instance`. A blocked task stays held, so no worker can lock it. */
 export const BLOCK_INSTANCE: Statement = {
   name: 'block_instance',
   text: `
@@ -25,7 +25,7 @@ SET state = 'blocked', held = true, lock_owner = NULL, lock_token_hash = NULL, l
 WHERE instance_id = $1::uuid`,
 };
 
-/** An entry that exists stays as it is. Call it in a transaction, after `mustRaiseFormat`. */
+/** Blocks an instance, and keeps any existing block's reason. Call it in a transaction, after `mustRaiseFormat`. */
 export function blockInstance(runner: StatementRunner, block: NewBlock): Promise<unknown> {
   const values = [block.instanceId, block.reason, block.actor];
   return Promise.all([runner.run(BLOCK_INSTANCE, values), raiseFormat(runner, 2)]);

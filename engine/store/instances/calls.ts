@@ -1,6 +1,6 @@
 /**
- * Which live instances have run processes of other deployments. A deployment stays as long as one of them
- * lives: `deployments.ts` asks. And the rows by which called instances are listed.
+ * Records which live instances have called processes of other deployments, which keeps those deployments from retiring
+ * (`deployments.ts`). It also writes the rows by which called instances are listed.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing } from '../driver/returning.ts';
@@ -11,7 +11,7 @@ export interface InstanceCall {
   readonly deploymentId: string;
 }
 
-/** Only the commit that holds an instance's row writes its calls, so a conflict is with a row of its own. */
+/** Conflicts are ignored. Only the commit that has locked an instance writes its calls, so a conflict is a repeated call. */
 export const INSERT_CALLS = {
   name: 'insert_calls',
   text: `
@@ -41,14 +41,14 @@ export const deleteCalls = returningNothing<[instanceIds: readonly string[]]>(DE
 
 export interface CalledInstanceWrite {
   readonly id: string;
-  /** The root. */
+  /** The id of the root instance. */
   readonly instanceId: string;
   readonly callId: number;
   readonly parentId: string;
   readonly partId: number | null;
-  /** The call activity. */
+  /** The id of the call activity that started the called instance. */
   readonly elementId: string;
-  /** Those of the root: they decide who may see it. */
+  /** The root instance's tenant and module, which decide who may see the called instance. */
   readonly tenant: string;
   readonly module: string;
   readonly deploymentId: string;

@@ -2,7 +2,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { AliasKey } from './aliases.ts';
 
-/** Held until the commit, so that two commits cannot both take the last place. */
+/** The lock is held until the commit, so that two commits cannot together exceed a channel's `max-concurrent-instances`. */
 export const LOCK_CHANNEL_PLACES = {
   name: 'lock_channel_places',
   text: `

@@ -1,12 +1,12 @@
 /**
- * In the place of a batch's reads, when it knows what they would answer: take the same locks, and fail unless it is so.
+ * Replaces the reads of a batch that runs on cached rows: it takes the same locks, and fails if the rows have changed.
  *
- * C1 It fails in the database, with a write conflict (`isWriteConflict`). So whatever is sent behind it, COMMIT included,
- *    is executed only if it holds, and nobody has to wait for its answer.
- * C2 It never waits: a row that is locked elsewhere is not as it was known.
- * C3 A task is known by its lock, which has one generation and one beginning, and by what else of a completion's
- *    concern can change under a lock. An instance is known by the transaction that wrote its row, so that a change by
- *    anybody in any way counts; and by its turn, for after a failover the numbers of lost transactions are given again.
+ * - It fails in the database, with a write conflict (`isWriteConflict`). So the statements after it, including COMMIT, run only
+ *   if it succeeds, and the caller need not wait for its result.
+ * - It never waits for a lock: a row that is locked elsewhere counts as changed.
+ * - A task is compared by its lock, and by the fields that a completion reads and that can change under a lock. An instance is
+ *   compared by the id of the transaction that wrote its row, which detects any change. Its turn is compared too, because a
+ *   failover reuses the ids of lost transactions.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
@@ -19,7 +19,7 @@ import { guard } from './writes.ts';
 
 /** An instance's row as a commit has left it. */
 export interface WrittenInstance extends LockedInstance {
-  /** The id of that transaction, as `writeTurns` answers it. */
+  /** The id of the transaction that wrote the row, as `writeTurns` returns it. */
   readonly writtenBy: string;
 }
 
@@ -39,7 +39,7 @@ const CALLS = new RowParameters<KnownCall>({
   written_by: ['text', ({ instance }) => instance.writtenBy],
 });
 
-/** Uses `external_task_pkey`, `instance_pkey` and `inbox_pkey`. The conditions stand outside, so that no other index is a way. */
+/** Uses `external_task_pkey`, `instance_pkey` and `inbox_pkey`. Filtering outside the subqueries rules out other indexes. */
 function confirmingCalls(form: Form): string {
   const { rows, areAllIn } = CALLS.text(form);
   const holding = `${rows} AS known
@@ -73,13 +73,16 @@ WHERE task.holds AND waiting.holds
 export const CONFIRM_CALL: Statement = { name: 'confirm_call', text: confirmingCalls('one') };
 export const CONFIRM_CALLS: Statement = { name: 'confirm_calls', text: confirmingCalls('many') };
 
-/** Locks the tasks and their instances. Rejects unless all are as given, and no result of them is recorded. */
+/** Locks the tasks and their instances. Rejects if any of them has changed, or a task's result is already recorded. */
 export function confirmCalls(runner: StatementRunner, calls: readonly KnownCall[]): Promise<unknown> {
   const form = formOf(calls);
   return runner.run(form === 'one' ? CONFIRM_CALL : CONFIRM_CALLS, CALLS.values(form, calls));
 }
 
-/** Uses `inbox_pkey`. The insert would fail by itself, but not for an erased key, or for a refused turn, which inserts nothing. */
+/**
+ * Uses `inbox_pkey`. The later insert also detects duplicates, but not for erased keys, or for refused turns, which insert
+ * nothing.
+ */
 const confirmingNewKeys = (form: Form): string => `
 SELECT ${guard('count(*) = 0')} AS remembered_rows_hold
 FROM ${INBOX_KEYS.text(form).rows} AS k
@@ -90,7 +93,7 @@ CROSS JOIN LATERAL (${RECORDED_INSTANCE}
 export const CONFIRM_NEW_KEY: Statement = { name: 'confirm_new_key', text: confirmingNewKeys('one') };
 export const CONFIRM_NEW_KEYS: Statement = { name: 'confirm_new_keys', text: confirmingNewKeys('many') };
 
-/** Rejects when one of the keys is recorded. */
+/** Rejects if one of the dedup keys is already recorded. */
 export function confirmNewKeys(runner: StatementRunner, keys: readonly InboxKey[]): Promise<unknown> {
   const form = formOf(keys);
   return runner.run(form === 'one' ? CONFIRM_NEW_KEY : CONFIRM_NEW_KEYS, INBOX_KEYS.values(form, keys));

@@ -1,14 +1,14 @@
 /**
- * The records of data stores, as a turn's commit reads and writes them.
+ * Reads and writes the records of data stores in a turn's commit.
  *
- * R1 Nothing here waits for a record that another transaction has locked (`SKIP LOCKED`): it is answered as
- *    locked elsewhere, and the turn comes again. So two commits never wait for each other.
- * R2 What a turn writes was read for update before. A record that was not there is inserted, and a commit that
- *    inserts it meanwhile makes the write answer false: whoever comes second reads what the first one wrote.
- * R3 A record never holds null: writing null deletes it, and a record that is not there reads as null.
+ * R1 A read never waits for a record that another transaction has locked (`SKIP LOCKED`). It reports the record as locked
+ *    elsewhere, and the turn is retried.
+ * R2 A turn writes only records that it has read for update. A missing record is inserted. If another commit inserts it first,
+ *    the write returns false, and the retried turn reads that commit's value.
+ * R3 A record never holds null: writing null deletes it, and a missing record reads as null.
  *
- * What a record holds is text here: a value with its types, by `definitions/data/values/value-codec.ts`. In a
- * package's own table it is plain JSON.
+ * Values are strings here, encoded with their types by `definitions/data/values/value-codec.ts`. In a package's own table they
+ * are plain JSON.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -21,7 +21,6 @@ import {
 } from '../tables/table-records.ts';
 import { firstChunkOf } from './values.ts';
 
-/** Names a record: of which store of which tenant. */
 export interface RecordName {
   readonly tenant: string;
   readonly store: string;
@@ -37,7 +36,7 @@ export interface Revision {
 }
 
 export interface RecordRequest extends RecordName {
-  /** It must stay locked until the commit. */
+  /** The record must stay locked until the commit. */
   readonly isForUpdate: boolean;
 }
 
@@ -45,8 +44,8 @@ export interface RecordState extends RecordName {
   /** The value is null if there is no such record. */
   readonly value: string | null;
   /**
-   * `read`: as of now. `locked`: nobody else changes it before the commit, or, when there is none, a write
-   * finds out whether somebody has made one. `locked-elsewhere`: it was asked for update and somebody has it.
+   * `read` means that the record was read without a lock. `locked` means that no other transaction can change it, or insert it
+   * unnoticed, before the commit. `locked-elsewhere` means that it was requested for update, but another transaction holds it.
    */
   readonly access: 'read' | 'locked' | 'locked-elsewhere';
   /** The revision is absent if there is no such record. */
@@ -62,13 +61,13 @@ export interface RecordWrite extends RecordName {
 }
 
 interface RecordColumns extends RecordName, Revision {
-  /** Null: the rows before it were long. */
+  /** The value is null if earlier rows used up the read's size limit. The record must then be read again. */
   readonly value: string | null;
 }
 
 type Found = ReadonlyMap<string, RecordColumns>;
 
-/** A record's name as one text. Tenants that share a package's table share its rows. */
+/** Returns a string that identifies a record. Tenants that share a package's table share its rows. */
 export function recordText({ tenant, store, key, table }: RecordName): string {
   return JSON.stringify(table === undefined ? [tenant, store, key] : [null, store, key, table.schema]);
 }
@@ -91,13 +90,13 @@ CROSS JOIN LATERAL (
 export const READ_RECORDS = { name: 'read_records', text: selectRecords('OFFSET 0') };
 export const LOCK_RECORDS = { name: 'lock_records', text: selectRecords('FOR UPDATE SKIP LOCKED') };
 
-/** The state of each record asked for, in their order, without those that must be asked for again. Names must differ. */
+/** Reads the requested records, which must be distinct, in order. Records past the size limit are omitted and must be read again. */
 export async function readRecords(
   runner: StatementRunner,
   requests: readonly RecordRequest[],
 ): Promise<readonly RecordState[]> {
   const forUpdate = requests.filter((request) => request.isForUpdate);
-  // One behind the other: what was locked elsewhere is seen by the second alone.
+  // The plain read runs after the locking read. A record that only the plain read finds is locked elsewhere.
   const [locked, read] = await Promise.all([find(runner, 'lock', forUpdate), find(runner, 'read', requests)]);
   return requests.flatMap((request): RecordState | [] => {
     const { isForUpdate, ...name } = request;
@@ -148,10 +147,7 @@ function run<Row>(
   });
 }
 
-/**
- * Inserted in one order everywhere: racing commits wait for each other instead of deadlocking, and the later
- * one inserts nothing.
- */
+/** All commits insert records in the same order, so racing commits wait instead of deadlocking. The later commit skips the record. */
 export const INSERT_RECORDS = {
   name: 'insert_records',
   text: `
@@ -163,7 +159,7 @@ ON CONFLICT DO NOTHING
 RETURNING key`,
 };
 
-/** Uses `data_record_pkey` to find, the row's address to update. The rows are locked by this transaction. */
+/** Finds the rows by `data_record_pkey`, and updates them by `ctid`. The transaction must have locked them. */
 export const UPDATE_RECORDS = {
   name: 'update_records',
   text: `
@@ -180,7 +176,7 @@ WHERE data_record.ctid = found.ctid
 RETURNING data_record.key`,
 };
 
-/** Uses `data_record_pkey` to find, the row's address to delete. The rows are locked by this transaction. */
+/** Finds the rows by `data_record_pkey`, and deletes them by `ctid`. The transaction must have locked them. */
 export const DELETE_RECORDS = {
   name: 'delete_records',
   text: `
@@ -205,8 +201,8 @@ const OWN_STATEMENTS: RecordStatements = {
 };
 
 /**
- * Writes records that this transaction has read for update. False: another commit has made one of those that
- * were not there, so what was decided about it does not hold.
+ * Writes records that this transaction has read for update. Returns false if another commit has created a record that was read as
+ * missing, which invalidates the turn's result.
  */
 export async function writeRecords(
   runner: StatementRunner,

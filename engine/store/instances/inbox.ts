@@ -26,7 +26,7 @@ export const INBOX_KEY_COLUMNS: Columns<InboxKey> = {
 
 export const INBOX_KEYS = new RowParameters(INBOX_KEY_COLUMNS);
 
-/** A reply as it is kept for duplicates and for whoever holds the request on another replica. */
+/** A reply in its stored form. It is kept for duplicate messages, and for a request that waits on another replica. */
 export interface StoredReply {
   readonly contentType: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -41,7 +41,7 @@ export interface InboxRow extends InboxKey {
   readonly instanceId: string;
 }
 
-/** Uses `inbox_pkey` and `external_task_pkey`. Always answers at least one row, so that the turn learns the database's time. */
+/** Uses `inbox_pkey` and `external_task_pkey`. It always returns a row, so that the turn learns the database's time. */
 export const FIND_INBOX_ROWS = {
   name: 'find_inbox_rows',
   text: `
@@ -71,14 +71,14 @@ export const READ_TURN_TIME = {
 SELECT (extract(epoch FROM date_trunc('milliseconds', now())) * 1000)::float8 AS "nowMs"`,
 };
 
-/** The row that only tells the time has nulls in the place of an `InboxRow`. */
+/** If no key is found, the statement returns one row that has only the database's time. */
 type FoundRow =
   | (InboxRow & { readonly nowMs: number })
   | { readonly instanceId: null; readonly nowMs: number };
 
 /**
- * The rows that exist already, and the transaction's time in milliseconds.
- * @param taskIds the result of a task is recorded under the task's own key
+ * Returns the inbox rows that already exist, and the transaction's time in milliseconds.
+ * @param taskIds tasks whose idempotency keys are looked up too, because their results are recorded under those keys
  */
 export async function findInboxRows(
   runner: StatementRunner,
@@ -123,10 +123,7 @@ export async function insertInboxRows(
   return inserted.length;
 }
 
-/**
- * Uses `inbox_pkey` to find, the row's address to update. The first reply stays; a row past its retention is
- * simply not there any more.
- */
+/** Finds rows by `inbox_pkey`, and updates them by `ctid`. It keeps an earlier reply, and ignores keys that were purged. */
 export const RECORD_REPLIES = {
   name: 'record_replies',
   text: `

@@ -1,4 +1,4 @@
-/** Instance rows as a turn's commit uses them: lock, drop; all set-based. What it writes is in `writes.ts`. */
+/** Locks, reads and deletes instance rows in bulk for a turn's commit. Inserts and updates are in `writes.ts`. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningIdSet, returningNothing, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
@@ -20,7 +20,7 @@ const SHORT_SNAPSHOT = 'CASE WHEN octet_length(snapshot) <= 65536 THEN snapshot 
 
 const open = opening<LockedInstance>((row) => row.id, ['snapshot']);
 
-/** Uses `instance_pkey`. A row locked elsewhere is skipped: its turn comes again later. */
+/** Uses `instance_pkey`. An instance that is locked elsewhere is skipped, and its turn is retried later. */
 export const LOCK_INSTANCES = {
   name: 'lock_instances',
   text: `
@@ -34,7 +34,7 @@ export const lockInstances = returningRows<LockedInstance, [ids: readonly string
   open,
 });
 
-/** Uses `external_task_pkey` and `instance_pkey`. Sent behind the locks of the tasks, without waiting for them. */
+/** Uses `external_task_pkey` and `instance_pkey`. It follows the statement that locks the tasks, in the same round trip. */
 export const LOCK_INSTANCES_OF_TASKS = {
   name: 'lock_instances_of_tasks',
   text: `
@@ -83,7 +83,7 @@ WHERE id = ANY($1::uuid[])`,
 
 export const instancesExist = returningIdSet(INSTANCES_EXIST);
 
-/** Uses the primary keys. For a retention of zero: they go when they end. */
+/** Deletes instances with a retention of zero as soon as they end. Uses the primary keys. */
 export const DELETE_INSTANCES = {
   name: 'delete_instances',
   text: `

@@ -122,7 +122,7 @@ export interface DroppedResult {
   readonly idempotencyKey?: string;
   /** The task had been locked this many times when the result came. */
   readonly attempts?: number;
-  /** This clause ends the history's sentence. Without it, the sentence says that the call had ended. */
+  /** The reason for dropping the result, as a clause for the history. By default the history says that the call had ended. */
   readonly why?: string;
 }
 

@@ -1,4 +1,4 @@
-/** What a turn's commit writes for people beside its row of the history: incidents. */
+/** Writes the records for operators that a commit stores besides the history, such as incidents. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing } from '../driver/returning.ts';
 
@@ -19,7 +19,7 @@ export interface InstanceIncident {
   readonly module: string;
   readonly processId: string;
   readonly instanceId: string;
-  /** Its called instance; 0: the root. */
+  /** The number of the called instance that has the incident, or 0 for the root instance. */
   readonly callId: number;
   /** An incident with a subject is about an interrupted call. Any other is about the instance's failure. */
   readonly subjectId?: string;

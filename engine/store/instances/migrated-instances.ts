@@ -1,16 +1,15 @@
 /**
- * What goes with an instance to another deployment: the outbox rows and the tasks of the calls that wait, and what
- * incidents say of them.
+ * Moves the outbox rows, tasks and incidents of a migrated instance's pending calls to the target deployment.
  *
- * M1 Runs in the commit that migrates the instance, under its lock.
- * M2 Who holds a task keeps it: lock, generation, budget, deadline and hold are as they were.
- * M3 The outbox comes before the tasks, in a statement of its own: a relay that is parking a row at this moment is
- *    waited for there, and the task that it made is seen by the statement that begins after it.
+ * M1 These statements run in the commit that migrates the instance, under its lock.
+ * M2 A worker keeps its task: the lock, generation, retries, deadline and hold do not change.
+ * M3 The outbox is updated before the tasks, in a separate statement. That statement waits for a relay that is turning a row into
+ *    a task, so the next statement sees the new task.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningChannelCounts, returningIdSet, returningNothing } from '../driver/returning.ts';
 
-/** A call that waits, as the model of the other deployment has it. */
+/** A pending call of a migrated instance, as the target deployment's model defines it. */
 export interface MigratedCall {
   readonly instanceId: string;
   readonly idempotencyKey: string;
@@ -20,7 +19,7 @@ export interface MigratedCall {
   readonly elementId: string;
   /** This part of the policy comes from the model's boundary events, and may be empty. */
   readonly terminalPolicy: object;
-  /** The other deployment has concurrency keys. Its claims find tasks by key, so one that has none gets its own. */
+  /** The target deployment claims tasks by concurrency key, so a task without a key must get a unique one. */
   readonly needsKey: boolean;
 }
 
@@ -37,17 +36,17 @@ function callColumns(calls: readonly MigratedCall[]): readonly unknown[] {
   ];
 }
 
-/** The rows `m` of the statements below. */
+/** SQL that turns the parameters into a table `m` of migrated calls. */
 const CALLS = `unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::jsonb[], $8::boolean[])
     AS m (instance_id, idempotency_key, deployment_id, version, process_id, element_id, terminal_policy, needs_key)`;
 
-/** These assignments update the row `r`. */
+/** SQL assignments that move the task or outbox row `r` to the target deployment. */
 const MIGRATED_COLUMNS = `deployment_id = m.deployment_id, version = m.version, process_id = m.process_id,
     element_id = m.element_id,
     policy = CASE WHEN m.needs_key THEN jsonb_build_object('fairnessKey', r.id) ELSE '{}' END
       || (r.policy - 'terminalWaitId' - 'terminalPartId') || m.terminal_policy`;
 
-/** Uses `outbox_instance`. A poisoned row too: the other model sends it once it is requeued. */
+/** Uses `outbox_instance`. Poisoned rows move too, so that the target deployment sends them if they are requeued. */
 export const MIGRATE_OUTBOX_ROWS = {
   name: 'migrate_outbox_rows',
   text: `
@@ -81,14 +80,14 @@ GROUP BY channel`,
 };
 
 /**
- * Send this after `migrateOutboxRows` (M3). It returns the number of fetchable tasks for each channel, because after the commit there is work
- * for fetches that know the channel by the other deployment.
+ * Run this after `migrateOutboxRows` (M3). It returns the number of fetchable tasks for each channel, because fetches that wait
+ * on the target deployment can take them after the commit.
  */
 export const migrateTasks = returningChannelCounts(MIGRATE_TASKS, { bind: callColumns });
 
 /**
- * Uses `external_task_instance`, `outbox_instance`, `incident_instance`. Rows are asked for as not open: to a planner that
- * sees few of them, all that have failed are as good as those of the instances.
+ * Uses `external_task_instance`, `outbox_instance` and `incident_instance`. It tests `state <> 'open'`, because a planner that
+ * sees few failed rows would otherwise read all of them instead of using the indexes by instance.
  */
 export const MOVE_DELIVERY_INCIDENTS = {
   name: 'move_delivery_incidents',
@@ -111,8 +110,8 @@ WHERE i.instance_id = ANY ($1::uuid[])
 };
 
 /**
- * Incidents of tasks and rows are about the elements that these belong to now. To be sent behind the two above: an
- * incident that was raised while they waited for a row is seen by a statement that begins after them.
+ * Updates the process and element in the incidents of migrated tasks and deliveries. Run it after `migrateOutboxRows` and
+ * `migrateTasks`, so that it sees any incident that was raised while they waited for a row.
  */
 export const moveDeliveryIncidents =
   returningNothing<[instanceIds: readonly string[]]>(MOVE_DELIVERY_INCIDENTS);
@@ -130,7 +129,7 @@ WHERE i.instance_id = m.instance_id
   AND i.resolved_at IS NULL`,
 };
 
-/** The instance has failed at that element, by its new id. */
+/** Updates the incidents of failed instances with the id that the failed element has after the migration. */
 export async function moveInstanceIncidents(
   runner: StatementRunner,
   failures: readonly { readonly instanceId: string; readonly elementId: string }[],
@@ -152,7 +151,7 @@ WHERE id = ANY ($1::text[])
 };
 
 /**
- * Those of the deployments that an instance may be migrated to. One that retires at this moment, because nothing was
- * left of it, is taken back as one is on which an instance was started late (`reopenDeployments`).
+ * Returns the given deployments to which an instance may be migrated. If a target retires at the same moment, `reopenDeployments`
+ * sets it back to draining.
  */
 export const findMigrationTargets = returningIdSet(FIND_MIGRATION_TARGETS);

@@ -47,14 +47,14 @@ export const noteEnds = (inboxRetentionMs: string): string => ` noted AS (
 
 export interface Awaited {
   readonly instanceId: string;
-  /** A `start` or `resume` has just reached the instance, a `duplicate` did so earlier, and an `end` wants no reply. */
+  /** `start` and `resume` are new messages to the instance, and `duplicate` repeats an earlier one. `end` awaits only its end. */
   readonly kind: 'start' | 'resume' | 'duplicate' | 'end';
   /** The request is known to have no answer up to this turn of the instance. */
   readonly turn: number;
   readonly key: InboxKey | null;
 }
 
-/** The payloads are still sealed, so that a damaged one fails only its own request. */
+/** The payloads are still encrypted, so that a damaged payload fails only its own request. */
 export interface StoredOutcome {
   /** This is null if the instance has gone without a note: it was erased, or an earlier release deleted it. */
   readonly status: 'running' | 'completed' | 'terminated' | 'failed' | null;
@@ -112,7 +112,7 @@ export const readOutcomes = returningRows<StoredOutcome, [requests: readonly Awa
   ],
 });
 
-/** Replicas of earlier releases leave no notes, but they too keep the first reply in the instance and beside its start's key. */
+/** Decrypts a request's reply. It also reads the instance's row and the dedup key's, the only places that older replicas write. */
 export function openReply(
   { cipher }: StatementRunner,
   { instanceId, kind, key }: Awaited,

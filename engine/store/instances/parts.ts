@@ -1,16 +1,14 @@
 /**
- * The parts of snapshots, as a turn's commit uses them: read a few or all of an instance, and write what has
- * changed. Whoever holds an instance's row locked owns its parts: they need no locks of their own.
+ * Reads and writes the parts of snapshots in a turn's commit. The lock on an instance's row also protects its parts.
  *
- * Rows are found by the whole key and changed at their address: joined as a table, a planner that sees an empty
- * one reads all parts of an instance, which are many.
+ * Rows are found by their whole key and changed by `ctid`. With a plain join, a plan that was made for an empty table would read
+ * all parts of an instance, which can be many.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { firstChunkOf } from './values.ts';
 
-/** Names a part: of which instance, and its id there. */
 export interface PartKey {
   readonly instanceId: string;
   readonly partId: number;
@@ -25,7 +23,7 @@ export interface PartRow extends PartKey {
 }
 
 export interface PartWrite extends PartRow {
-  /** It has something left to do; else it is kept for its output alone. */
+  /** The part still has work to do. A closed part is kept only for its output. */
   readonly isOpen: boolean;
 }
 
@@ -56,7 +54,7 @@ CROSS JOIN LATERAL (
 ) AS p`,
 };
 
-/** Returns the parts that exist. A part without `data` must be asked for again. */
+/** Returns the parts that exist. Parts past the read's size limit have no `data`, and must be read again. */
 export const readParts = returningRows<ReadPart, [keys: readonly PartKey[]]>(READ_PARTS, {
   bind: keyColumns,
   open: openParts,
@@ -137,5 +135,5 @@ DELETE FROM instance_part
 WHERE instance_id = ANY($1::uuid[])`,
 };
 
-/** All parts of instances that have ended. */
+/** Deletes all snapshot parts of instances that have ended. */
 export const deleteAllParts = returningNothing<[instanceIds: readonly string[]]>(DELETE_ALL_PARTS);

@@ -1,10 +1,10 @@
-/** The statements of `server/instance-backfill.ts`. */
+/** The statements by which `server/instance-backfill.ts` fills the search columns of older instances. */
 import type { Connection, Statement } from '../driver/database.ts';
 import type { BackfillPass } from '../format/backfills.ts';
 
 export interface BackfillRow {
   readonly id: string;
-  /** It has changed since the last pass, and may lack something. */
+  /** The instance has changed since the backfill's last pass, and may need filling. */
   readonly isWanted: boolean;
 }
 
@@ -27,7 +27,7 @@ export function listInstancesToFill(
   return connection.run<BackfillRow>(LIST_INSTANCES_TO_FILL, [afterId, since, limit]);
 }
 
-/** Uses `instance_pkey`. The elements are those of turn $2, so a later turn's stand. */
+/** Uses `instance_pkey`. It writes the active elements only if the instance is still at turn $2, so newer ones are kept. */
 export const FILL_SEARCH_COLUMNS: Statement = {
   name: 'fill_search_columns',
   text: `

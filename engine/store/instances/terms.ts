@@ -1,10 +1,10 @@
-/** Writes the index of searchable values. Whoever holds an instance's row locked owns its terms. `queries/search.ts` reads them. */
+/** Writes the index of searchable values, which `queries/search.ts` reads. The lock on an instance's row protects its entries. */
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing } from '../driver/returning.ts';
 import { valueIdOf } from './values.ts';
 
-/** A value at a path. */
+/** An entry of the search index: a value, and the variable path at which an instance has it. */
 export interface Term {
   readonly tenant: string;
   readonly path: string;

@@ -14,7 +14,7 @@ export interface UserTaskWrite extends UserTaskKey {
    */
   readonly id: string | null;
   readonly partId: number | null;
-  /** Its called instance; 0: the root. */
+  /** The number of the called instance that has the user task, or 0 for the root instance. */
   readonly callId: number;
   readonly tenant: string;
   readonly module: string;
@@ -48,7 +48,7 @@ function sealedJson({ cipher }: StatementRunner, tasks: readonly UserTaskWrite[]
   );
 }
 
-/** Claims, updates, task listeners and migrations change a row. */
+/** Inserts user tasks, or updates them after a claim, an update, a task listener or a migration. */
 export const UPSERT_USER_TASKS = {
   name: 'upsert_user_tasks',
   text: `${INSERT}
@@ -65,7 +65,7 @@ export async function upsertUserTasks(
   await runner.run(UPSERT_USER_TASKS, [sealedJson(runner, tasks)]);
 }
 
-/** A writer outside a turn uses this. The lock keeps a turn from ending a task between the check and the insert. */
+/** Inserts user tasks outside a turn. Locking the instance keeps a turn from ending a task between the check and the insert. */
 export const INSERT_MISSING_USER_TASKS = {
   name: 'insert_missing_user_tasks',
   text: `
@@ -86,7 +86,7 @@ export async function insertMissingUserTasks(
   return rows.length > 0;
 }
 
-/** A token of null stands for all of the instance. The bounds let both forms use the index. */
+/** A null token id deletes all user tasks of the instance. BETWEEN lets both cases use the index. */
 export const DELETE_USER_TASKS = {
   name: 'delete_user_tasks',
   text: `

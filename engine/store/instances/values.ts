@@ -1,17 +1,16 @@
 /**
- * Large variables of instances, as a turn's commit uses them. Whoever holds an instance's row locked owns its
- * values: they need no locks of their own. A row never changes: its id is the hash of what it holds.
+ * Stores the large variables of instances. The lock on an instance's row also protects its values. A value never changes, because
+ * its id is the hash of its content.
  *
- * A plain hash would confirm a guess at the content. So an encrypted row has a keyed hash of the id as its key, and is looked
- * for under each key of the cipher.
+ * A plain hash would confirm a guess at the content. So an encrypted row has a keyed hash of the id as its key, and is looked up
+ * under each key of the cipher.
  *
- * Rows are found by the whole key and deleted at their address, as parts are (parts.ts).
+ * Rows are found by their whole key and deleted by `ctid`, as in `parts.ts`.
  */
 import { createHash } from 'node:crypto';
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 
-/** Names a value: of which instance, and its id there. */
 export interface ValueKey {
   readonly instanceId: string;
   readonly id: string;
@@ -26,7 +25,7 @@ export function valueIdOf(data: string | Uint8Array): string {
   return createHash('sha256').update(data).digest('base64url');
 }
 
-/** @param stored a row as it is stored */
+/** Decrypts a stored value, and replaces its keyed id with the plain hash of its content. */
 export function openValue(cipher: PayloadCipher, stored: ValueRow): ValueRow {
   const { instanceId } = stored;
   const data = cipher.open(stored.data, instanceId);
@@ -46,7 +45,7 @@ const dataIn = (table: string): string => `
     FROM ${table}
     WHERE ${table}.instance_id = k.instance_id AND ${table}.id = k.id`;
 
-/** @param data a query for the text of the key `k` */
+/** Builds a statement that reads values up to a size limit. `data` is the subquery that selects the value of the key `k`. */
 const reading = (data: string): string => `
 SELECT instance_id AS "instanceId", id, data
 FROM (
@@ -68,7 +67,7 @@ export const READ_TASK_VALUES = {
   text: reading(`${dataIn('instance_value')}\n    UNION ALL${dataIn('task_value')}`),
 };
 
-/** Bytes of text that one statement reads, plus one row. Texts and their values together would fill the heap. A guess. */
+/** One statement reads this many bytes plus one row, so that encoded and decoded values do not fill the heap. It is a guess. */
 export const READ_CHUNK_BYTES = 2 * 1024 * 1024;
 
 /** SQL for a text column that is null in the rows after the first `READ_CHUNK_BYTES`. The caller asks for those again. */
@@ -77,7 +76,7 @@ export function firstChunkOf(column: string): string {
   return `CASE WHEN ${before} < ${READ_CHUNK_BYTES} THEN ${column} END`;
 }
 
-/** The first of the values that exist, up to `READ_CHUNK_BYTES`. */
+/** Reads the requested values that exist, and stops once it has `READ_CHUNK_BYTES`. */
 export async function readValues(
   runner: StatementRunner,
   keys: readonly ValueKey[],
@@ -87,7 +86,7 @@ export async function readValues(
   return rows.map((row) => openValue(runner.cipher, row));
 }
 
-/** Reads the values that exist, a chunk at a time, so that each text can be dropped before the next are read. */
+/** Reads the values that exist a chunk at a time, so that each chunk can be freed before the next is read. */
 export async function forEachValue(
   runner: StatementRunner,
   keys: readonly ValueKey[],
@@ -122,9 +121,9 @@ export async function insertValues(runner: StatementRunner, rows: readonly Value
 }
 
 /**
- * Clauses of a WITH, and the only way to delete values: those that a task refers to move to `task_value`, where the retention
- * sweep finds them. Uses `external_task_instance`.
- * @param rows says behind DELETE which rows are meant
+ * Builds the WITH clauses that delete large values. Values that a task still needs move to `task_value`, which retention purges
+ * later. Uses `external_task_instance`.
+ * @param rows the USING and WHERE clauses of the DELETE
  */
 export const dropValues = (rows: string): string => `
 dropped_value AS (

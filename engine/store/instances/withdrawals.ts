@@ -1,16 +1,15 @@
 /**
- * Withdrawing deliveries, in a turn's commit: outbox rows and parked tasks that nobody waits for any more, and all that
- * is left of an instance that somebody cancels.
+ * Withdraws outbox rows and tasks in a turn's commit, when their instance no longer waits for them or is cancelled.
  *
  * W1 A task leaves a receipt, so that its worker is told. Unless a timer ended the task, the receipt names the revoked lock.
- * W2 A poisoned row and a terminal task take their incident with them, also one that was raised at this very moment.
- * W3 A row that the relay is moving to the tasks at this very moment is withdrawn all the same.
+ * W2 Withdrawing a poisoned row or a terminal task resolves its incident, even one that is raised concurrently.
+ * W3 A row that the relay is concurrently turning into a task is still withdrawn.
  */
 import type { Connection, Statement } from '../driver/database.ts';
 import { HAS_CONTRACT, IS_STEP, IS_SUSPENDING } from '../tasks/contract-rules.ts';
 import type { TaskPlace } from '../tasks/tasks.ts';
 
-/** A delivery whose wait is gone. */
+/** A delivery or task for which its instance no longer waits. */
 export interface WithdrawnDelivery {
   readonly instanceId: string;
   readonly idempotencyKey: string;
@@ -18,7 +17,7 @@ export interface WithdrawnDelivery {
   readonly isTimeout?: boolean;
 }
 
-/** `outbox` and `task` say behind DELETE which rows are meant; `o` and `t` are their names. */
+/** Builds a withdrawal. `outbox` and `task` are the USING and WHERE clauses that select outbox rows `o` and tasks `t`. */
 const withdraw = (outbox: string, task: string, isTimeout = 'false'): string => `
 dropped AS (
   DELETE FROM outbox AS o
@@ -91,7 +90,7 @@ export const DISCARD_TASK: Statement = {
 WITH${withdraw('WHERE false', `WHERE t.id = $1::uuid AND NOT (${IS_SUSPENDING} OR ${IS_STEP})`, 'true')}`,
 };
 
-/** A statement of its own: the one that finds the rows is older than what the commit that it waited for has raised. */
+/** This is a separate statement, because the withdrawal's snapshot lacks the incidents of any commit that it waited for. */
 export const RESOLVE_WITHDRAWN_INCIDENTS: Statement = {
   name: 'resolve_withdrawn_incidents',
   text: `
@@ -108,16 +107,16 @@ interface WithdrawnRow {
   readonly instanceId: string;
   readonly idempotencyKey: string;
   readonly isTask: boolean;
-  /** It was poisoned or terminal. */
+  /** The withdrawn delivery was poisoned, or the task was terminal, so it has an incident. */
   readonly isIncident: boolean;
 }
 
 /**
- * Withdraws what nobody waits for; answers the ids of the tasks that were withdrawn.
+ * Withdraws deliveries and tasks that are no longer awaited, and returns the ids of the withdrawn tasks.
  *
- * When the relay moves a row at this moment, the statement waits for its commit, finds the outbox row gone, and cannot
- * see the task, which is younger than its snapshot. So what was not found is asked for once more: the second
- * statement's snapshot is younger than the relay's commit, and a third cannot be needed.
+ * If the relay is turning a row into a task, the statement waits for that commit and then sees neither of them, because the task
+ * is newer than its snapshot. So it runs once more for the missing ones. The second snapshot includes the relay's commit, so no
+ * third run is needed.
  */
 export async function withdrawDeliveries(
   connection: Connection,
@@ -139,8 +138,8 @@ export async function withdrawDeliveries(
 }
 
 /**
- * Withdraws all that the instances have not got rid of: what they wait for, and what they only sent. Answers the ids of
- * the tasks. Asked twice for the reason above; nobody but the caller, who has locked the instances, writes more of it.
+ * Withdraws the instances' pending deliveries and tasks, awaited or not, and returns the ids of the tasks. It runs twice, to
+ * catch a row that the relay is turning into a task. The caller has locked the instances, so no other rows are added.
  */
 export async function withdrawInstances(
   connection: Connection,
@@ -151,7 +150,7 @@ export async function withdrawInstances(
   return settle(connection, [...first, ...second]);
 }
 
-/** This works like `withdrawInstances`, but spares nothing. The caller deletes the incidents. */
+/** Withdraws all deliveries and tasks of erased instances, even `canceling` listeners' jobs. The caller deletes the incidents. */
 export async function withdrawErased(connection: Connection, instanceIds: readonly string[]): Promise<void> {
   await connection.run(WITHDRAW_ERASED, [instanceIds]);
   await connection.run(WITHDRAW_ERASED, [instanceIds]);
@@ -174,7 +173,7 @@ async function settle(connection: Connection, withdrawn: readonly WithdrawnRow[]
   return withdrawn.filter(({ isTask }) => isTask).map(({ id }) => id);
 }
 
-/** Instance ids are of one length, so the two parts cannot run into each other. */
+/** The joined key is unambiguous, because all instance ids have the same length. */
 function deliveryKey(delivery: WithdrawnDelivery): string {
   return `${delivery.instanceId.toLowerCase()} ${delivery.idempotencyKey}`;
 }

@@ -1,13 +1,12 @@
 /**
- * What nearly every turn writes, as one statement: the instance's row, the keys and receipts of what it took in, its line in
- * the history. A statement has a price of its own on both sides, and a lone turn would pay it five times.
+ * Combines the writes of a usual turn in one statement: the instance's row, dedup keys, completed tasks, receipts and history.
+ * Each statement has a fixed cost in the engine and the server, which a batch of one turn would otherwise pay five times.
  *
- * W1 Whatever does not hold is a write conflict (`isWriteConflict`), so that COMMIT can be sent right behind: an inbox key
- *    that another commit took meanwhile; an instance that changed or a task that went under its own lock, which only a bug
- *    can cause.
- * W2 Inbox keys are inserted in one order everywhere, so that two commits that race for several keys wait for each other
- *    instead of deadlocking. Nothing else in here can wait: the other rows are new, or locked by this transaction.
- * W3 A receipt of a used (task, generation) is never overwritten: the first answer stands.
+ * - Every failed check raises a write conflict (`isWriteConflict`), so COMMIT can be sent without waiting. A check fails if
+ *   another commit took an inbox key, or if a locked instance or task changed, which only a bug can cause.
+ * - All commits insert inbox keys in the same order, so racing commits wait for each other instead of deadlocking. Nothing else
+ *   here can wait: the other rows are new, or locked by this transaction.
+ * - The first receipt for a task and generation is never overwritten.
  */
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -25,23 +24,23 @@ export interface InstanceWrite {
   readonly status: 'running' | 'completed' | 'terminated' | 'failed';
   readonly snapshot: string;
   readonly turn: number;
-  /** The turn that was read: the update's guard. Unused by an insert. */
+  /** An update applies only if the row still has this turn number. An insert ignores it. */
   readonly readTurn: number;
   readonly failureCode: string | null;
   readonly failureMessage: string | null;
   readonly failureElement: string | null;
-  /** Unused by an update. */
+  /** The business key is written only when the instance is inserted. */
   readonly businessKey?: string | null;
   /** The ids of the elements that have a token, separated by spaces. */
   readonly activeElements?: string;
-  /** Kept only while there is none: the first reply is the answer. */
+  /** The reply is stored only if the instance has none yet, so the first reply is kept. */
   readonly reply: StoredReply | null;
 }
 
 export interface HistoryRow {
   readonly instanceId: string;
   readonly turn: number;
-  /** A JSON list. */
+  /** The turn's history entries, as a JSON array. */
   readonly entries: string;
 }
 
@@ -49,7 +48,7 @@ export interface TurnWrites {
   readonly inserts: readonly InstanceWrite[];
   readonly updates: readonly InstanceWrite[];
   readonly inbox: readonly (InboxRow & { readonly reply: StoredReply | null })[];
-  /** Settled tasks, which go. */
+  /** The ids of the settled tasks, which are deleted. */
   readonly taskIds: readonly string[];
   readonly receipts: readonly Receipt[];
   readonly history: readonly HistoryRow[];
@@ -244,18 +243,18 @@ const LATER = [CHANGED, RECORDED, SETTLED, ANSWERED, TOLD];
 /** Uses `instance_pkey` and `external_task_pkey`. */
 export const WRITE_TURNS = writing('write_turns', 'many', [BEGUN, ...LATER]);
 
-/** PostgreSQL sets a clause up also when it has no rows. */
+/** These variants leave out unused clauses, because PostgreSQL initialises a clause even if it has no rows. */
 export const WRITE_FIRST_TURNS = writing('write_first_turns', 'many', FIRST);
 export const WRITE_LATER_TURNS = writing('write_later_turns', 'many', LATER);
 
-/** These statements serve a usual turn that comes alone, with exactly one row in each clause. */
+/** These statements serve a batch of one usual turn, with exactly one row in each clause. */
 export const WRITE_START = writing('write_start', 'one', [BEGUN, TOLD]);
 export const WRITE_KEYED_START = writing('write_keyed_start', 'one', FIRST);
 export const WRITE_COMPLETION = writing('write_completion', 'one', LATER);
 export const WRITE_TURN = writing('write_turn', 'one', [CHANGED, TOLD]);
 export const WRITE_KEYED_TURN = writing('write_keyed_turn', 'one', [CHANGED, RECORDED, TOLD]);
 
-/** The cheaper ones first. */
+/** The specialised statements for writing turns, cheapest first. The first that fits a batch is used. */
 const NARROWER = [
   WRITE_START,
   WRITE_COMPLETION,
@@ -302,14 +301,17 @@ export function guard(condition: string): string {
   return `CASE WHEN ${condition} THEN 1 ELSE raise_write_conflict() END`;
 }
 
-/** The end of an INSERT that fails with a write conflict if `key` is taken. @param column any of the table; it is never set */
+/**
+ * Builds an ON CONFLICT clause that fails the INSERT with a write conflict if `key` is taken.
+ * @param column any column of the table; the syntax needs one, but it is never updated
+ */
 export function guardKey(key: string, column: string): string {
   return `ON CONFLICT ${key} DO UPDATE SET ${column} = excluded.${column} WHERE raise_write_conflict() = 1`;
 }
 
 /**
- * Another commit took a key, or a row is not as it was known: nothing was written. Every race that we expect ends in this
- * one error, which explains itself in the server's log. A violated unique index would look like a bug there, and show the key.
+ * Returns whether nothing was written because another commit took a key or changed a row. Every expected race raises this one
+ * error, which explains itself in the server's log. A unique violation would look like a bug there, and reveal the key.
  */
 export function isWriteConflict(error: unknown): boolean {
   // The SQLSTATE of `raise_write_conflict`.

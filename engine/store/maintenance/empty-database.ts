@@ -1,12 +1,12 @@
 /**
- * Empties a migrated database, so that the next run on it begins as on a new one, in milliseconds instead of the
- * seconds that a new one takes. For databases that hold nothing anybody wants: those of scenarios.
+ * Empties a migrated database for reuse, which takes milliseconds where creating one takes seconds. It is only for throwaway
+ * databases, such as those of scenarios.
  */
 import type { Database } from '../driver/database.ts';
 
 /**
- * Tables that have pages or statistics: to truncate one makes new files for it and its indexes, and a run writes few.
- * The migrations stay applied, and the database keeps its format.
+ * Lists only the tables that have pages or statistics, because truncating a table creates new files for it and its indexes. The
+ * migrations stay applied, and the database keeps its format.
  */
 const USED_TABLES = {
   name: '',
@@ -21,6 +21,6 @@ SELECT relname::text AS name
 export async function emptyDatabase(database: Database): Promise<void> {
   const names = (await database.run<{ name: string }>(USED_TABLES, [])).map(({ name }) => name);
   if (names.length === 0) return;
-  // A utility statement cannot be prepared, so it is no named one.
+  // TRUNCATE is a utility statement, so it is not sent as a named prepared statement.
   await database.knex.raw(`TRUNCATE ${names.map(() => '??').join(', ')} RESTART IDENTITY CASCADE`, names);
 }

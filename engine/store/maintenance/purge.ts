@@ -1,8 +1,8 @@
 /**
- * Deletes what is past its retention, by the database's clock, in batches small enough to be over before a
- * turn would notice. Rows that somebody holds are passed over: the next sweep finds them.
+ * Deletes rows that are past their retention by the database's clock, in batches that are too small to delay a turn. Locked rows
+ * are skipped until the next sweep.
  *
- * Each function deletes at most `limit` rows (instances: with all that is theirs but history) and answers how many.
+ * Each function deletes at most `limit` rows and returns their number. An instance takes its other rows along, except history.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { tableNamesWith } from '../catalogue/selections.ts';
@@ -40,13 +40,13 @@ function purgeOf(statement: Statement): Purge {
     deleted(runner, statement, [retentionMs, count, offset]);
 }
 
-/** The range of such a statement chooses owners, and its limit bounds their rows, of which one owner may have thousands. */
+/** Makes a purge whose range selects owners, such as instances, and whose limit caps their rows, since one may have thousands. */
 function purgeByOwner(statement: Statement): Purge {
   return (runner, retentionMs, limit, { offset, count } = { offset: 0, count: limit }) =>
     deleted(runner, statement, [retentionMs, limit, offset, count]);
 }
 
-/** A purge skips a locked row of its own table, but would wait for a locked row that goes with it. The limit is a guess. */
+/** Limits lock waits: a purge skips locked rows of its own table, but waits for locked dependent rows. The limit is a guess. */
 export const LIMIT_PURGE_WAIT: Statement = {
   name: 'limit_purge_wait',
   text: `
@@ -86,7 +86,7 @@ export const PURGE_INBOX: Statement = {
   text: deleting('inbox', 'ctid', `r.received_at <= ${CUTOFF}`),
 };
 
-/** Dedup keys and their outcomes. A message that comes again after this is a new one. */
+/** Purges dedup keys and their outcomes. A message that is repeated afterwards counts as new. */
 export const purgeInbox = purgeOf(PURGE_INBOX);
 
 /** Uses `inbox_pkey`. `IS TRUE` keeps the planner from `inbox_received`, in which nearly every row is that old. */
@@ -97,7 +97,7 @@ export const PURGE_REPLY_NOTES: Statement = {
 
 export const purgeReplyNotes = purgeOf(PURGE_REPLY_NOTES);
 
-/** A scan: they are few. */
+/** Scans the table, because erased keys are few. */
 export const PURGE_ERASED_KEYS: Statement = {
   name: 'purge_erased_keys',
   text: deleting('erased_key', 'ctid', `r.received_at <= ${CUTOFF}`),
@@ -122,16 +122,16 @@ export const PURGE_SUBJECTS: Statement = {
   ),
 };
 
-/** Subject keys, once nothing else of their instance is left to erase. The retention is that of replies and receipts. */
+/** Purges subject keys once nothing else of their instance is left to erase. Their retention is that of replies and receipts. */
 export const purgeSubjects = purgeOf(PURGE_SUBJECTS);
 
-/** A scan. An index of `used_at` would be written by every claim. */
+/** Scans the table, because every claim would have to update an index on `used_at`. */
 export const PURGE_TASK_KEYS: Statement = {
   name: 'purge_task_keys',
   text: deleting('task_key', 'ctid', `r.used_at <= ${CUTOFF} AND ${isKeyFree('r')}`),
 };
 
-/** Concurrency keys that no task holds. The retention must be at least the minute of their rate. */
+/** Purges concurrency keys that no task holds. The retention must be at least a minute, the window of their rate limit. */
 export const purgeTaskKeys = purgeOf(PURGE_TASK_KEYS);
 
 /** Uses `receipt_created`. */
@@ -172,15 +172,15 @@ SELECT count(*)::integer AS deleted
 FROM gone`,
 };
 
-/** Reported attempts are kept at least as long as their task. A block goes after its instance and that instance's attempts. */
+/** Purges attempts, keeping reported ones while their task exists. A policy block is purged after its instance and attempts. */
 export const purgeAttempts = purgeOf(PURGE_ATTEMPTS);
 
 /**
- * Uses `instance_ended`, the primary keys of `instance_value`, `instance_term` and `instance_part`, `incident_instance` and
- * `instance_call_instance`: arrays, because a join of two tables makes the planner read the larger one whole. Open
- * tasks, failed tasks and deliveries of an ended instance stay, with their incidents: they are work that somebody
- * still has to do. Its parts and calls went when it ended; the look is cheap, and what a fault left goes with it.
- * Its history is left to PURGE_HISTORY, however long it is kept: one instance may have thousands of turns.
+ * Builds the statement that purges ended instances. Uses `instance_ended`, `incident_instance`, `instance_call_instance` and the
+ * primary keys of values, terms and parts. Ids are passed as arrays, because a join would scan the larger table. Open tasks,
+ * failed tasks and deliveries stay, with their incidents, because that work is still to be done. Parts and calls were deleted
+ * when the instance ended, but a cheap check removes any leftovers. PURGE_HISTORY deletes the history separately, because one
+ * instance may have thousands of turns.
  */
 const purgingInstances = (chosen: string, historyEnd: string, inboxRetention: string): string => `
 WITH gone AS (
@@ -219,7 +219,7 @@ export const PURGE_INSTANCES: Statement = {
   text: purgingInstances(`ended_at <= ${CUTOFF} ORDER BY ended_at ${RANGE}`, 'ended_at', '$4'),
 };
 
-/** Ended instances, without their history. Failed ones have not ended. */
+/** Purges ended instances, but not their history. A failed instance has not ended. */
 export function purgeInstances(
   runner: StatementRunner,
   retentionMs: number,
@@ -276,7 +276,7 @@ export const listEndedInstances = returningRows<
   [ageMs: number, afterEndedAt: string, afterId: string, limit: number]
 >(LIST_ENDED_INSTANCES);
 
-/** A scan of the deployments; once a sweep. */
+/** Scans the deployments, which happens only once in each sweep. */
 export const LIST_OWN_RETENTIONS: Statement = {
   name: 'list_own_retentions',
   text: `
@@ -300,7 +300,7 @@ export const PURGE_TASK_VALUES: Statement = {
   ),
 };
 
-/** They have no retention of their own: a value goes after the last of its tasks. */
+/** Purges large values once the last task that needs them is gone. They have no retention of their own. */
 export const purgeTaskValues: Purge = (
   runner,
   _retentionMs,
@@ -309,9 +309,9 @@ export const purgeTaskValues: Purge = (
 ) => deleted(runner, PURGE_TASK_VALUES, [count, offset]);
 
 /**
- * Uses `history_end_ended` and `history_pkey`. The journals of several instances, in the order of their ids, as far as
- * the limit reaches: of the last one some turns may be left, and then it is still due. So are all of them if a row
- * was missed because `sutra db rekey` moved it meanwhile.
+ * Deletes the history of several instances in id order, up to the limit. The last instance may keep some turns, and then stays
+ * due. All of them stay due if a row was missed because `sutra db rekey` moved it meanwhile. Uses `history_end_ended` and
+ * `history_pkey`.
  */
 export const PURGE_HISTORY: Statement = {
   name: 'purge_history',
@@ -344,10 +344,10 @@ SELECT count(*)::integer AS deleted
 FROM gone`,
 };
 
-/** History of instances whose row has gone, a turn a row. */
+/** Purges the history of deleted instances. Each turn is one row. */
 export const purgeHistory = purgeByOwner(PURGE_HISTORY);
 
-/** A scan of the incidents, which are few; once a sweep. */
+/** Scans the incidents, which are few, once in each sweep. */
 export const PURGE_INCIDENTS: Statement = {
   name: 'purge_incidents',
   text: deleting(
@@ -357,10 +357,10 @@ export const PURGE_INCIDENTS: Statement = {
   ),
 };
 
-/** Incidents of tasks and deliveries that were resolved after their instance was purged. */
+/** Purges resolved incidents whose instance does not exist, such as those resolved after it was purged. */
 export const purgeIncidents = purgeOf(PURGE_INCIDENTS);
 
-/** A scan of the workers; once a sweep. Uses `external_task_worker`. */
+/** Scans the workers once in each sweep. Uses `external_task_worker`. */
 export const PURGE_WORKERS: Statement = {
   name: 'purge_workers',
   text: deleting(
@@ -371,10 +371,10 @@ export const PURGE_WORKERS: Statement = {
   ),
 };
 
-/** Registrations that were revoked, or whose worker has been silent and holds no lock. */
+/** Purges the registrations of revoked or inactive workers that hold no lock. */
 export const purgeWorkers = purgeOf(PURGE_WORKERS);
 
-/** A scan of the releases; once a sweep. Uses `worker_of_release`. */
+/** Scans the releases once in each sweep. Uses `worker_of_release`. */
 export const PURGE_RELEASES: Statement = {
   name: 'purge_releases',
   text: deleting(
@@ -384,7 +384,7 @@ export const PURGE_RELEASES: Statement = {
   ),
 };
 
-/** Withdrawn releases. One that is merely unused stays, because a rollback may need it. */
+/** Purges withdrawn releases. A release that is merely unused stays, because a rollback may need it. */
 export const purgeReleases = purgeOf(PURGE_RELEASES);
 
 /** Uses `dead_letter_updated` and `incident_subject`. */
@@ -401,7 +401,7 @@ export const PURGE_DEAD_LETTERS: Statement = {
   ),
 };
 
-/** Dead letters about which nobody has done anything. Their incidents are resolved. */
+/** Purges dead letters that have not changed during the retention, and resolves their incidents. */
 export const purgeDeadLetters = purgeOf(PURGE_DEAD_LETTERS);
 
 /** Uses `audit_entry_at`. */
@@ -413,8 +413,8 @@ export const PURGE_AUDIT_ENTRIES: Statement = {
 export const purgeAuditEntries = purgeOf(PURGE_AUDIT_ENTRIES);
 
 /**
- * A scan of the operations; once a sweep. An operation goes in the call after its last item. One that has stayed paused is
- * cancelled first, so that nobody resumes a set that is half deleted.
+ * Scans the operations once in each sweep. An operation is deleted by the run after the one that deletes its last item. A paused
+ * operation is cancelled first, so that it cannot be resumed when it is half deleted.
  */
 export const PURGE_OPERATIONS: Statement = {
   name: 'purge_operations',
@@ -440,5 +440,5 @@ WITH due AS MATERIALIZED (
 SELECT ((SELECT count(*) FROM items) + (SELECT count(*) FROM gone))::integer AS deleted`,
 };
 
-/** Operations on sets that have ended, with their items. */
+/** Purges the bulk operations that have ended, with their items. */
 export const purgeOperations = purgeByOwner(PURGE_OPERATIONS);

@@ -8,7 +8,7 @@ import { returningRows } from '../driver/returning.ts';
 
 const queues = tableNamesWith((table) => table.isQueue);
 
-/** A table and what it needs. */
+/** A table that needs a vacuum. */
 export interface TableUpkeep {
   readonly table: string;
   /** The name includes the schema, and the server has quoted it. */
@@ -43,16 +43,16 @@ WHERE c.relkind = 'r'
 ORDER BY c.relname`,
 };
 
-/** The tables that need one, by what was counted since the last one. */
+/** Lists the tables that need a vacuum, judged by the changes since their last vacuum. */
 export const readTablesUpkeep = returningRows<TableUpkeep>(READ_TABLES_UPKEEP);
 
 /**
- * Two thresholds, because a claim pays for each dead entry and a vacuum reads the indexes whole.
- * - 10,000 dead entries cost a claim some 4 ms (19 to 46 ms behind 40,000 to 160,000).
- * - A 20th of the rows: a vacuum of 300,000 rows took 353 ms, so with 1,000,000 parked tasks some 1.2 s, and then it comes
- *   after 50,000 tasks: 24 µs for each of them. A fifth would save 18 µs of these, and let claims grow to over 40 ms.
- * The counts are a second or so late, which is nothing to them. Statistics are left to autovacuum.
- * So is a table that the role may not vacuum: each attempt would put a warning into the server's log.
+ * Finds the queues to vacuum. It has two thresholds, because dead entries slow each claim, and a vacuum reads whole indexes.
+ * - 10,000 dead entries cost a claim about 4 ms (measured: 19 to 46 ms with 40,000 to 160,000).
+ * - 5 % of the rows must be dead. A vacuum of 300,000 rows took 353 ms, so 1,000,000 tasks take about 1.2 s after every 50,000
+ *   tasks, or 24 µs each. At 20 % it would save 18 µs of that, but let claims grow to over 40 ms.
+ * The counts lag by about a second, which does not matter here. Statistics are left to autovacuum. So is a table that the role
+ * may not vacuum, because each attempt would put a warning into the server's log.
  */
 export const READ_QUEUES_UPKEEP: Statement = {
   name: 'read_queues_upkeep',
@@ -78,14 +78,13 @@ export function readQueuesUpkeep(database: Database): Promise<TableUpkeep[]> {
 }
 
 /**
- * SKIP_LOCKED: another replica or autovacuum is at it, and one is enough. INDEX_CLEANUP: PostgreSQL 14 and later leave
- * the index entries where they are when less than 2 % of the table's pages have dead ones, and they are what this is
- * for. TRUNCATE: giving pages back to the disk locks out everybody, and the queue needs them again. PARALLEL: as
- * autovacuum, on one processor, the others are for turns.
+ * SKIP_LOCKED skips a table that another replica or autovacuum is vacuuming. INDEX_CLEANUP forces the removal of dead index
+ * entries, which PostgreSQL 14 and later skip if under 2 % of the pages have dead rows. TRUNCATE is off, because it locks the
+ * whole table and the queue will need the pages again. PARALLEL 0 leaves the other processors to turns, as autovacuum does.
  */
 const BUSY_OPTIONS = '(SKIP_LOCKED, INDEX_CLEANUP ON, TRUNCATE false, PARALLEL 0)';
 
-/** One table: the session is free for others between two. */
+/** Vacuums a single table, so that other callers can use the session between tables. */
 export async function vacuumTable(
   database: Database,
   { qualifiedName, isAnalyzeDue }: TableUpkeep,
@@ -95,17 +94,17 @@ export async function vacuumTable(
 }
 
 /**
- * One queue, while turns go on; resolves also when somebody held it: the server then only warns.
- * `statement_timeout` is left as it is. To lift it for one statement takes a session of its own, and a vacuum that
- * needs longer is better left to autovacuum, which has no such limit.
- * @throws SUTRA.PERSISTENCE_UNAVAILABLE also when the server cancelled it
+ * Vacuums one queue while turns continue. If the table is locked, the server only warns and the call resolves.
+ * `statement_timeout` still applies: lifting it would need a separate session, and a longer vacuum is better left to autovacuum,
+ * which has no such limit.
+ * @throws SUTRA.PERSISTENCE_UNAVAILABLE also if the server cancels the vacuum
  */
 export async function vacuumQueue(database: Database, { table, qualifiedName }: TableUpkeep): Promise<void> {
   const text = `VACUUM ${BUSY_OPTIONS} ${qualifiedName}`;
   await database.run({ name: `vacuum_busy_${table}`, text, isOutsideTransaction: true }, []);
 }
 
-/** 32 MB are two files of the log. A start after a kill replays about that much, in a second or so (a guess). */
+/** A checkpoint is due after 32 MB of WAL, which is two files. Replaying that after a kill takes about a second (a guess). */
 export const READ_CHECKPOINT_DUE: Statement = {
   name: 'read_checkpoint_due',
   text: `

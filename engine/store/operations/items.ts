@@ -18,9 +18,9 @@ export interface ItemKey {
 export interface SettledItem extends ItemKey {
   /** This is the instance's status after its turn, or null if the action was refused. */
   readonly status: string | null;
-  /** An item that has succeeded has no code. */
+  /** The error code, or null if the item has succeeded. */
   readonly code: string | null;
-  /** JSON. */
+  /** The reason why the action was refused, as JSON. */
   readonly refusal: string | null;
 }
 
@@ -28,7 +28,7 @@ export function itemText({ operationId, instanceId }: ItemKey): string {
   return `${operationId}/${instanceId}`;
 }
 
-/** Uses `operation_item_pending`. Newest first, as the list has them. */
+/** Reads the newest instances first, in the order of the instance list. Uses `operation_item_pending`. */
 export const READ_PENDING_ITEMS: Statement = {
   name: 'read_pending_items',
   text: `
@@ -66,12 +66,12 @@ const keysOf = (keys: readonly ItemKey[]): string[][] => [
   keys.map((key) => key.instanceId),
 ];
 
-/** The items that are pending, of running operations, and not locked elsewhere. */
+/** Locks and returns the given items that are pending, belong to a running operation, and are not locked elsewhere. */
 export const lockOperationItems = returningRows<ItemKey, [keys: readonly ItemKey[]]>(LOCK_OPERATION_ITEMS, {
   bind: keysOf,
 });
 
-/** Uses the primary keys to find, the row's address to update. */
+/** Finds the items by the primary key, and updates them by `ctid`. */
 export const SETTLE_OPERATION_ITEMS: Statement = {
   name: 'settle_operation_items',
   text: `
@@ -137,7 +137,7 @@ export interface ItemRow extends Omit<SettledItem, 'operationId'> {
   readonly outcome: (typeof ITEM_OUTCOMES)[number];
 }
 
-/** LIST_OPERATION_ITEMS, in the order in which they are done. Uses the primary key. */
+/** Lists an operation's items in the order in which they are processed. Uses the primary key. */
 export function listOperationItems(
   database: Database,
   operationId: string,

@@ -1,4 +1,4 @@
-/** The rows of operations on sets: how one begins, is taken for a step, is steered, read and purged. */
+/** Stores operations on sets of instances: it creates, advances, pauses, resumes and lists them. */
 import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { ScopeEntry, Scope } from '../../ports/scope.ts';
@@ -22,13 +22,13 @@ export interface OperationOwner {
 export interface NewOperation extends OperationOwner {
   readonly id: string;
   readonly action: string;
-  /** JSON. */
+  /** The request that started the operation, as JSON. */
   readonly request: string;
   readonly scope: readonly ScopeEntry[];
   readonly stopWhenFailing: boolean;
 }
 
-/** The latest items that were tried. */
+/** Counts an operation's most recently tried items, and the failures among them. */
 export interface RecentItems {
   readonly recentCount: number;
   readonly recentFailed: number;
@@ -46,7 +46,7 @@ export interface OperationRow extends NewOperation, RecentItems {
   readonly updatedAt: Date;
 }
 
-/** Instances that a filter has matched, and where the search goes on. */
+/** A page of instances that a filter has matched, and the cursor of the next page. */
 export interface Selection {
   readonly ids: readonly string[];
   readonly nextCursor: string | null;
@@ -83,7 +83,7 @@ export async function insertOperation(
   ]);
 }
 
-/** Does nothing unless the selection still stands at $2, so that two replicas do not both count a page. */
+/** Adds a page of instances only if the operation's cursor is still $2, so that two replicas do not both count it. */
 export const EXTEND_SELECTION: Statement = {
   name: 'extend_selection',
   text: `
@@ -183,7 +183,7 @@ export const resumeOperation = returningNothing<
   bind: (id, { authority, actorName }, stops) => [id, jsonOf(authority), actorName, stops],
 });
 
-/** The operations of which the scope covers every tenant and module. */
+/** Selects the operations whose tenants and modules all lie within the caller's scope. */
 function operationsInScope({ knex }: Database, scope: Scope): Knex.QueryBuilder {
   const builder = knex('operation').select(knex.raw(COLUMNS));
   if (scope === null) return builder;
@@ -194,7 +194,7 @@ function operationsInScope({ knex }: Database, scope: Scope): Knex.QueryBuilder 
   );
 }
 
-/** READ_OPERATION. Uses the primary key. Null also if it is out of scope. */
+/** Returns null if the operation does not exist or is out of scope. Uses the primary key. */
 export async function readOperation(
   database: Database,
   scope: Scope,
@@ -205,7 +205,7 @@ export async function readOperation(
   return row ?? null;
 }
 
-/** LIST_OPERATIONS, newest first. Uses the primary key. */
+/** Lists operations, newest first. Uses the primary key. */
 export function listOperations(
   database: Database,
   scope: Scope,

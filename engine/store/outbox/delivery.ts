@@ -1,19 +1,17 @@
 /**
- * The outbox table as the relay uses it: take due rows, and settle what did not get through.
+ * The relay's statements on the outbox: they claim due rows and record failed attempts.
  *
- * A row is due when it is open and `visible_at <= now()`; a dial in progress and a backoff push `visible_at`
- * forward.
+ * A row is due when it is open and `visible_at <= now()`. A send in progress and a backoff move `visible_at` forward.
  *
- * O1 Only a row that nobody holds is claimed: `SKIP LOCKED`, and the claim itself hides the row for the
- *    visibility timeout. A claimer that dies costs one such timeout, never the row.
- * O2 `attempts` only grows. What an attempt reports after a later one has begun changes nothing (except
- *    `deleteOutboxRows`: a delivery that did happen is deleted, whoever reports it). Only a person's requeue
- *    starts the count again.
+ * O1 A claim skips locked rows, and hides its own rows for the visibility timeout. If the replica dies, the row is delayed by
+ *    that timeout but never lost.
+ * O2 `attempts` only grows, until an operator requeues the row. An attempt's report is ignored once a later attempt has begun.
+ *    The exception is `deleteOutboxRows`: a successful delivery is deleted, whichever attempt reports it.
  * O3 A row past its `deadline` is never offered; the turn that ends its wait withdraws it.
  * O4 Poisoning a row and raising its incident are one statement.
  * O5 For a sink that keeps order, a row is claimed only when every earlier row with its key is delivered or given up.
  *
- * Where ids are given, rows are asked for as not poisoned and by `= ANY`: see `outbox.ts`.
+ * Lookups by id use `= ANY` and `state <> 'poisoned'`; `outbox.ts` explains why.
  */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -31,7 +29,7 @@ const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, i
 
 const openDeliveries = opening<Delivery>((row) => row.id, ['body'], ['headers']);
 
-/** Names a channel to `claimDeliveries`, exactly as the statement composes it. */
+/** Returns the key by which `claimDeliveries` excludes a channel. It must match the key that the statement builds. */
 export function channelKey(delivery: Pick<Delivery, 'tenant' | 'module' | 'channel'>): string {
   return `${delivery.tenant}/${delivery.module}/${delivery.channel}`;
 }
@@ -60,11 +58,11 @@ RETURNING ${COLUMNS}, attempts AS attempt${moreColumns}`;
 
 export const CLAIM_DELIVERIES = { name: 'claim_deliveries', text: claiming() };
 
-/** These rows `o` have the key and are still to be sent. `outbox_order` finds them. */
+/** Builds SQL for the unsent outbox rows `o` that have this order key. Uses `outbox_order`. */
 const pendingOfKey = (key: string): string => `outbox AS o
       WHERE o.policy ->> 'orderKey' = ${key} AND o.state <> 'poisoned' AND (o.deadline IS NULL OR o.deadline > now())`;
 
-/** The search goes backwards from the row, so that it does not pass the dead index entries of the sends that have left. */
+/** Tests that no earlier send of the key is pending. It searches backwards, to avoid the dead index entries of delivered sends. */
 const IS_FIRST_OF_KEY = `
     AND (
       SELECT o.id
@@ -105,7 +103,7 @@ export interface ClaimedDelivery extends Delivery {
   readonly orderKey?: string | null;
 }
 
-/** Claims the first pending send of a key if it is due, without reading the sends that wait behind it. */
+/** Claims the first pending send of a key if it is due, without reading the later sends. */
 export async function claimNextDelivery(
   runner: StatementRunner,
   orderKey: string,
@@ -116,8 +114,8 @@ export async function claimNextDelivery(
 }
 
 /**
- * Takes at most `limit` due rows of a network transport and hides them for `visibilityMs`, so that they
- * can be dialled outside any transaction. `exceptChannels` (of `channelKey`) are left where they are.
+ * Claims at most `limit` due rows of a network transport and hides them for `visibilityMs`, so that they can be sent outside any
+ * transaction. It skips the channels whose `channelKey` is in `exceptChannels`.
  */
 export async function claimDeliveries(
   runner: StatementRunner,
@@ -142,7 +140,7 @@ WHERE id = $1::uuid AND state <> 'poisoned' AND attempts = $2::integer
 RETURNING id`,
 };
 
-/** Hides a claimed row for `visibilityMs` from now. False: the claim is no longer this attempt's (O2). */
+/** Hides a claimed row for `visibilityMs` from now. Returns false if this attempt no longer holds the claim (O2). */
 export async function prolongDelivery(
   runner: StatementRunner,
   { id, attempt }: Delivery,
@@ -152,8 +150,8 @@ export async function prolongDelivery(
 }
 
 /**
- * Uses `outbox_due`. Run outside a transaction, the locks end with the statement: they only keep rows out
- * of the answer that a turn is settling at this moment.
+ * Uses `outbox_due`. Outside a transaction the row locks end with the statement. They only serve to skip the rows that a turn is
+ * settling.
  */
 const selectDue = (filter: string): string => `
 SELECT ${COLUMNS}, attempts + 1 AS attempt
@@ -195,7 +193,7 @@ export const peekDeliveries: typeof peekSealedDeliveries = async (runner, ...res
 
 export interface FailedAttempt {
   readonly id: string;
-  /** `Delivery.attempt` of the attempt that reports. */
+  /** The number of the attempt that failed. */
   readonly attempt: number;
   /** This text is kept in `last_error`. It may quote a remote service's answer, so it is never logged. */
   readonly error: string;
@@ -205,7 +203,7 @@ export interface Reschedule extends FailedAttempt {
   readonly delayMs: number;
 }
 
-/** Longer errors are cut, with a mark: a failure that cannot be recorded would be worse. */
+/** Longer errors are truncated and marked, so that a failure can always be recorded. */
 const MAX_ERROR_CHARACTERS = 2000;
 
 function storableError(runner: StatementRunner, error: string): string {
@@ -225,8 +223,8 @@ const policyAfter = (attempt: string): string => `
       'isInDoubt', o.policy @> '{"isInDoubt": true}' OR ${HAS_LOST_ATTEMPT}) END`;
 
 /**
- * Uses `outbox_pkey`. A claimed row has `attempts` equal to the attempt, a peeked one is one behind (O2). An interrupted call
- * has no next attempt, so a timer that is due at once tells its instance.
+ * Uses `outbox_pkey`. A claimed row's `attempts` equals the attempt's number, and a peeked row's is one less (O2). An interrupted
+ * call is not tried again, so a timer that is due at once tells its instance of the failure.
  */
 export const RESCHEDULE_DELIVERIES = {
   name: 'reschedule_deliveries',
@@ -271,11 +269,11 @@ export async function rescheduleDeliveries(
 
 export interface Poisoning extends FailedAttempt {
   readonly incidentId: string;
-  /** Why, as a stable code. */
+  /** The stable error code that says why the delivery was given up. */
   readonly code: string;
 }
 
-/** Uses `outbox_pkey`. The row stays: a person sees it, and nothing takes it (O4). A requeue counts attempts from 0. */
+/** Uses `outbox_pkey`. A poisoned row stays for an operator, and is never claimed. A requeue counts attempts from 0. */
 export const POISON_DELIVERIES = {
   name: 'poison_deliveries',
   text: `

@@ -1,12 +1,12 @@
 /**
- * The outbox table as a turn's commit uses it: insert what the turn sends, lock and delete what it settles.
- * How rows leave is in `delivery.ts`, what a person does with poisoned ones in `repair.ts`.
+ * Inserts a turn's sends into the outbox, and locks and deletes the rows that a turn settles. The relay's statements are in
+ * `delivery.ts`, and the operator's in `repair.ts`.
  *
- * A row is `open` until it is delivered (then it is deleted) or `poisoned` (then a person decides). A
- * poisoned row is not there for a turn.
+ * A row is `open` until it is delivered and deleted, or until it is `poisoned` and left to an operator. Turns ignore poisoned
+ * rows.
  *
- * Rows that are known by their ids are asked for as not poisoned, never as open: to a planner that sees an
- * empty table, all of the partial index of open rows is as good as the primary key.
+ * Lookups by id test `state <> 'poisoned'`, never `state = 'open'`. Otherwise a plan that was made for an empty table could scan
+ * the partial index of open rows instead of using the primary key.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
@@ -61,16 +61,13 @@ SELECT id
 FROM outbox
 WHERE id = ANY($1::uuid[]) AND state <> 'poisoned'`;
 
-/**
- * Uses `outbox_pkey`. Skips rows that another turn or another replica holds, and poisoned ones.
- * For the turn that settles a row in its own commit.
- */
+/** Locks the outbox rows that a turn settles. It skips locked and poisoned rows. Uses `outbox_pkey`. */
 export const LOCK_OUTBOX_ROWS = {
   name: 'lock_outbox_rows',
   text: `${SELECT_OUTBOX_ROWS} FOR UPDATE SKIP LOCKED`,
 };
 
-/** The ids that are now locked by this transaction. */
+/** Locks outbox rows without waiting, and returns the ids of the locked ones. */
 export const lockOutboxRows = returningIdSet(LOCK_OUTBOX_ROWS);
 
 /** Uses `outbox_pkey`. Tells a row that is locked elsewhere (present) from one that was settled. */
@@ -79,8 +76,8 @@ export const OUTBOX_ROWS_EXIST = { name: 'outbox_rows_exist', text: SELECT_OUTBO
 export const outboxRowsExist = returningIdSet(OUTBOX_ROWS_EXIST);
 
 /**
- * Uses `outbox_pkey`. No guard on the attempt: what was delivered goes, whoever reports it. A poisoned row
- * stays all the same: it belongs to its incident, and a person decides.
+ * Deletes delivered rows, whichever attempt reports the delivery. A poisoned row stays with its incident, until an operator
+ * decides. Uses `outbox_pkey`.
  */
 export const DELETE_OUTBOX_ROWS = {
   name: 'delete_outbox_rows',

@@ -30,7 +30,7 @@ WITH repaired AS (
 SELECT id, transport, channel, instance_id AS "instanceId"
 FROM repaired`;
 
-/** Attempts start again: the row gets its whole budget. */
+/** Resets the attempt count, so that the delivery gets all its retries again. */
 export const REQUEUE_DELIVERY = {
   name: 'requeue_delivery',
   text: repairing(`UPDATE outbox SET state = 'open', visible_at = now(), attempts = 0`),

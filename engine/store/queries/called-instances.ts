@@ -9,7 +9,7 @@ import { rowsInScope } from './scope.ts';
 /** A root instance, or a called instance in it. */
 export interface InstanceRef {
   readonly instanceId: string;
-  /** 0: the root itself. */
+  /** The number of the called instance, or 0 for the root instance itself. */
   readonly callId: number;
 }
 
@@ -18,7 +18,7 @@ export interface CalledInstanceRow extends CalledInstanceWrite {
   readonly endedAt: Date | null;
 }
 
-/** `callOfKey` in SQL, for a row of `external_task` or `outbox`. */
+/** SQL that reads the called instance's number from the idempotency key of a task or outbox row, as `callOfKey` does. */
 export const CALL_OF_KEY = `COALESCE(substring(idempotency_key FROM '^[-0-9a-f]{36}:[0-9.]*in([0-9]{1,10})-')::bigint, 0)`;
 
 /** Uses the primary key. */

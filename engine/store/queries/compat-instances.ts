@@ -6,13 +6,13 @@ import { openInstanceRow, selectInstanceRow, type InstanceRow } from './instance
 /** The alias under which an instance has its business key. */
 export const BUSINESS_KEY_ALIAS = 'businessKey';
 
-/** A called instance that waits for a message registers its key as an alias of the root, whose key it is not. */
+/** Builds SQL that tests whether an alias is the root's own business key. Called instances register theirs on the root too. */
 const isKeyOfRoot = (alias: string): string => `(
   NOT EXISTS (
     SELECT FROM called_instance AS c WHERE c.business_key = ${alias}.value AND c.instance_id = ${alias}.instance_id OFFSET 0)
   OR ${alias}.value = (SELECT r.business_key FROM instance AS r WHERE r.id = ${alias}.instance_id))`;
 
-/** The query goes from the inside out. With a join, a planner that expects few keys reads all instances or all aliases. */
+/** Finds root instances by business key. It uses LATERAL, because with a join the planner may read all instances or aliases. */
 const ROOTS_WITH_KEYS = `
   SELECT a.instance_id
   FROM (SELECT DISTINCT d.tenant, d.module FROM deployment AS d WHERE d.state IN ('active', 'draining')) AS m
@@ -35,10 +35,7 @@ SELECT instance_id, 0 FROM (${ROOTS_WITH_KEYS}) AS root
 UNION ALL
 SELECT instance_id, call_id FROM called_instance WHERE business_key = ANY (?::text[])`;
 
-/**
- * Uses `instance_live` and the primary key of `instance_call`. Each part is limited by itself: whoever asks has no use
- * for more than the whole may hold.
- */
+/** Uses `instance_live` and the primary key of `instance_call`. Each subquery repeats the overall limit, to bound its reads. */
 export const LIST_INVOLVED_INSTANCES = {
   name: 'list_involved_instances',
   text: `
@@ -65,7 +62,7 @@ FROM (
 LIMIT $2::integer`,
 };
 
-/** Live instances of the deployments, and those that have called a process of theirs; any `limit` of them. */
+/** Lists up to `limit` live instances, in no order, that belong to the deployments or have called one of their processes. */
 export const listInvolvedInstances =
   returningIds<[deploymentIds: readonly string[], limit: number]>(LIST_INVOLVED_INSTANCES);
 
@@ -86,8 +83,8 @@ WHERE own.value IS NOT NULL`,
 };
 
 /**
- * The business keys by instance, of those live ones that have one. An instance whose variable has changed may have
- * registered several: it is found by each, and the first in the order of texts is its own.
+ * Returns the business key of each live instance that has one. An instance whose variable has changed may have registered several
+ * keys. Each of them finds it, and the one that sorts first is returned.
  */
 export async function businessKeysOf(
   database: Database,

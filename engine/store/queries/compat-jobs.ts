@@ -10,7 +10,7 @@ export interface TaskHolder {
   readonly workerId: string | null;
   /** This is the worker's principal, if it has one. */
   readonly principalId: string | null;
-  /** Its budget is spent. */
+  /** The task has failed and has no retries left. */
   readonly isTerminal: boolean;
   /** The element is null if the task has gone. */
   readonly element: TaskElement | null;
@@ -18,7 +18,7 @@ export interface TaskHolder {
 
 type TaskElement = Pick<Sent, 'deploymentId' | 'processId' | 'elementId'>;
 
-/** Uses the primary key. An expired lock is nobody's. */
+/** Uses the primary key. An expired lock is reported as having no owner. */
 export const READ_TASK_HOLDER: Statement = {
   name: 'read_task_holder',
   text: `
@@ -46,7 +46,7 @@ export async function readTaskHolder(database: Database, taskId: string): Promis
   };
 }
 
-/** An instance without what it holds. */
+/** An instance's status and times, without its variables or tokens. */
 export interface InstanceStanding {
   readonly deploymentId: string;
   readonly tenant: string;
@@ -55,7 +55,7 @@ export interface InstanceStanding {
   readonly failureCode: string | null;
   readonly createdAt: Date;
   readonly endedAt: Date | null;
-  /** It has failed, or one of its tasks or deliveries waits for a person. */
+  /** The instance has failed, or has an open incident. */
   readonly hasIncident: boolean;
 }
 

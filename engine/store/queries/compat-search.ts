@@ -1,5 +1,5 @@
 /**
- * Searches instances and their incidents by conditions on named fields, for facades whose clients compose their own queries.
+ * Searches instances and incidents by conditions on named fields, for the Camunda APIs, whose clients compose their queries.
  *
  * C1 Roots and called instances are searched alike, ended ones too.
  * C2 Times are compared and ordered in whole milliseconds, as they are shown.
@@ -37,19 +37,19 @@ export interface RowSearch extends Scoped {
 
 export interface FoundInstance {
   readonly id: string;
-  /** The same as `id` here. Rows of what is in an instance have an id of their own. */
+  /** This equals `id` for an instance. It differs in rows that extend this type, such as incidents. */
   readonly instanceId: string;
   readonly rootId: string;
   readonly callId: number;
   readonly parentId: string | null;
-  /** The call activity in its caller. */
+  /** The id of the call activity that started this instance, or null for a root instance. */
   readonly callElementId: string | null;
   readonly tenant: string;
   readonly deploymentId: string;
   readonly processId: string;
-  /** The one that it was started with. */
+  /** The business key with which the instance was started. */
   readonly businessKey: string | null;
-  /** `interrupted`: its caller has ended it. */
+  /** The outcome `interrupted` means that a called instance was terminated without its root being cancelled. */
   readonly outcome: 'active' | 'completed' | 'cancelled' | 'interrupted';
   readonly startedAt: Date;
   readonly endedAt: Date | null;
@@ -61,11 +61,11 @@ export interface FoundIncident
   extends FoundInstance, Pick<IncidentRow, 'kind' | 'elementId' | 'subjectId' | 'code' | 'message'> {
   readonly raisedAt: Date;
   readonly resolvedAt: Date | null;
-  /** Of its task or delivery, while that exists. */
+  /** The idempotency key of the incident's task or delivery, or null once that is deleted. */
   readonly idempotencyKey: string | null;
 }
 
-/** Fields that only `in` can ask for, and that no row has. */
+/** Search fields that support only the operator `in`, and are not returned in the rows. */
 export type InstanceRelation =
   | 'definition'
   | 'within'
@@ -88,7 +88,7 @@ const OUTCOME = `CASE
     FROM instance AS r
     WHERE r.id = instance.root_id) END`;
 
-/** A root has all incidents in it. A called instance has those of its own tasks, and a failure, which stops all calls. */
+/** A root counts the incidents of its called instances too. A called instance counts its own, and any failure, which stops all. */
 const HAS_INCIDENT = `EXISTS (
   SELECT FROM incident AS i
   WHERE i.instance_id = instance.root_id AND i.resolved_at IS NULL
@@ -184,10 +184,10 @@ export interface Table<Row> {
   count(database: Database, search: RowSearch, limit: number | null): Promise<number>;
 }
 
-/** SEARCH_INSTANCES. Uses the primary keys, and the indexes for business keys, ends, callers and live instances. */
+/** Searches instances. Uses the primary keys, and the indexes for business keys, ends, callers and live instances. */
 export const instanceTable = tableOf<FoundInstance>('search_instances', INSTANCE, '');
 
-/** SEARCH_INCIDENTS, of instances that are kept. Uses the primary keys, `incident_open` or `incident_instance`. */
+/** Searches the incidents of instances that are still stored. Uses the primary keys, `incident_open` or `incident_instance`. */
 export const incidentTable = tableOf<FoundIncident>(
   'search_incidents',
   INCIDENT,
@@ -250,7 +250,7 @@ function conditionSql(column: Column, condition: Condition): Sql {
   const [sql, type] = column;
   if (condition.operator === 'exists') return [`${sql} IS ${condition.value ? 'NOT NULL' : 'NULL'}`, []];
   if (condition.value instanceof Date) {
-    // C2, in a form that can use an index.
+    // This compares in whole milliseconds (C2) without truncating the column, so that an index can be used.
     const atMs = condition.value.getTime() + (['>', '<='].includes(condition.operator) ? 1 : 0);
     return [`${sql} ${condition.operator.startsWith('<') ? '<' : '>='} ?::timestamptz`, [new Date(atMs)]];
   }
@@ -262,7 +262,7 @@ function conditionSql(column: Column, condition: Condition): Sql {
   return [condition.operator === 'in' ? isIn : `(${isIn}) IS NOT TRUE`, [values]];
 }
 
-/** C3 */
+/** Builds the SQL condition for the rows that sort after the given values, with nulls last (C3). */
 function afterSql(
   [key, ...later]: readonly { readonly column: Column; readonly isDescending: boolean }[],
   [value = null, ...others]: readonly Cell[],

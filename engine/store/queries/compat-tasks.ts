@@ -1,9 +1,8 @@
 /**
- * What facades of other systems read of external tasks: filtered lists with offsets, as their clients ask for them. Our
- * own lists (tasks.ts) have cursors.
+ * Lists external tasks for the Camunda APIs, whose clients page by offset. The native lists (`tasks.ts`) use cursors.
  *
- * I1 Never a lock token or its hash, and no body.
- * I2 An offset is of the list as it is now: rows that come or go between pages shift it.
+ * - A list never includes a lock token, its hash or a body.
+ * - An offset refers to the current list, so rows that are added or deleted between pages shift it.
  */
 import type { Knex } from 'knex';
 import type { Sent } from '../../ports/transport.ts';
@@ -75,9 +74,8 @@ const COLUMNS = `id, deployment_id AS "deploymentId", tenant, version, process_i
   idempotency_key AS "idempotencyKey", ${HAS_CHOSEN_RETRIES}`;
 
 /**
- * LIST_COMPAT_TASKS, at most `limit` after the first `offset`. Uses the primary key for ids and as the order,
- * `external_task_instance` for instances, `external_task_fetch` for a deployment with a topic; anything else reads every
- * task there is.
+ * Lists at most `limit` tasks after the first `offset`. Uses the primary key for ids and the order, `external_task_instance` for
+ * instances, and `external_task_fetch` for a deployment with a topic. Any other filter reads all tasks.
  */
 export async function listCompatTasks(
   database: Database,
@@ -89,20 +87,20 @@ export async function listCompatTasks(
   for (const { by, direction } of page.orders) {
     builder.orderByRaw(`${COMPAT_TASK_ORDERS[by]} ${direction === 'asc' ? 'ASC' : 'DESC'}`);
   }
-  // Ids are drawn in time order; and a page needs an order that is one.
+  // Paging needs a total order, so the id breaks ties. Ids sort by their time of creation.
   if (!page.orders.some(({ by }) => by === 'id')) builder.orderBy('id');
   const rows = await runComposed<CompatTask>(database, builder);
   return opening<CompatTask>((task) => task.id, ['lastError'])(database.cipher, rows);
 }
 
-/** COUNT_COMPAT_TASKS. Uses the indexes of the list. */
+/** Counts the matching tasks. Uses the same indexes as `listCompatTasks`. */
 export async function countCompatTasks(database: Database, filter: CompatTaskFilter): Promise<number> {
   const builder = tasks(database, filter).count({ count: '*' });
   const [row] = await runComposed<{ count: number }>(database, builder);
   return row?.count ?? 0;
 }
 
-/** LIST_COMPAT_TOPICS: the channels that have such tasks, in order. Reads every task: for people, not for workers. */
+/** Lists the channels that have matching tasks, sorted by name. It reads every task, so workers should not poll it. */
 export async function listCompatTopics(
   database: Database,
   filter: CompatTaskFilter,

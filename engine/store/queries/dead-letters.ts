@@ -30,7 +30,7 @@ const SUMMARY_COLUMNS = `id, kind, tenant, module, channel, message_key AS "mess
   content_type AS "contentType", octet_length(body) AS "bodyBytes", ${headOf('body')}, code, message, attempts,
   created_at AS "createdAt", updated_at AS "updatedAt"`;
 
-/** LIST_DEAD_LETTERS, oldest first. Uses the primary key; there are at most `sutra.dead-letter.max-count`. */
+/** Lists dead letters, oldest first. Uses the primary key; there are at most `sutra.dead-letter.max-count` rows. */
 export async function listDeadLetters(
   database: Database,
   filter: DeadLetterFilter,

@@ -29,7 +29,7 @@ const COLUMNS = `id, tenant, module, version, channel, transport, state, attempt
   idempotency_key AS "idempotencyKey", expects_answer AS "expectsAnswer", visible_at AS "visibleAt",
   last_error AS "lastError", created_at AS "createdAt"`;
 
-/** LIST_DELIVERIES, oldest first. Uses the primary key, `outbox_poisoned` or `outbox_instance`. */
+/** Lists deliveries, oldest first. Uses the primary key, `outbox_poisoned` or `outbox_instance`. */
 export function listDeliveries(
   database: Database,
   filter: DeliveryFilter,

@@ -1,4 +1,4 @@
-/** Reads deployments for operators, and has the probe by which readiness asks the database. */
+/** Reads deployments for operators, and probes the database for the readiness check. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { LiveDeploymentRow } from '../deployments.ts';
 import type { Database } from '../driver/database.ts';
@@ -19,7 +19,7 @@ export interface DeploymentRow extends Omit<LiveDeploymentRow, 'state'> {
 }
 
 interface ListedDeployment extends DeploymentRow {
-  /** Microseconds since the epoch: a `Date` would lose the last three digits, and rows with them. */
+  /** The deployment's time in microseconds since the epoch. A cursor in milliseconds could skip rows. */
   readonly sortKey: string;
 }
 
@@ -32,7 +32,7 @@ export function isDeploymentId(text: string): boolean {
   return DEPLOYMENT_ID_PART.test(text);
 }
 
-/** LIST_DEPLOYMENTS, newest first. A scan: there are as many rows as deployments were made. */
+/** Lists deployments, newest first. It scans the table, which has only one row for each deployment. */
 export async function listDeployments(
   database: Database,
   filter: DeploymentFilter,
@@ -99,9 +99,9 @@ export const PROBE_DATABASE = {
   text: 'UPDATE data_record SET value = value WHERE false',
 };
 
-/** Resolves when the database answers and takes writes. Bounded by the pool; the caller has a shorter limit of its own. */
+/** Resolves if the database accepts writes. The pool's timeouts apply, and the caller sets a shorter one. */
 export async function probeDatabase(database: Database): Promise<void> {
-  // A transaction, because its commit waits for a synchronous standby as a turn's does.
+  // The probe runs in a transaction, so that its commit waits for a synchronous standby as a turn's commit does.
   await database.transaction((transaction) => {
     const probed = transaction.run(PROBE_DATABASE, []);
     transaction.commitBehind();
@@ -112,11 +112,11 @@ export async function probeDatabase(database: Database): Promise<void> {
 
 export interface NumberedDeployment extends DeploymentRow {
   readonly state: 'active' | 'draining';
-  /** Its place among all deployments of its module, in the order in which they became active; 1 is the first. */
+  /** The deployment's position in its module, from 1, in the order of activation. */
   readonly versionNumber: number;
 }
 
-/** A scan: there are as many rows as deployments were made. */
+/** Scans the table, which has only one row for each deployment. */
 export const LIST_NUMBERED_DEPLOYMENTS = {
   name: 'list_numbered_deployments',
   text: `
@@ -130,5 +130,5 @@ WHERE state IN ('active', 'draining')
 ORDER BY deployed_at DESC, id DESC`,
 };
 
-/** The live ones, the newest first. */
+/** Lists the active and draining deployments with their version numbers, newest first. */
 export const listNumberedDeployments = returningRows<NumberedDeployment>(LIST_NUMBERED_DEPLOYMENTS);

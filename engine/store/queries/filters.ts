@@ -43,7 +43,7 @@ export function either(whenTrue: string, whenFalse: string): (value: boolean) =>
   return (value) => [value ? whenTrue : whenFalse];
 }
 
-/** One state has a partial index. A plan for any values can use it only if that state is part of the statement's text. */
+/** Filters by state. `indexedState` is written as a literal, because only then can a generic plan use its partial index. */
 export function stateIs(column: string, indexedState: string): (state: string) => Sql {
   return (state) => (state === indexedState ? [`${column} = '${indexedState}'`] : [`${column} = ?`, state]);
 }

@@ -22,7 +22,7 @@ export interface IncidentRow {
   readonly instanceId: string | null;
   readonly businessKey: string | null;
   readonly elementId: string | null;
-  /** The task, the outbox row or the dead letter. */
+  /** The id of the task, outbox row or dead letter that the incident is about. */
   readonly subjectId: string | null;
   readonly code: string;
   readonly message: string;
@@ -33,21 +33,21 @@ const COLUMNS = `id, kind, tenant, module, process_id AS "processId", instance_i
   element_id AS "elementId", subject_id AS "subjectId", code, message, created_at AS "createdAt",
   (SELECT business_key FROM instance WHERE id = open.instance_id) AS "businessKey"`;
 
-/** An incident's message is a copy of its subject's, and has that owner. */
+/** An incident's message is copied from its task, delivery or dead letter, so it is decrypted for that row's owner. */
 const openMessages = opening<IncidentRow>(
   (row) => (row.kind === 'dead-letter' ? row.tenant : (row.subjectId ?? row.instanceId ?? '')),
   ['message'],
 );
 
-/** `incident_open` is small whatever there was before, so that what it leads to is filtered, sorted and counted row by row. */
+/** Selects open incidents. `incident_open` stays small however many were resolved, so filters and sorts need no other index. */
 function openIncidents(database: Database, filter: IncidentFilter): Knex.QueryBuilder {
   const builder = rowsInScope(database, 'incident', filter.scope).whereNull('resolved_at');
   return whereFiltered(builder, filter, lists.incidents, CREATED);
 }
 
 /**
- * LIST_INCIDENTS. Uses `incident_open` or `incident_instance`. Materialized, because in the order of the primary key the
- * closed ones come first, mostly, and all of them would be read before the first open one.
+ * Lists open incidents, oldest first. Uses `incident_open` or `incident_instance`. The query is materialized, because a scan in
+ * the order of the primary key would read most resolved incidents before the first open one.
  */
 export function listOpenIncidents(
   database: Database,
@@ -70,17 +70,17 @@ export interface IncidentGroup {
 }
 
 export interface IncidentSummary {
-  /** Largest first. */
+  /** The groups are sorted by their number of incidents, largest first. */
   readonly groups: readonly IncidentGroup[];
   /** The count includes all incidents that the filters find, also in groups that are not shown. */
   readonly incidentCount: number;
-  /** There are more groups. */
+  /** The summary is truncated, because there are more groups than it can hold. */
   readonly isCut: boolean;
 }
 
 const MAX_GROUPS = 200;
 
-/** SUMMARIZE_INCIDENTS. Uses `incident_open` or `incident_instance`. */
+/** Counts open incidents by kind, code, process and element. Uses `incident_open` or `incident_instance`. */
 export async function summarizeOpenIncidents(
   database: Database,
   filter: IncidentFilter,

@@ -71,15 +71,15 @@ const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, pr
   failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
   created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt"`;
 
-/** Takes the key twice. */
+/** SQL that selects instance ids by business key or alias value. Bind the key to both parameters. */
 export const IDS_BY_KEY =
   'SELECT id FROM instance WHERE business_key = ? UNION ALL SELECT instance_id FROM alias WHERE value = ?';
 
 export const INSTANCE_LIST = 'list_instances';
 
 /**
- * LIST_INSTANCES, newest first: ids are drawn in time order, so the primary key is the order. Uses the
- * primary key, or `instance_failed` for the failed ones, `instance_business_key`, or the primary key of `alias`.
+ * Lists instances, newest first, by their time-ordered ids. Uses the primary key, `instance_failed` for failed instances,
+ * `instance_business_key`, or the primary key of `alias`.
  */
 export function listInstances(
   database: Database,
@@ -249,13 +249,13 @@ export const readInstanceDeliveries = returningRows<OpenDeliveryRow, [id: string
 export interface HistoryTurnRow {
   readonly turn: number;
   readonly at: Date;
-  /** JSON, as text: numbers keep their digits. */
+  /** The history entries stay a JSON string, so that numbers keep all their digits. */
   readonly entries: string;
 }
 
 const openHistory = (id: string): OpenRows<HistoryTurnRow> => opening<HistoryTurnRow>(() => id, ['entries']);
 
-/** One read ends with the turn that takes its entries to this size. */
+/** A page of history ends with the turn that brings its size to this limit. */
 export const MAX_HISTORY_PAGE_BYTES = 8 * 1024 * 1024;
 
 const historyPage = (beyond: '<' | '>', order: 'ASC' | 'DESC'): string => `
@@ -276,7 +276,7 @@ export const READ_HISTORY = {
   text: historyPage('>', 'ASC'),
 };
 
-/** The turns after `afterTurn`, in order, at most `limit`. Also of an instance whose row has gone. */
+/** Reads at most `limit` turns after `afterTurn`, in order, even if the instance's row has been deleted. */
 export async function readHistory(
   database: Database,
   id: string,
@@ -315,7 +315,7 @@ export interface InstanceIncidentRow {
   readonly resolvedAt: Date | null;
 }
 
-/** Uses `incident_instance`. What failed of the instance itself is in its journal. */
+/** Reads the incidents of an instance's tasks and deliveries. Its own failures are in its history. Uses `incident_instance`. */
 export const READ_INSTANCE_INCIDENTS = {
   name: 'read_instance_incidents',
   text: `

@@ -1,10 +1,10 @@
 /**
  * Filtered lists for operators: their statements are composed with knex.
  *
- * O1 A page is `limit` rows after the cursor in the list's order; the cursor names the last row seen, so
- *    rows that come or go between pages never shift the others.
- * O2 A composed statement has no name, so PostgreSQL does not keep it. Callers choose the filters, and each combination
- *    that stayed prepared would take about 170 kB on each connection.
+ * - A page is `limit` rows after the cursor in the list's order; the cursor names the last row seen, so
+ *   rows that come or go between pages never shift the others.
+ * - A composed statement has no name, so PostgreSQL does not keep it. Callers choose the filters, and each combination
+ *   that stayed prepared would take about 170 kB on each connection.
  */
 import type { Knex } from 'knex';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -18,13 +18,13 @@ export interface Page<Row> {
 }
 
 export interface PageRequest {
-  /** 1 or more; the route checks it. */
+  /** The page size, which the route has checked to be at least 1. */
   readonly limit: number;
   readonly cursor: string | null;
 }
 
 export interface ListQuery<Row> {
-  /** Names the list, and its cursors: one list's cursor is refused by another. */
+  /** The list's name is encoded in its cursors, so that another list refuses them. */
   readonly list: string;
   readonly builder: Knex.QueryBuilder;
   readonly page: PageRequest;
@@ -46,7 +46,7 @@ export async function readPage<Row>(
   return { rows, nextCursor: hasMore ? encodeCursor(query.list, keyOf(last)) : null };
 }
 
-/** A page of a list in the order of its ids. They are drawn in time order, so ascending is oldest first. */
+/** Reads a page in the order of its ids. Ids sort by their time of creation, so ascending means oldest first. */
 export function readPageById<Row extends { readonly id: string }>(
   database: StatementRunner,
   query: ListQuery<Row>,
@@ -92,7 +92,7 @@ export function decodeCursor(list: string, cursor: string, shape: readonly RegEx
   throw new EngineError('SUTRA.OPERATE.CURSOR_INVALID', 'the cursor was not given out by this list');
 }
 
-/** The longest one: the key of a record, 512 characters, each of them escaped in JSON, then in base64. */
+/** The longest cursor holds a record's key of 512 characters, each escaped in JSON, and then encoded as base64. */
 export const MAX_CURSOR_CHARACTERS = 4_200;
 
 function parseCursor(cursor: string): readonly string[] | null {

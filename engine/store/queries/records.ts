@@ -13,16 +13,16 @@ export interface RecordSummary extends RecordName {
 }
 
 export interface DataRecord extends RecordName {
-  /** Encoded (see `data-records.ts`). */
+  /** The value, encoded with its types (see `data-records.ts`). */
   readonly value: string;
   readonly createdAt: Date;
   readonly updatedAt: Date;
 }
 
-/** PostgreSQL has no text with a NUL; everything else can be a key. */
+/** A key can have any character except NUL, which PostgreSQL cannot store. */
 const KEY_PART = /^[^\0]+$/;
 
-/** LIST_DATA_RECORDS by key. Uses the primary key. */
+/** Lists a store's records, sorted by key. Uses the primary key. */
 export async function listDataRecords(
   database: Database,
   { tenant, store }: Omit<RecordName, 'key'>,
@@ -63,7 +63,7 @@ export async function readDataRecord(database: Database, name: RecordName): Prom
     : { tenant, store, key, ...row, value: database.cipher.open(row.value, tenant) };
 }
 
-/** Uses `data_record_pkey`. Waits for a turn that has the record. */
+/** Uses `data_record_pkey`. It waits for any turn that has locked the record. */
 export const PUT_DATA_RECORD = {
   name: 'put_data_record',
   text: `
@@ -85,7 +85,7 @@ export async function putDataRecord(
   return { tenant, store, key, value, ...row };
 }
 
-/** Uses `data_record_pkey`. Waits for a turn that has the record. */
+/** Uses `data_record_pkey`. It waits for any turn that has locked the record. */
 export const REMOVE_DATA_RECORD = {
   name: 'remove_data_record',
   text: `

@@ -32,7 +32,7 @@ export interface RunRow {
   readonly endedAt: Date | null;
 }
 
-/** Asked as "not open", so that the planner goes by the run and not through all terminal tasks. */
+/** SQL for a run's status. It tests `state <> 'open'`, so that the planner looks tasks up by run and not among all failed tasks. */
 const STATUS = `CASE
     WHEN ended_at IS NOT NULL THEN 'SUCCEEDED'
     WHEN EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = run.id AND t.state <> 'open' OFFSET 0) THEN 'FAILED'
@@ -55,7 +55,7 @@ export const readRun = returningFirst<RunRow, [id: string]>(READ_RUN);
 
 export type RunFilter = Scoped & FilterOf<typeof lists.runs>;
 
-/** LIST_RUNS, newest first. Uses the primary key, or `run_ended` for those that have not succeeded. */
+/** Lists runs, newest first. Uses the primary key, or `run_ended` for runs that have not succeeded. */
 export function listRuns(database: Database, filter: RunFilter, page: PageRequest): Promise<Page<RunRow>> {
   const builder = rowsInScope(database, 'run', filter.scope).select(database.knex.raw(RUN_COLUMNS));
   whereFiltered(builder, filter, lists.runs, {
@@ -95,7 +95,7 @@ export interface StepRow {
   readonly lastError: string | null;
   /** The type is null if the step has no result. */
   readonly contentType: string | null;
-  /** The result is also null if it is longer than was asked for. */
+  /** This is null if the step has no result, or if the result is too long for a list. */
   readonly result: Uint8Array | null;
   readonly createdAt: Date;
   readonly endedAt: Date | null;
@@ -194,7 +194,7 @@ CROSS JOIN LATERAL (
 ORDER BY a.generation`,
 };
 
-/** The latest `limit` attempts that have ended of each task, the oldest first. */
+/** Lists the last `limit` ended attempts of each task, oldest first. */
 export const listExecutions = returningRows<Execution, [taskIds: readonly string[], limit: number]>(
   LIST_EXECUTIONS,
   { open: opening<Execution>((row) => row.taskId, ['error']) },

@@ -1,4 +1,4 @@
-/** A caller's scope in SQL: the condition that lists add, and where the row with an id belongs. */
+/** Restricts lists to a caller's scope in SQL, and finds the tenant and module of a row by its id. */
 import type { Knex } from 'knex';
 import type { Place, Scope } from '../../ports/scope.ts';
 import type { ScopedTable } from '../catalogue/selections.ts';
@@ -32,12 +32,12 @@ export function rowsInScope({ knex }: Database, table: ScopedTable, scope: Scope
   const builder = knex(table);
   if (scope === null) return builder;
   const tenants = scope.flatMap(({ tenant }) => tenant ?? []);
-  // Implied by the condition below, but the planner can estimate this one and use an index for it.
+  // This filter is redundant with the scope condition, but the planner can estimate it and use an index for it.
   if (tenants.length === scope.length) builder.whereRaw(`${table}.tenant = ANY (?::text[])`, [tenants]);
   return builder.whereRaw(inScopeSql('?', table, tables[table].scope === 'channel'), [JSON.stringify(scope)]);
 }
 
-/** IS_ROW_IN_SCOPE. Uses the primary key. False also if there is no such row. */
+/** Returns false if the row is out of scope or does not exist. Uses the primary key. */
 export async function isRowInScope(
   database: Database,
   table: ScopedTable,
@@ -49,8 +49,8 @@ export async function isRowInScope(
 }
 
 /**
- * Uses the primary keys. A task that has ended is placed by the instance or run that its receipts name. If that is gone too,
- * tenant and module are empty, and only the owner of the receipt may know of it.
+ * Reads each task's tenant, module and channel by the primary keys. An ended task has the tenant and module of its receipt's
+ * instance or run. If that is deleted too, both are empty, and only the receipt's owner may see the task.
  */
 export const READ_TASK_PLACES: Statement = {
   name: 'read_task_places',

@@ -23,8 +23,8 @@ export interface SearchedDeployment {
 }
 
 /**
- * Uses `instance_live` and `instance_ended`. No index says whether a deployment has ended instances. But those of a retired
- * one ended before it retired, or within moments if a replica heard of it late, so they are gone once all that old are.
+ * Uses `instance_live` and `instance_ended`. No index finds a deployment's ended instances. But a retired deployment's instances
+ * ended before or just after it retired, so it has none once all instances of that age are purged.
  */
 export const LIST_SEARCHED_DEPLOYMENTS: Statement = {
   name: 'list_searched_deployments',
@@ -39,7 +39,7 @@ WHERE d.state <> 'retired'
 /** The deployments that may have instances. */
 export const listSearchedDeployments = returningRows<SearchedDeployment>(LIST_SEARCHED_DEPLOYMENTS);
 
-/** A lookup finds instances without reading them. */
+/** The index keys by which a search finds instances without reading their snapshots. */
 export interface Lookup {
   readonly termIds: readonly string[];
   /** A business key, or the value of an alias. */
@@ -65,7 +65,7 @@ export async function lookupOf(
   return { termIds: [...new Set(terms.flatMap((term) => termIds(cipher, term)))], key };
 }
 
-/** Uses `instance_term_search`. Each term gives its newest rows, however many it has. */
+/** Uses `instance_term_search`. It reads only the newest rows of each term, however many the term has. */
 export const LIST_INDEXED_IDS: Statement = {
   name: 'list_indexed_ids',
   text: `
@@ -82,21 +82,21 @@ ORDER BY t.instance_id DESC
 LIMIT $3::integer`,
 };
 
-/** A condition on the column `instance_id`: the lookup finds that instance. */
+/** Builds the SQL condition that the column `instance_id` names an instance that the lookup finds. */
 export function isIndexedSql({ termIds: ids, key }: Lookup): readonly [string, ...Knex.RawBinding[]] {
   const byTerm = `SELECT instance_id FROM instance_term WHERE id = ANY (?::text[]) AND id <> ''`;
   if (key === null) return [`instance_id IN (${byTerm})`, [...ids]];
   return [`instance_id IN (${byTerm} UNION ALL ${IDS_BY_KEY})`, [...ids], key, key];
 }
 
-/** A row of a list that may match. */
+/** An instance that may match a search by value, and whose variables must still be compared. */
 export interface Candidate {
   readonly instanceId: string;
   readonly createdAt: Date;
 }
 
 export interface Candidates<Row> extends Page<Row> {
-  /** When the last row was created that the statement passed over, if that is beyond its last result. */
+  /** The creation time of the last row that the scan covered, if the scan went past its last result. */
   readonly reachedAt?: Date;
 }
 
@@ -117,7 +117,7 @@ function candidatesIn(database: Database, filter: InstanceFilter): Knex.QueryBui
     .orderBy('id', 'desc');
 }
 
-/** LIST_KEYED_IDS. Uses `instance_business_key` and `alias_pkey`. */
+/** Lists the ids of instances with this business key or alias value. Uses `instance_business_key` and `alias_pkey`. */
 function listKeyedIds(
   database: Database,
   key: string,
@@ -129,7 +129,7 @@ function listKeyedIds(
   return runComposed(database, keyed.where('id', '<', before).orderBy('id', 'desc').limit(limit));
 }
 
-/** LIST_INDEXED_INSTANCES, newest first. Uses the primary key. */
+/** Lists the instances that the lookup finds, newest first. Uses the primary key. */
 export async function listIndexedInstances(
   database: Database,
   filter: InstanceFilter,
@@ -151,7 +151,7 @@ export async function listIndexedInstances(
   };
 }
 
-/** One statement passes over so many instances at most, however few of them the filter lets through. A guess: 10 ms. */
+/** One statement scans at most this many instances, however few match the filter. The number is a guess at 10 ms. */
 const WINDOW_ROWS = 10_000;
 
 /** Uses the primary key. */
@@ -205,7 +205,7 @@ WHERE i.id = ANY ($1::uuid[])
     AND $3::text <> ALL (ARRAY(SELECT a.value FROM alias AS a WHERE a.instance_id = i.id)))`,
 };
 
-/** The stored size of each of the instances that exists, and that `without` does not find. */
+/** Returns the stored size of each existing instance, except the instances that the lookup `without` finds. */
 export async function measureCandidates(
   database: Database,
   ids: readonly string[],

@@ -1,7 +1,7 @@
 /**
  * Counts for dashboards. They are computed from the rows when they are asked for, so no turn pays for them.
  *
- * S1 A count reads at most `MAX_COUNTED_ROWS` rows. If there may be more, its result says so in `isCut`.
+ * - A count reads at most `MAX_COUNTED_ROWS` rows. If there may be more, its result says so in `isCut`.
  */
 import type { Knex } from 'knex';
 import { getOrAdd } from '../../../base/get-or-add.ts';
@@ -38,7 +38,7 @@ async function countBy<Row extends object>(
   };
 }
 
-/** These two join by one look-up for each row. A plain join may read every instance, whatever the limit is. */
+/** These lateral joins do one index lookup for each row. A plain join may read every instance, whatever the limit is. */
 const INSTANCE_OF_INCIDENT = `CROSS JOIN LATERAL (
   SELECT deployment_id, process_id FROM instance WHERE id = incident.instance_id LIMIT 1
 ) AS instance`;
@@ -57,9 +57,9 @@ export interface ProcessCount {
 }
 
 /**
- * COUNT_LIVE_INSTANCES and COUNT_LIVE_OF_DEPLOYMENTS use `instance_live`, COUNT_FAILED_INSTANCES `instance_failed`. The index
- * does not say an instance's process. For a deployment with one process it need not, and the count reads no rows but the failed ones.
- * @param processIds by deployment
+ * Counts running and failed instances by process. Uses `instance_live` and `instance_failed`. Live instances of a deployment with
+ * only one process are counted from the index alone, which does not have the process id.
+ * @param processIds the process ids of each deployment
  */
 export async function countLiveInstances(
   database: Database,
@@ -91,7 +91,7 @@ export async function countLiveInstances(
     .map(({ deploymentId, count: liveCount, ...row }) => {
       const processId = row.processId ?? processIds.get(deploymentId)?.[0] ?? '';
       const failedCount = failedOf.get(`${deploymentId} ${processId}`) ?? 0;
-      // The statements see different moments.
+      // The two counts come from different snapshots, so their difference could be negative.
       return { deploymentId, processId, running: Math.max(0, liveCount - failedCount), failed: failedCount };
     });
   return { rows, isCut: [failed, ...live].some(({ isCut }) => isCut) };
@@ -99,12 +99,12 @@ export async function countLiveInstances(
 
 export interface ElementCounts {
   readonly elements: readonly { elementId: string; instances: number; incidents: number }[];
-  /** Instances whose row an earlier release wrote last. */
+  /** The number of instances whose active elements are unknown, because an earlier release wrote their row last. */
   readonly uncounted: number;
   readonly isCut: boolean;
 }
 
-/** COUNT_ACTIVE_ELEMENTS uses `instance_live`. COUNT_ELEMENT_INCIDENTS uses `incident_open`. */
+/** Counts the live instances and open incidents at each element of a process. Uses `instance_live` and `incident_open`. */
 export async function countByElement(
   database: Database,
   deploymentId: string,
@@ -144,7 +144,7 @@ export async function countByElement(
   };
 }
 
-/** The database may group by sorting, which is several times as fast by bytes as by a language's rules. */
+/** The "C" collation is used because grouping may sort, and sorting by bytes is several times as fast as by a locale. */
 const CHANNEL_NAME = ['tenant', 'module', 'channel'].map((name) => `${name} COLLATE "C" AS ${name}`).join();
 
 interface ChannelName {
@@ -170,7 +170,7 @@ const TASK_PHASE = `CASE
   ELSE 'ready'
 END AS phase`;
 
-/** COUNT_QUEUES. A scan of the tasks. */
+/** Counts each channel's tasks by state. It scans the table of tasks. */
 export function countQueues(database: Database, scope: Scope): Promise<Counted<QueueCount>> {
   const { knex } = database;
   const tasks = rowsInScope(database, 'external_task', scope).select(
@@ -204,17 +204,17 @@ export async function readClock(database: Database): Promise<Date> {
   return onlyRow(await runComposed<{ now: Date }>(database, knex.select(knex.raw('now()')))).now;
 }
 
-/** An id is drawn by a replica's clock, which may be behind the database's. */
+/** The margin for time ranges of ids. An id contains the time of a replica's clock, which may lag the database's. */
 const CLOCK_SLACK_MS = 600_000;
 
-/** The lowest UUID of version 7 that is drawn at that time. */
+/** Returns the lowest UUID that has this time as its version 7 timestamp. */
 function firstIdAt(ms: number): string {
   return ms.toString(16).padStart(12, '0').padEnd(32, '0');
 }
 
 /**
- * COUNT_STARTED uses the primary key, COUNT_ENDED `instance_ended`, and COUNT_COMPLETED `receipt_created`. The intervals
- * begin at multiples of their length, so that a chart's bars keep their heights as it moves.
+ * Counts started and ended instances, and completed tasks, by interval. Uses the primary key, `instance_ended` and
+ * `receipt_created`. Intervals begin at multiples of their length, so that a chart's bars keep their heights as it moves.
  */
 export async function countThroughput(
   database: Database,

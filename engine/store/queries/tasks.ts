@@ -53,7 +53,7 @@ const openTasks = opening<TaskRow>(
   ['headers'],
 );
 
-/** An expired lock is nobody's: its owner shows as null although the row still has the name. */
+/** The owner of an expired lock is shown as null, although the row still has the name. */
 const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, version, process_id AS "processId",
   channel, instance_id AS "instanceId", element_id AS "elementId", idempotency_key AS "idempotencyKey",
   generation AS "attempts",
@@ -69,7 +69,7 @@ export const IS_LOCKED = either(
   '(lock_owner IS NULL OR visible_at <= now())',
 );
 
-/** The states of a row, and the words that lists print for them. They are text, so that the plan can use a partial index. */
+/** The SQL condition for each value of the state filter. States are literals, so that the plan can use a partial index. */
 const IN_STATE = {
   open: `state = 'open'`,
   failed: `state = 'failed'`,
@@ -80,10 +80,7 @@ const IN_STATE = {
   waiting: `state = 'open' AND NOT held AND lock_owner IS NULL AND visible_at > now()`,
 };
 
-/**
- * LIST_EXTERNAL_TASKS, oldest first. Uses the primary key, `external_task_instance` or
- * `external_task_failed`.
- */
+/** Lists tasks, oldest first. Uses the primary key, `external_task_instance` or `external_task_failed`. */
 export function listExternalTasks(
   database: Database,
   filter: TaskFilter,

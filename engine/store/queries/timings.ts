@@ -33,18 +33,18 @@ export interface Sample {
   readonly instances: readonly (ProcessName & { readonly id: string; readonly deploymentId: string })[];
   /** The sample was drawn from this many instances. */
   readonly instanceCount: number;
-  /** There are more than that. */
+  /** The count reached its limit, so there may be more instances than `instanceCount`. */
   readonly isCut: boolean;
 }
 
-/** A caller in another version of the chosen deployment's module has called another version of the process. */
+/** Matches instances of calling processes. Other versions of the chosen module are left out, since they call their own version. */
 const IS_CALLER = `(tenant, module, process_id) IN (
     SELECT c.tenant, c.module, c."processId" FROM jsonb_to_recordset(?::jsonb) AS c (tenant text, module text, "processId" text))
   AND NOT EXISTS (SELECT FROM deployment AS d WHERE d.id = ?::text AND d.module = instance.module AND d.id <> instance.deployment_id)`;
 
 /**
- * SAMPLE_INSTANCES: of those that may have had a turn in the period. Uses `instance_live` and `instance_ended`. A hash of the
- * id draws them, so the same question gets the same answer.
+ * Samples the instances that may have had a turn in the period. Uses `instance_live` and `instance_ended`. They are chosen by a
+ * hash of the id, so the same request gets the same sample.
  */
 export async function sampleInstances(
   database: Database,
@@ -89,10 +89,10 @@ export async function sampleInstances(
   return { instances, instanceCount, isCut: instanceCount >= MAX_COUNTED_ROWS };
 }
 
-/** The engine's thread parses one statement's rows between other work. A guess: some milliseconds. */
+/** The most history rows in one statement. It is a guess, so that parsing them blocks the engine for only milliseconds. */
 const CHUNK_ROWS = 1_000;
 
-/** Uses the primary key. Of the first instance, only the turns after $2. */
+/** Reads a chunk of several instances' histories, starting after turn $2 of the first instance. Uses the primary key. */
 export const READ_HISTORIES: Statement = {
   name: 'read_histories',
   text: `
@@ -118,7 +118,7 @@ WHERE bytes_before < ${READ_CHUNK_BYTES}
 ORDER BY place, turn`,
 };
 
-/** A turn of the instance at `place` in the list. */
+/** A turn of the history. `place` is the index of its instance in the requested list of ids. */
 export type PlacedTurn = HistoryTurnRow & { readonly place: number };
 
 /** All turns of the instances, one instance after the other, a chunk at a time. */

@@ -58,16 +58,16 @@ interface FurtherFilters {
   deploymentId: string;
   processIds: readonly string[];
   elementIds: readonly string[];
-  /** Any of them. */
+  /** A task matches if any of these groups is among its candidates. */
   candidateGroups: readonly string[];
-  /** Assigned to the person, or to nobody with the person or one of their groups as a candidate. */
+  /** Matches the tasks assigned to this person, and unassigned tasks for which the person or one of their groups is a candidate. */
   inboxOf: Person;
   /** Only the tasks of the instances that this lookup finds are listed. */
   lookup: Lookup;
 }
 
 const DUE = `COALESCE(due_at, 'infinity')`;
-/** The first test is for the planner. If no row has a name, it guesses that many match, and reads the whole table. */
+/** Tests whether arrays overlap. Without the check for an empty array, the planner scans a table whose arrays are all empty. */
 const overlaps = (column: string): string => `(${column} <> '{}' AND ${column} && ?::text[])`;
 const IS_CANDIDATE = `(${overlaps('candidate_users')} OR ${overlaps('candidate_groups')})`;
 
@@ -80,7 +80,7 @@ const CONDITIONS: Conditions<UserTaskFilter> = {
   businessKeys: (keys) => [`(instance_id, ${CALL_ID}) IN (${CALLS_BY_BUSINESS_KEYS})`, [...keys], [...keys]],
   tenants: bound('tenant = ANY (?::text[])'),
   deploymentId: bound('deployment_id = ?'),
-  // With one value, the index gives the order too.
+  // A single id is compared with `=`, so that the index also provides the sort order.
   processIds: (ids) =>
     ids.length === 1 ? ['process_id = ?', ...ids] : ['process_id = ANY (?::text[])', [...ids]],
   elementIds: bound('element_id = ANY (?::text[])'),
@@ -137,7 +137,6 @@ const COLUMNS = `id, title AS name, element_id AS "elementId", process_id AS "pr
 
 const open = opening<UserTaskRow>((row) => row.instanceId, ['name']);
 
-/** LIST_USER_TASKS. */
 export async function listUserTasks(
   database: Database,
   access: UserTaskAccess,

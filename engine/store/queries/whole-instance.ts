@@ -16,15 +16,15 @@ export interface WholeInstance {
 
 type Value = ReturnType<typeof decodeLargeValue>;
 
-/** One for the process, as the heap is. */
+/** The memory gate is shared by the whole Node process, because the heap is. */
 const gate = new MemoryGate(heapLimits.requestBytes);
 
-/** Each try reads only the values that changed since the last one. */
+/** The most attempts to read an instance that keeps changing. Each reads only the values that changed since the last. */
 const MAX_TRIES = 20;
 
 /**
- * Reads the values that did not come with the row. The caller should answer without another wait for the database: the
- * next large instance is read from now on. Null: the instance was deleted meanwhile.
+ * Reads the values that did not come with the row, or returns null if the instance was deleted meanwhile. The caller should
+ * respond without another query, because the next large instance may be loaded as soon as this returns.
  */
 export async function wholeInstance(database: Database, first: InstanceRow): Promise<WholeInstance | null> {
   const leave =

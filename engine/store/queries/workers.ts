@@ -34,10 +34,10 @@ export interface WorkerSummary extends NewRegistration {
   readonly slots: number;
   readonly activeLocks: number;
   readonly status: (typeof WORKER_STATUSES)[number];
-  /** It has called lately, or holds a lock. */
+  /** The worker is not revoked, and has contacted the engine recently or holds a lock. */
   readonly isPresent: boolean;
   readonly registeredAt: Date;
-  /** Exact to ten seconds. */
+  /** The time of the worker's last contact, accurate to ten seconds. */
   readonly lastContactAt: Date;
   readonly revokedAt: Date | null;
 }
@@ -64,7 +64,7 @@ CROSS JOIN LATERAL (
     AND t.visible_at > now()
 ) AS held`;
 
-/** The id is the lock owner here. A worker that fetched under two scopes belongs to no single tenant. */
+/** Selects unregistered workers, with the lock owner as the id. The tenant is null for a worker that fetched for several. */
 const POLLING = `
 SELECT p.lock_owner, CASE WHEN bool_or(p.is_streaming) THEN 'streaming' ELSE 'polling' END, NULL, NULL, NULL, NULL,
   CASE WHEN count(DISTINCT COALESCE(p.tenant, '')) = 1 THEN min(p.tenant) END,

@@ -14,7 +14,7 @@ export interface RunChannelRow {
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** The lock of `LOCK_MODULE`, so that a package and a published contract do not both take a channel. */
+/** Takes the same lock as `LOCK_MODULE`, so that a package and a published contract cannot both take a channel. */
 export const LOCK_RUN_CHANNELS: Statement = {
   name: 'lock_run_channels',
   text: `
@@ -60,7 +60,7 @@ FROM run_channel
 WHERE id = $1::text`,
 };
 
-/** None when there is no such channel. */
+/** Returns the files of a channel's generated package, or an empty list if there is no such channel. */
 export async function readRunChannelFiles(runner: StatementRunner, id: string): Promise<DeploymentFile[]> {
   const [row] = await runner.run<{ files: string }>(READ_RUN_CHANNEL_FILES, [id]);
   return filesOf(JSON.parse(row?.files ?? '{}') as RunChannelRow['files']);
@@ -80,7 +80,7 @@ export interface ServedRow {
   readonly servicesRevision: number;
 }
 
-/** Scans. A generated package counts as a deployment that drains for ever: it has tasks, and starts nothing. */
+/** Scans both tables. A generated package counts as a deployment that drains for ever: it has tasks, and starts nothing. */
 export const LIST_SERVED_DEPLOYMENTS: Statement = {
   name: 'list_served_deployments',
   text: `
@@ -96,5 +96,5 @@ FROM (
 ORDER BY "deployedAt", id`,
 };
 
-/** Everything whose channels a replica serves, the oldest first. */
+/** Lists the deployments and generated packages whose channels a replica serves, oldest first. */
 export const listServedDeployments = returningRows<ServedRow>(LIST_SERVED_DEPLOYMENTS);

@@ -14,7 +14,7 @@ export interface Debounce {
   readonly maxWaitMs: number;
 }
 
-/** No worker has ever had the task. The state is not asked as "open", so that the planner goes by the id. */
+/** Holds if no worker has ever had the task. It avoids `state = 'open'`, so that the planner uses the primary key. */
 const HAS_NOT_BEGUN = `generation = 0 AND state NOT IN ('failed', 'blocked')`;
 
 /** The locks are taken in one order, so that two batches cannot deadlock. */
@@ -35,7 +35,7 @@ LEFT JOIN LATERAL (SELECT id FROM external_task WHERE id = s.id AND ${HAS_NOT_BE
 WHERE s.debounce_key = ANY ($1::text[])`,
 };
 
-/** Keeps workers and other replicas from the latest job of each key. Returns the runs of those jobs, which the caller must lock. */
+/** Locks each key and its latest job against workers and other replicas. Returns those jobs' runs, which the caller must lock. */
 export async function lockDebounceKeys(runner: StatementRunner, keys: readonly string[]): Promise<string[]> {
   const [, latest] = await Promise.all([
     runner.run(LOCK_DEBOUNCE_KEYS, [keys]),

@@ -1,4 +1,4 @@
-/** The retention of runs. A run goes with its steps, and with the tasks and incidents that are left of it. */
+/** Purges expired runs, with their steps and their remaining tasks and incidents. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import type { RowRange } from '../maintenance/purge.ts';
@@ -28,7 +28,7 @@ FROM (
 WHERE rows_before < $3::integer`,
 };
 
-/** Uses the indexes by run. A task that was re-armed meanwhile keeps its run. */
+/** Uses the indexes by run. A run is kept if one of its tasks has been retried since the run was selected. */
 export const DELETE_RUNS: Statement = {
   name: 'delete_runs',
   text: `

@@ -1,8 +1,8 @@
 /**
- * Rows of runs. A run's row is the lock for everything that changes its steps.
+ * Stores runs. Any change to a run's steps needs the lock on the run's row.
  *
- * R1 Several runs are locked in the order of their ids.
- * R2 A turn locks a task and then waits for its run. So whoever holds a run never waits for a task that a worker may have.
+ * - Several runs are locked in the order of their ids.
+ * - A turn locks a task before its run. So a transaction that holds a run never waits for a task that a worker may have.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
@@ -26,7 +26,7 @@ export interface RunKeys {
   readonly apart: string;
   /** `sutra enqueue` of 0.2.0 gave a run its job's own key. This is null if `given` does not have the form of a job's key. */
   readonly ofJob: string | null;
-  /** A run of another name is never the earlier run. That holds for the key of a job, and for a key from a header. */
+  /** If true, only a run with the same name counts as a duplicate. That applies to a job's key, and to a key from a header. */
   readonly isPerName: boolean;
 }
 
@@ -64,7 +64,7 @@ export async function insertRun(
   return row?.createdAt ?? null;
 }
 
-/** 0.2.0 may have made two runs of one job: one for the command, one for a client. The first counts. */
+/** Release 0.2.0 may have made two runs for one job key, one from the command and one from a client. The older run is used. */
 export const FIND_RUN: Statement = { name: 'find_run', text: `${EARLIER_RUN}\nORDER BY created_at` };
 
 export async function findRun(
@@ -108,7 +108,7 @@ export interface LockedRun {
   readonly isFinished: boolean;
 }
 
-/** Uses the primary key. A statement of its own: those behind it must see what the previous holder has committed. */
+/** Uses the primary key. It is a separate statement, so that later statements see the previous lock holder's commit. */
 export const LOCK_RUNS: Statement = {
   name: 'lock_runs',
   text: `

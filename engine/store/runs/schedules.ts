@@ -34,9 +34,9 @@ interface ScheduleFields extends ScheduleName {
 }
 
 export interface StoredSchedule extends ScheduleFields {
-  /** JSON. */
+  /** The input of each scheduled job, as JSON. */
   readonly input: string;
-  /** The channel decides the terms that are null. */
+  /** For each term that is null, the channel's own setting applies. */
   readonly terms: {
     readonly retry: Partial<Backoff> | null;
     readonly timeoutMs: number | null;
@@ -78,7 +78,7 @@ WHERE tenant = $1::text AND module = $2::text AND name <> $3::text`,
 export const countOtherSchedules = async (runner: StatementRunner, name: ScheduleName) =>
   onlyRow(await runner.run<{ count: number; nowMs: number }>(COUNT_OTHER_SCHEDULES, nameValues(name)));
 
-/** Uses the unique index. The same times keep their next one, so an application that sets its schedules at each start loses none. */
+/** Uses the unique index. An unchanged cron and time zone keep the next due time, so setting a schedule again skips no job. */
 export const PUT_SCHEDULE: Statement = {
   name: 'put_schedule',
   text: `
@@ -107,7 +107,7 @@ export async function putSchedule(
   return row ?? null;
 }
 
-/** Uses the unique index. It waits for an occurrence that is under way, so none comes after it. */
+/** Uses the unique index. It waits if the schedule is firing, so no job is added after the deletion. */
 export const DELETE_SCHEDULE: Statement = {
   name: 'delete_schedule',
   text: `
@@ -120,7 +120,7 @@ export const deleteSchedule = returningCount<[ScheduleName, Scope]>(DELETE_SCHED
   bind: (name, scope) => [...nameValues(name), scope && JSON.stringify(scope)],
 });
 
-/** LIST_SCHEDULES, oldest first. */
+/** Lists schedules, oldest first. */
 export function listSchedules(
   database: Database,
   filter: Scoped & FilterOf<typeof lists.schedules>,
@@ -131,7 +131,7 @@ export function listSchedules(
   return readPageById<ShownSchedule>(database, { list: 'list_schedules', builder, page }, 'asc');
 }
 
-/** Uses `schedule_due`. The locks end with the statement: they only leave out those that another replica is firing. */
+/** Uses `schedule_due`. The row locks end with the statement. They only skip schedules that another replica is firing. */
 const selectDue = (filter: string): string => `
 SELECT id
 FROM schedule
@@ -199,7 +199,7 @@ SET revision = revision + 1, last_due_at = due_at, due_at = to_timestamp($2::dou
 WHERE id = $1::uuid`,
 };
 
-/** The transaction must hold the row. */
+/** Records a firing's outcome and sets the next due time. The transaction must have locked the schedule. */
 export const moveSchedule =
   returningNothing<[id: string, nextAtMs: number | null, outcome: string, runId: string | null]>(
     MOVE_SCHEDULE,

@@ -84,7 +84,7 @@ export const readStepOutcomes = returningRows<StepStanding, [ids: readonly strin
 export interface NewStep extends KnownStep {
   readonly position: number;
   readonly after: StepDependency | null;
-  /** `skipped`: it gets no task. */
+  /** Says when the step starts. A skipped step gets no task. */
   readonly start: 'now' | 'waiting' | 'skipped';
   readonly terms: TaskTerms;
   readonly maxAttempts: number;
@@ -127,7 +127,7 @@ export function insertSteps(runner: StatementRunner, steps: readonly NewStep[]):
   return runner.run(INSERT_STEPS, NEW_STEPS.values('many', steps));
 }
 
-/** Uses `external_task_pkey`. A held task does not keep its deployment from retiring, so the run does, as a caller. */
+/** Uses `external_task_pkey`. A held task does not keep its deployment from retiring, so the run is recorded as a caller of it. */
 export const HOLD_STEPS: Statement = {
   name: 'hold_steps',
   text: `
@@ -168,7 +168,7 @@ export interface DelayedStep {
   readonly dueInMs: number;
 }
 
-/** Sets when new tasks are due, behind the statements that insert and hold them. */
+/** Sets when new tasks are due. Run it after the statements that insert and hold them. */
 export const delaySteps = returningRows<
   DelayedStep,
   [tasks: readonly { readonly id: string; readonly time: StepTime | null }[]]
@@ -257,8 +257,8 @@ GROUP BY channel`,
 };
 
 /**
- * Records how steps have ended, behind the statements that removed their tasks or made them terminal. It sends its statements
- * before it waits. Resolves to the number of tasks that became fetchable, by channel.
+ * Records how steps have ended. Run it after the statements that removed their tasks or made them terminal. It issues all its
+ * statements before it awaits any, and returns the number of tasks that became fetchable on each channel.
  */
 export async function endSteps(
   runner: StatementRunner,
@@ -290,5 +290,5 @@ FROM external_task AS t
 WHERE s.id = $1::uuid AND t.id = $1::uuid`,
 };
 
-/** Brings a step up to date behind the statements that have replayed its task. */
+/** Copies a replayed task's channel and terms to its step. Run it after the statements that replay the task. */
 export const reopenStep = returningNothing<[id: string]>(REOPEN_STEP);

@@ -1,9 +1,9 @@
 /**
  * The state of services' gates: which tasks are locked, how many were handed out in the last minute, and the circuit.
  *
- * G1 A claim locks the service's row first and counts in a later statement. Counting in the same statement would use a
- *    snapshot from before the lock, and two replicas could both take the last slot.
- * G2 The row lists the tasks that its gate has handed out. Each is looked up, because a lock expires without a statement.
+ * - A claim locks the service's row first and counts in a later statement. Counting in the same statement would use a
+ *   snapshot from before the lock, and two replicas could both take the last slot.
+ * - The row lists the tasks that its gate has handed out. Each is looked up, because a lock expires without a statement.
  */
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import type { Connection, Statement } from '../driver/database.ts';
@@ -14,7 +14,7 @@ import type { LivePair } from '../tasks/fetch.ts';
 
 const epochMs = (instant: string): string => `(EXTRACT(EPOCH FROM ${instant}) * 1000)::double precision`;
 
-/** The time of the last hand-out within one second, and how many there were in that second. */
+/** For each second in which tasks were handed out, this has the time of the last hand-out and their number. */
 export type Starts = readonly (readonly [atMs: number, count: number])[];
 
 /** Times are the database's, in milliseconds since the epoch. */
@@ -23,16 +23,16 @@ export interface GateState {
   readonly nowMs: number;
   readonly policy: ServicePolicy;
   readonly isPaused: boolean;
-  /** The locked tasks. Empty unless the policy limits them. */
+  /** The ids of the service's locked tasks. The list is empty unless the policy limits concurrency. */
   readonly taskIds: readonly string[];
-  /** Of those locks; null without any. */
+  /** The earliest expiry among the locks of the service's tasks, or null if none is locked. */
   readonly firstExpiryMs: number | null;
-  /** Oldest first. Empty unless the policy has a rate. */
+  /** The recent hand-outs of tasks, oldest first. The list is empty unless the policy has a rate limit. */
   readonly starts: Starts;
   readonly failures: number;
   /** This is the earliest time for the next probe, or null if the circuit is closed. */
   readonly openUntilMs: number | null;
-  /** The last probe, until its outcome is recorded. */
+  /** The id of the task that probes the open circuit, until its outcome is recorded. */
   readonly probeId: string | null;
   readonly isProbeLocked: boolean;
   /** Locks may exist that the row does not list, because they were taken without this limit. */
@@ -83,7 +83,7 @@ const lockedOfLevel = (priorities: string): string => `
     AND ${IS_LOCKED}
   OFFSET 0`;
 
-/** Uses `external_task_fetch`. It also reads the tasks that wait for their retry time, so it runs only after a change. */
+/** Uses `external_task_fetch`. It also reads tasks that wait for a retry, so it runs only after a service's settings change. */
 export const FIND_LOCKED_TASKS: Statement = {
   name: 'find_locked_tasks',
   text: `
@@ -144,7 +144,7 @@ export function withLocks(
   };
 }
 
-/** Uses the primary key. A recount is repeated once all replicas apply the gate. */
+/** Uses the primary key. If locks were recounted before all replicas knew of the limit, it schedules another recount. */
 export const WRITE_GATE: Statement = {
   name: 'write_gate',
   text: `
@@ -168,7 +168,7 @@ export async function writeGate(transaction: Connection, state: GateState): Prom
   ]);
 }
 
-/** Uses the primary key. A closed circuit without failures is not even locked. */
+/** Uses the primary key. If the circuit is closed and has no failures, the service's row is neither locked nor written. */
 export const RECORD_SUCCESSES: Statement = {
   name: 'record_successes',
   text: `
@@ -196,8 +196,8 @@ RETURNING open_until IS NOT NULL AS "isOpen", failures`,
 };
 
 /**
- * Records attempts that ended alike, one after the other. Once a circuit is open, only its probe counts.
- * @returns the circuit afterwards; null if nothing changed
+ * Records consecutive successes or failures in a service's circuit breaker. Once the circuit is open, only its probe counts.
+ * @returns the circuit's new state, or null if nothing changed
  */
 export async function recordOutcomes(
   connection: Connection,

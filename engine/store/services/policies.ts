@@ -18,7 +18,7 @@ export interface ServiceName {
 
 /** Packages and operators choose these settings. */
 export interface ServiceSettings {
-  /** 0: it has no policy yet. */
+  /** The version is 0 if the service has no policy yet. */
   readonly policyVersion: number;
   readonly policy: ServicePolicy;
   readonly pausedAt: Date | null;
@@ -34,7 +34,7 @@ export interface ServiceRow extends ServiceName, ServiceSettings {
 const COLUMNS = `id, tenant, module, name, revision, policy_version AS "policyVersion", policy, paused_at AS "pausedAt",
   pause_reason AS "pauseReason"`;
 
-/** A scan: there are as many rows as services were given a policy or paused. */
+/** Scans the table, which has at most one row for each service. */
 export const LIST_SERVICES: Statement = {
   name: 'list_services',
   text: `
@@ -54,7 +54,7 @@ ON CONFLICT (tenant, module, name) DO UPDATE SET revision = s.revision
 RETURNING ${COLUMNS}, now()`,
 };
 
-/** Uses the primary key. The state of a rule that is removed is forgotten. */
+/** Uses the primary key. Removing a limit or the circuit breaker also clears its counters. */
 export const UPDATE_SERVICE: Statement = {
   name: 'update_service',
   text: `
@@ -78,8 +78,8 @@ export interface ServiceChange extends Partial<ServiceSettings> {
 
 /**
  * Changes a service under the lock of its row, so a claim at its gate is wholly before or after the change.
- * @param decide null: nothing is changed
- * @returns in how many milliseconds every replica applies the service's gate
+ * @param decide returns the change, or null to change nothing
+ * @returns the milliseconds until every replica applies the service's gate
  */
 export async function changeService(
   transaction: Connection,

@@ -3,7 +3,7 @@ import type { Connection, Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 import type { Poller } from '../workers/pollers.ts';
 
-/** A replica writes its streams again within a third of this. After its crash they count as connected for this long. */
+/** A stream counts as connected for this long after its row was written. Replicas refresh the row within a third of that. */
 export const STREAM_ROW_SECONDS = 30;
 
 export interface StreamRow extends Poller {
@@ -41,7 +41,7 @@ export interface StreamKind {
   readonly knowsQuery: boolean;
 }
 
-/** A scan of the streams. */
+/** Scans the whole table of connected streams. */
 export const READ_STREAM_KINDS: Statement = {
   name: 'read_stream_kinds',
   text: `
@@ -50,7 +50,7 @@ FROM worker_stream
 WHERE expires_at > now()`,
 };
 
-/** Streams with the same access that agree in knowing the query are one entry. */
+/** Lists the distinct combinations of a connected stream's access and whether it can answer the query. */
 export const readStreamKinds = returningRows<StreamKind, [queryName: string]>(READ_STREAM_KINDS);
 
 const expired = (table: string, key: string, age = '0 seconds'): string => `
@@ -58,7 +58,7 @@ const expired = (table: string, key: string, age = '0 seconds'): string => `
   WHERE ${key} = ANY (ARRAY(
     SELECT ${key} FROM ${table} WHERE expires_at < now() - interval '${age}' FOR UPDATE SKIP LOCKED))`;
 
-/** A scan of the four tables. A query that was taken may still be running after its dispatch wait. */
+/** Deletes expired streams, sticky rows and queries by scanning. Queries stay longer, because a taken one may still be running. */
 export const SWEEP_STREAMS: Statement = {
   name: 'sweep_streams',
   text: `

@@ -1,4 +1,4 @@
-/** The locks that streams hold. */
+/** Checks and expires the task locks that streaming workers hold. */
 import type { Connection, Statement } from '../driver/database.ts';
 import { IS_INTERRUPTED } from '../tasks/contract-rules.ts';
 import type { TaskLock } from '../tasks/tasks.ts';
@@ -25,7 +25,7 @@ export async function findEndedLocks<Lock extends TaskLock>(
   return rows.flatMap(({ index }) => locks[index] ?? []);
 }
 
-/** Uses `external_task_pkey`. One row, because to wait for a turn's row while holding others could deadlock. */
+/** Uses `external_task_pkey`. It updates one row, because waiting for a row while holding others could deadlock with a turn. */
 export const EXPIRE_LOCK: Statement = {
   name: 'expire_lock',
   text: `

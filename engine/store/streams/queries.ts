@@ -1,4 +1,4 @@
-/** Queries that wait for a slot on any replica, and their outcomes on the way back. */
+/** Passes queries to streaming workers on any replica, and passes their results back. */
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 
@@ -11,7 +11,7 @@ export interface QueryHead {
 }
 
 export interface Query extends QueryHead {
-  /** JSON: what the worker's handler is called with. */
+  /** The argument of the worker's query handler, as JSON. */
   readonly request: string;
 }
 
@@ -28,7 +28,7 @@ export async function offerQuery(connection: Connection, query: Query, waitMs: n
   await connection.run(OFFER_QUERY, [id, name, tenant, module, instanceId, request, waitMs]);
 }
 
-/** A scan of the queries in transit. */
+/** Scans the table, which holds only the queries in progress. */
 export const READ_OFFERED_QUERIES: Statement = {
   name: 'read_offered_queries',
   text: `

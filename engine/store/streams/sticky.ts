@@ -10,7 +10,7 @@ import { lockEnd } from '../tasks/contract-rules.ts';
 import { openFetched, type FetchedTask, type LivePair } from '../tasks/fetch.ts';
 import type { NewLock } from '../tasks/tasks.ts';
 
-/** An instance that has had no sticky task for this long prefers nobody. It also bounds the table. */
+/** An instance forgets its preferred worker after this long without a sticky task, which also bounds the table's size. */
 export const STICKY_MINUTES = 60;
 
 /** This condition holds for a task `t` that no worker has had yet. */
@@ -59,7 +59,7 @@ export interface Preference {
   readonly lockOwner: string;
 }
 
-/** Call this in the commit that parks the tasks. It returns those whose instance's last worker is connected. */
+/** Reserves tasks for their instance's last worker, if it is connected, and returns them. Call it in the commit that parks them. */
 export function preferWorkers(
   runner: StatementRunner,
   tasks: readonly { readonly id: string; readonly instanceId: string; readonly waitMs: number }[],
@@ -126,7 +126,7 @@ export async function lockStickyTask(
   return (await openFetched(connection, rows))[0] ?? null;
 }
 
-/** Uses `sticky_task_owner`, `external_task_pkey`. A task that a turn is writing is skipped, and waits to the end. */
+/** Uses `sticky_task_owner` and `external_task_pkey`. A task that a turn has locked is skipped, and waits out its reservation. */
 export const FREE_STICKY_TASKS: Statement = {
   name: 'free_sticky_tasks',
   text: `
@@ -147,7 +147,7 @@ WHERE id = ANY (ARRAY(
 RETURNING channel`,
 };
 
-/** Lets anybody fetch the tasks that wait for these workers. Answers the channel of each. */
+/** Lets any worker fetch the tasks that are reserved for these workers. Returns each task's channel. */
 export async function freeStickyTasks(
   connection: Connection,
   lockOwners: readonly string[],

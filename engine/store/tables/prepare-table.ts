@@ -1,9 +1,9 @@
 /**
  * Runs the migrations of a declared store, and finds its table.
  *
- * P1 The package's SQL runs only on a connection of the store's own user, and only in the engine's database.
- * P2 All migrations of a store are one transaction, under a lock that every replica takes.
- * P3 Turns use the table through the engine's connection, so the store's user must itself have the rights that they use.
+ * - The package's SQL runs only on a connection of the store's own user, and only in the engine's database.
+ * - All migrations of a store are one transaction, under a lock that every replica takes.
+ * - Turns use the table through the engine's connection, so the store's user must itself have the rights that they use.
  */
 import pg from 'pg';
 import { asError } from '../../../base/as-error.ts';
@@ -22,21 +22,21 @@ export interface StoreSetup {
   readonly user: string | null;
   readonly password: string | null;
   readonly migrations: readonly { readonly path: string; readonly sql: string }[];
-  /** By the column that takes each, if the table has it. Null: the store needs no table. */
+  /** The labels to write into each row, by column name, if the table has that column. This is null if the store needs no table. */
   readonly labels: StoreTable['labels'] | null;
 }
 
-/** Its message says why, and has no secret. */
+/** A declared data store cannot be used. The message says why, and contains no secret. */
 export class StoreUnusable extends Error {
   override readonly name = 'StoreUnusable';
 }
 
 const OWN_DATABASE = "must name the engine's own PostgreSQL database, because a turn is one commit";
 const MAX_MESSAGE_LENGTH = 300;
-/** A migration that waits for a table makes all turns wait behind it. A guess. */
+/** A store's migration waits only this long for a table, because turns queue after it. The time is a guess. */
 const LOCK_TIMEOUT = '5s';
 
-/** No two servers start in the same microsecond. */
+/** The server is identified by its start time, because no two servers start in the same microsecond. */
 export const READ_DATABASE_IDENTITY: Statement = {
   name: 'read_database_identity',
   text: `
@@ -110,7 +110,7 @@ function targetOf({ url, user, password }: StoreSetup, own: Identity): PgTarget 
   }
   if ((target.parameters.get('dbname') ?? target.database) !== own.name)
     throw new StoreUnusable(`its URL ${OWN_DATABASE}, and it names another`);
-  // It may be meant to choose the schema.
+  // An unknown URL parameter is refused, because its author may have meant it to choose the schema.
   if (target.ignored.length > 0)
     throw new StoreUnusable(
       `its URL has the unknown parameter ${target.ignored.join(', ')}; search_path chooses the schema`,

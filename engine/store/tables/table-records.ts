@@ -1,5 +1,5 @@
 /**
- * The statements for records in a package's own table, `data_store`. They have the parameters and answers of those for
+ * The statements for records in a package's own table, `data_store`. They have the same parameters and results as those for
  * `data_record` (`../instances/data-records.ts`). The table is the author's: its rows are plain JSON, and never encrypted.
  */
 import pg from 'pg';
@@ -11,7 +11,7 @@ import { firstChunkOf } from '../instances/values.ts';
 
 export type StoreTable = NonNullable<RecordKey['table']>;
 
-/** Their parameters: tenants, stores and keys; for `insert` and `update` also values and revisions. */
+/** Each statement takes arrays of tenants, stores and keys. `insert` and `update` also take values and revisions. */
 export type RecordStatements = Readonly<Record<'read' | 'lock' | 'insert' | 'update' | 'delete', Statement>>;
 
 const KEYS = 'unnest($1::text[], $2::text[], $3::text[]) AS k (tenant, store, key)';
@@ -19,7 +19,7 @@ const ROWS =
   'unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[]) AS k (tenant, store, key, value, rev)';
 const MATCH = 'd.store_name = k.store AND d.store_key = k.key';
 
-/** Unnamed, so that no connection keeps a statement for each schema. */
+/** The statements have no names, so that connections do not keep a prepared statement for each schema. */
 export function tableStatements({ schema, labels }: StoreTable): RecordStatements {
   const table = `${pg.escapeIdentifier(schema)}.data_store AS d`;
   const columns = Object.keys(labels).map((name) => `, ${pg.escapeIdentifier(name)}`);
@@ -49,7 +49,7 @@ UPDATE ${table} SET store_value = k.value, rev = k.rev, updated_at = now() FROM 
   };
 }
 
-/** SQL. Cut as the time of a turn is. */
+/** Builds SQL for a timestamp in milliseconds since the epoch, truncated as a turn's time is. */
 export function millisecondsOf(column: string): string {
   return `(extract(epoch FROM date_trunc('milliseconds', ${column})) * 1000)::float8`;
 }
@@ -72,7 +72,7 @@ export class TableRefusal extends Error {
 /** These SQLSTATE classes mean bad data, a constraint, a missing schema, table or right, or an exception of a trigger. */
 const OF_THE_TABLE = /^(?:22|23|27|3F|42|44|P0)...$/;
 
-/** `error` itself if it is not the table's doing, such as an outage. */
+/** Wraps an error that the package's table caused. Any other error, such as an outage, is returned unchanged. */
 export function asTableRefusal({ schema }: StoreTable, isOfWrite: boolean, error: unknown): unknown {
   const isOfTable = !(error instanceof EngineError) && OF_THE_TABLE.test(codeOf(error));
   return isOfTable ? new TableRefusal(schema, isOfWrite, error) : error;

@@ -1,10 +1,10 @@
 /**
- * What an operator changes of a task, whoever holds it: its budget, its priority, how long its lock lasts.
+ * Lets an operator change a task's retries, priority or lock duration, even while a worker holds it.
  *
- * J1 The task's state stays. Where the new retries make it terminal or open it again, the caller has that decided next.
- * J2 A lock is extended only where there is one: asked for it, the statement changes nothing of a task without.
- * J3 The policy records that someone chose the retries: until then Camunda 7 clients are told that there are none.
- * J4 The retries of a contract's task, and anything of a blocked one, are not changed here.
+ * - The task's state does not change here. If the new retries make it terminal or reopen it, the caller does that next.
+ * - A request to extend the lock changes nothing at all if the task has no lock.
+ * - The policy records that the retries were set explicitly. Until then, Camunda 7 clients are told that none are set.
+ * - The retries of a task under a contract cannot be changed here, and a blocked task cannot be changed at all.
  */
 import type { Connection, Statement } from '../driver/database.ts';
 import { HAS_CONTRACT, lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
@@ -18,7 +18,7 @@ export interface TaskAdjustment {
   readonly lockDurationMs: number | null;
 }
 
-/** Uses `external_task_pkey`. Waits for a turn that has the row. */
+/** Uses `external_task_pkey`. It waits for any turn that has locked the task's row. */
 export const ADJUST_TASK: Statement = {
   name: 'adjust_task',
   text: `
@@ -42,7 +42,7 @@ RETURNING t.channel, t.instance_id AS "instanceId", t.state = 'failed' AS "isTer
 
 type Adjusted = TaskPlace & { readonly isTerminal: boolean };
 
-/** Returns null if there is no such task or no lock to extend, or if J4 applies. */
+/** Returns null if the task is missing, blocked or interrupted, has no lock to extend, or has a contract that fixes its retries. */
 export async function adjustTask(
   connection: Connection,
   taskId: string,

@@ -1,11 +1,11 @@
-/** Exact counts of the tasks that wait for a worker or are with one. Unlike `topics.ts`, it reads every one of them. */
+/** Counts ready and locked tasks exactly. Unlike `topics.ts`, it reads all of them. */
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 
 export interface BacklogRow {
   readonly deploymentId: string;
   readonly channel: string;
-  /** A worker could take them now. */
+  /** The number of tasks that a worker could fetch now. */
   readonly ready: number;
   readonly locked: number;
   /** The oldest ready task has been ready for this long. The age is 0 if none is ready. */
@@ -45,7 +45,7 @@ ORDER BY ready DESC
 LIMIT $2::integer`,
 };
 
-/** The `limit` channels with the most ready tasks. One without open tasks is absent. */
+/** Returns the `limit` channels with the most ready tasks. Channels without open tasks are left out. */
 export const countBacklog = returningRows<BacklogRow, [deploymentIds: readonly string[], limit: number]>(
   COUNT_BACKLOG,
 );

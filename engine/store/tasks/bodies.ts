@@ -1,10 +1,10 @@
 /**
- * Task bodies that refer to their instance's large values, so that a value is stored once for all its tasks. The column `body`
- * then has a line of JSON that says where the values belong, and behind it the rest of the body.
+ * Stores task bodies that refer to their instance's large values, so that a value is stored once for all its tasks. The column
+ * `body` then has a line of JSON that says where the values belong, followed by the rest of the body.
  *
- * B1 Every reader gets the whole body, byte for byte. It is joined from stored bytes; no value is parsed.
- * B2 A value stays as long as a task refers to it (`dropValues` in `../instances/values.ts`).
- * B3 Only the column `value_bytes` says that a body has this form. No sender's bytes can pass for a reference.
+ * - Every reader gets the whole body, byte for byte. It is joined from stored bytes; no value is parsed.
+ * - A value stays as long as a task refers to it (`dropValues` in `../instances/values.ts`).
+ * - Only the column `value_bytes` says that a body has this form, so a sender cannot forge a reference.
  */
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { SizedCache } from '../../../base/sized-cache.ts';
@@ -13,12 +13,12 @@ import type { BodyValue, SentContent } from '../../ports/transport.ts';
 import { isDamage } from '../encryption/open-rows.ts';
 import { forEachValue, READ_TASK_VALUES, type ValueKey } from '../instances/values.ts';
 
-/** The size is a guess at the values of the tasks that a replica at full load makes in some seconds. */
+/** The size of the cache of large values. It is a guess, meant to cover some seconds of a replica's tasks at full load. */
 const MAX_CACHED_BYTES = 32 * 1024 * 1024;
 
 /**
- * The JSON of values whose stored text is that JSON, by id. An id is the hash of these bytes, so an entry is never stale, and
- * all engines of a process can share the cache and its bound.
+ * Caches the bytes of large values that are stored as plain JSON, by id. An id is the hash of these bytes, so an entry is never
+ * stale, and all engines in a process can share the cache and its size limit.
  */
 export const valueBytes = new SizedCache<Buffer>(Math.min(MAX_CACHED_BYTES, heapLimits.batchBytes));
 
@@ -27,7 +27,7 @@ export const BODY_BYTES = 'octet_length(t.body) + COALESCE(t.value_bytes, 0)';
 
 const LINE_FEED = 0x0a;
 
-/** The id of the row of `instance_value` that has it. */
+/** Returns the id of the `instance_value` row that contains the value. */
 export function storedIdOf({ id, partOf }: BodyValue): string {
   return partOf?.id ?? id;
 }
@@ -38,7 +38,7 @@ export function storedBody({ body, bodyValues }: SentContent): Uint8Array {
   return Buffer.concat([Buffer.from(`${JSON.stringify(bodyValues)}\n`), ...partsAround(body, bodyValues)]);
 }
 
-/** The bytes of a whole body before, between and behind its values. */
+/** Returns the pieces of a body before, between and after its large values. */
 export function partsAround(body: Uint8Array, bodyValues: readonly BodyValue[]): readonly Uint8Array[] {
   const parts: Uint8Array[] = [];
   let position = 0;
@@ -54,7 +54,7 @@ export interface StoredTask {
   readonly instanceId: string;
   /** The body is null unless it was asked for. */
   readonly body: Uint8Array | null;
-  /** The column `value_bytes`. */
+  /** The total size of the large values that the stored body refers to, or null if the body is stored whole. */
   readonly valueBytes?: number | null;
 }
 

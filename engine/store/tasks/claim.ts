@@ -1,29 +1,26 @@
-/**
- * The text of the claim: what is fetchable, who gets it, and the locks. What it must do is in `fetch.ts`.
- */
+/** Builds the SQL of the claim, which finds fetchable tasks, assigns them to fetches and locks them. `fetch.ts` has its rules. */
 import { BODY_BYTES } from './bodies.ts';
 import { IS_SETTLED, lockEnd } from './contract-rules.ts';
 import { fairCandidates, withinAllowance } from './fair-claim.ts';
 
 /**
- * The priorities in use, highest first, for each (channel, deployment): a walk over the distinct prefixes
- * of `external_task_fetch`. Within one priority the index is in order of `visible_at`, so what is fetchable
- * is one contiguous range of it and thousands of locked tasks beside it cost nothing. A query over all
- * priorities at once reads every one of them: with 100,000 locked tasks on one channel it took 108 ms by
- * the plan that PostgreSQL 15 chose, the whole claim with this walk 0.7 ms.
+ * The most priority levels that a claim visits for each channel and deployment, highest first. Within one priority,
+ * `external_task_fetch` is ordered by `visible_at`, so the fetchable tasks are one range and locked tasks cost nothing. A query
+ * over all priorities reads the locked tasks too: with 100,000 of them on one channel it took 108 ms on PostgreSQL 15, while the
+ * whole claim takes 0.7 ms level by level.
  *
- * The walk ends at `maxLevels`; the last level stands for all priorities from it down, and is scanned. So
- * an author who gives every task a priority of its own costs a scan, never a walk without end.
+ * The last level covers all lower priorities, and is scanned. So giving every task its own priority costs one scan, and not an
+ * unbounded number of index lookups.
  */
 export const maxLevels = 16;
 
-/** This holds for a task `t` that `external_task_fetch` has under the channel and deployment of `pair`, in the index's collation. */
+/** Builds the condition that task `t` is open, not held, and on the channel and deployment of `pair`, for `external_task_fetch`. */
 export const isQueuedOn = (pair: string): string => `t.channel = ${pair}.channel COLLATE "C"
       AND t.deployment_id = ${pair}.deployment_id COLLATE "C"
       AND t.state = 'open'
       AND NOT t.held`;
 
-/** Stands behind the rows `pair`: queue, channel, deployment_id, wanted. */
+/** A recursive CTE of the priorities in use. It must follow a CTE `pair` with queue, channel, deployment_id and wanted. */
 export const LEVELS = `
 level (queue, channel, deployment_id, wanted, priority, depth) AS (
   SELECT pair.queue, pair.channel, pair.deployment_id, pair.wanted, top.priority, 1
@@ -59,7 +56,7 @@ const isDue = (pair: string): string => `${isQueuedOn(pair)}
 const isReady = (pair: string): string => `${isDue(pair)}
       AND t.id <> ALL ($1::uuid[])`;
 
-/** The fetchable tasks of one level, in the order of the index; one more than wanted, to know of more. */
+/** Selects the fetchable tasks of one priority level in index order. It reads one extra task, to detect whether more are left. */
 const readyTasks = (priorities: string, moreColumns = ''): string => `
     SELECT t.id, t.ctid AS address, t.priority, t.visible_at, ${BODY_BYTES} AS size_bytes${moreColumns}
     FROM external_task AS t
@@ -77,7 +74,7 @@ slot (group_no, position, worker_id, token_hash, lock_ms) AS (
     unnest($11::double precision[])
 ),${LEVELS}`;
 
-/** The oldest tasks of each level. */
+/** Builds a CTE of the oldest fetchable tasks at each priority level. */
 const oldestAs = (name: string): string => `
 ${name} AS (
   SELECT ready.id, ready.address, level.queue, level.channel, level.deployment_id, ready.priority, ready.visible_at,
@@ -98,7 +95,7 @@ ${name} AS (
 /** These are the columns of a candidate `c`. */
 const TASK = 'c.id, c.address, c.queue, c.channel, c.deployment_id, c.priority, c.visible_at, c.size_bytes';
 
-/** Each queue is one group's. */
+/** Offers all tasks of a queue to one group of fetches. It serves claims in which no queue is shared. */
 const OFFERED_WHOLE = `
 share (queue, group_no) AS (
   SELECT unnest($12::integer[]), unnest($13::integer[])
@@ -109,7 +106,7 @@ offered AS (
   JOIN share ON share.queue = c.queue
 )`;
 
-/** A queue's tasks are dealt to its groups in turn. Those beyond what a group takes of the channel are of no group. */
+/** Offers a shared queue's tasks to its groups of fetches in turn. Tasks over a group's limit for the channel get no group. */
 const OFFERED_IN_SHARES = `
 share (queue, group_no, share_index, share_count, lock_ms, max_tasks) AS (
   SELECT unnest($12::integer[]), unnest($13::integer[]), unnest($15::integer[]), unnest($16::integer[]),
@@ -137,7 +134,7 @@ offered AS (
   JOIN share ON share.queue = c.queue AND share.share_index = c.deal % share.share_count
 )`;
 
-/** All candidates. Picked are each group's first ones, as far as its slots and the bytes of the bodies go. */
+/** Ranks the candidate tasks, and picks each group's first ones until its slots or the byte limit for bodies run out. */
 const WEIGHED = `
 turned AS (
   SELECT ${TASK}, c.group_no, c.lock_ms,
@@ -162,7 +159,7 @@ weighed AS (
 const WANTED_LOCK_END = `now() + interval '1 millisecond'
       * COALESCE(l.lock_ms, (t.policy ->> 'lockDurationMs')::double precision, $3::double precision)`;
 
-/** Locks the picked ones, and writes the locks, unless one of them still has an expired lock. */
+/** Locks the rows of the picked tasks and assigns them to workers. It assigns none if any of them still has an expired lock. */
 const GRANTED = `
 locked AS (
   SELECT w.id, w.group_no, w.position, w.worker_id, w.token_hash, w.lock_ms, found.address, found.is_expired
@@ -197,7 +194,7 @@ granted AS (
     t.visible_at, t.created_at, t.deadline, t.policy, t.lost_locks, t.value_bytes, l.group_no, l.position
 )`;
 
-/** The tasks; then a row for each that was picked in vain, and one for what is left of each queue. */
+/** Selects the claim's result: the granted tasks, the picked tasks that were not granted, and each queue's leftover count. */
 const answer = (moreColumns: string, left: string): string => `
 SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::integer AS "leftoverQueue",
   false AS "isExpired", g.channel, g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
@@ -217,7 +214,7 @@ GROUP BY 1, w.queue`;
 
 const WEIGHED_ROWS = '\nFROM weighed AS w';
 
-/** The rows `found`, with those that an allowance has kept out. */
+/** Builds a FROM clause of all tasks that the claim found, including those that a service's limit excluded. */
 const allFound = (moreColumns: string): string => `
 FROM (
   SELECT f.id, f.queue, f.priority, f.visible_at${moreColumns},
@@ -226,36 +223,36 @@ FROM (
 ) AS w`;
 
 /**
- * Uses `external_task_fetch` to find, the row's address to lock and to update. A row that has changed since the statement
- * began has another address, which the update does not see: it is picked in vain. The picked ones are asked for as not
- * failed, instead of as open, so that the partial index is no way to them.
+ * The usual claim. It finds tasks by `external_task_fetch`, and locks and updates them by `ctid`. A row that has changed since
+ * the statement began has another `ctid`, so it is not granted. The recheck tests `state <> 'failed'` and not `state = 'open'`,
+ * which keeps the planner off the partial index.
  *
- * PostgreSQL sets every step of a plan up, whether it has rows or not, and for a few tasks that is most of a claim. So the
- * usual one has no steps for shared queues and their terms.
+ * PostgreSQL initialises every node of a plan, even one without rows, and for a few tasks that is most of a claim's cost. So this
+ * variant leaves out shared queues and their terms.
  */
 export const CLAIM = `
 WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_WHOLE},${WEIGHED},${GRANTED}${answer('', WEIGHED_ROWS)}`;
 
-/** With these: four parameters more. */
+/** This claim also supports shared queues and terms for single channels. It takes four more parameters than `CLAIM`. */
 export const CLAIM_IN_FULL = `
 WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_IN_SHARES},${WEIGHED},${GRANTED}${answer('', WEIGHED_ROWS)}`;
 
 const LIMITED = `${withinAllowance('$19', '$20')},${OFFERED_IN_SHARES},${WEIGHED},${GRANTED}`;
 
-/** The full claim within the allowances of services: two parameters more. */
+/** This claim also applies the limits of services. It takes two more parameters than `CLAIM_IN_FULL`. */
 export const CLAIM_WITHIN_LIMITS = `
 WITH RECURSIVE${ASKED},${oldestAs('found')},${LIMITED}${answer('', allFound(''))}`;
 
 const NEXT_KEY = `(array_agg(w.key ORDER BY w.priority DESC, w.visible_at) FILTER (WHERE w.key IS NOT NULL))[1]`;
 
-/** Uses `external_task_fair`. The first key that is left has the next turn. */
+/** Uses `external_task_fair`. The next claim starts at the first fairness key whose task was left over. */
 const fairClaim = (hasKeyLimits: boolean): string => `
 WITH RECURSIVE${ASKED},${fairCandidates({ isReady, isDue, readyTasks, maxLevels, nextKeys: '$21', hasKeyLimits })},${LIMITED}${answer(
   ', NULL::text AS "nextKey"',
   `,\n  ${NEXT_KEY}${allFound(', f.key')}`,
 )}`;
 
-/** The claim within allowances, with fairness keys: one parameter more. */
+/** This claim also lets fairness keys take turns. It takes one more parameter than `CLAIM_WITHIN_LIMITS`. */
 export const FAIR_CLAIM = fairClaim(false);
 
 /** The fair claim with limits for each key takes three more parameters. */

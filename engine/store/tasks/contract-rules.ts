@@ -11,7 +11,7 @@ export const IS_SETTLED = `(t.lock_owner IS NULL OR t.policy -> 'contract' IS NU
 /** An extension that began just before a lock expired may commit just after it. So a gate counts the lock a little longer. */
 export const EXPIRY_MARGIN_MS = 250;
 
-/** This holds for a task `t` whose lock counts at a gate. */
+/** This holds for a task `t` whose lock counts towards a concurrency limit. */
 export const IS_LOCKED = `t.lock_owner IS NOT NULL AND t.visible_at > now() - interval '${EXPIRY_MARGIN_MS} milliseconds'`;
 
 /** This holds for a terminal task `t` that has suspended its instance. Only a turn may change such a task. */

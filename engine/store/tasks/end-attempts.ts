@@ -1,11 +1,11 @@
 /**
- * Writes what `engine/tasks/end-attempt.ts` has decided. It has no rule of its own. Only a task that is done is deleted
- * elsewhere, in the statement that writes its instance.
+ * Writes the decisions of `engine/tasks/end-attempt.ts`, and has no rule of its own. A completed task is deleted elsewhere, in
+ * the statement that writes its instance.
  *
- * E1 A task changes only if its row is still as it was judged, by the database's clock. Its attempt, its incident and the
- *    timer of its boundary event are written in the same statement, or not at all.
- * E2 It waits for no task. A turn locks tasks in an order of its own, so waiting could deadlock with it.
- * E3 An attempt has one row, which never changes. A second one for it is a write conflict, and its turn is judged again.
+ * - A task changes only if its row is still as it was when the decision was made, by the database's clock. Its attempt, its
+ *   incident and the timer of its boundary event are written in the same statement, or not at all.
+ * - It never waits for a task's row. A turn locks tasks in its own order, so waiting could deadlock with it.
+ * - An attempt has one row, which never changes. A second row is a write conflict, after which the turn runs again.
  */
 import { newId } from '../../../base/new-id.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -17,7 +17,7 @@ import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import type { Attempt } from './receipts.ts';
 import type { TaskRecord } from './settle.ts';
 
-/** A task that stays, and has no lock any more. */
+/** The new state of a task whose attempt has ended without completing it. The task loses its lock. */
 export interface TaskChange {
   /** This is the task as it was when the decision was made. */
   readonly task: TaskRecord;
@@ -26,7 +26,7 @@ export interface TaskChange {
   /** The attempt counts for the backoff. */
   readonly isFailure: boolean;
   readonly lostLocks: number;
-  /** The next attempt waits this long, from the expiry if the lock was lost. With null, the task returns to its old place. */
+  /** The delay of the next attempt, counted from the expiry if the lock was lost. Null restores the task's place in its queue. */
   readonly delayMs: number | null;
   /** Without a message, the last error and its details stay. */
   readonly message: string | null;
@@ -93,7 +93,7 @@ FROM ${ATTEMPTS.text('many', before).rows} AS a
 WHERE ${condition}
 ${guardKey('(task_id, generation)', 'retries')}`;
 
-/** This statement is for attempts whose tasks have all gone. */
+/** Records attempts without updating any task. It is used when no task of the batch needs a change. */
 export const INSERT_ATTEMPTS: Statement = { name: 'insert_attempts', text: inserting(0) };
 
 /** Uses `external_task_pkey`, `incident_instance`. */
@@ -150,7 +150,7 @@ SELECT id
 FROM ended`,
 };
 
-/** Each task once. Answers the ids of those that changed: all, if the caller has locked their rows. */
+/** A task may occur only once in `ends`. Returns the ids of the changed tasks. None is skipped if the caller locked their rows. */
 export async function endAttempts(
   runner: StatementRunner,
   ends: readonly { readonly next: TaskChange | 'done' | null; readonly attempt: Attempt | null }[],

@@ -1,12 +1,12 @@
 /**
- * The parts of a claim that shares a queue out among its fairness keys, and that stops at the allowance of each service.
- * They stand between the search for candidates and the rest of `claim.ts`.
+ * Builds the parts of a claim that share a queue among its fairness keys, and that apply each service's limit. They run between
+ * the search for candidates and the rest of `claim.ts`.
  *
- * R1 Within one priority, keys take turns in their own order, beginning at the queue's `nextKey` and wrapping around.
- * R2 The walk over the keys is as long as the claim has room, however many keys and tasks there are.
+ * R1 Within one priority, keys take turns in sorted order, beginning at the queue's `nextKey` and wrapping around.
+ * R2 The search stops when it has enough keys to fill the claim, however many keys and tasks there are.
  * R3 A task without a key is taken when it is among the oldest. It was parked by a deployment without `fairness-key`.
- * R4 A concurrency key is a fairness key with limits (`key-limits.ts`). The walk passes over a key that has no room in one
- *    step, whatever its backlog. The others offer their first tasks over all deployments and priorities of the queue.
+ * R4 A concurrency key is a fairness key with limits (`key-limits.ts`). A key at its limit is skipped in one step, whatever its
+ *    backlog. The other keys offer their first tasks over all deployments and priorities of the queue.
  */
 import { BODY_BYTES } from './bodies.ts';
 import { keyGate, scopeOf } from './key-limits.ts';
@@ -14,7 +14,7 @@ import { keyGate, scopeOf } from './key-limits.ts';
 /** This is the key of a task `t`, written as the index `external_task_fair` has it. */
 const FAIRNESS_KEY = `(t.policy ->> 'fairnessKey') COLLATE "C"`;
 
-/** One claim takes at most this many tasks of a fair queue. A level reads up to a quarter of its square in rows, in a few milliseconds. */
+/** The most tasks that one claim takes from a fair queue. For n tasks a priority level reads up to n²/4 rows, in milliseconds. */
 export const MAX_FAIR_TASKS = 128;
 
 export interface ClaimParts {
@@ -22,10 +22,10 @@ export interface ClaimParts {
   readonly isReady: (pair: string) => string;
   /** This is like `isReady`, but includes the tasks that an earlier round found locked by others. */
   readonly isDue: (pair: string) => string;
-  /** The fetchable tasks of a `level`, oldest first. */
+  /** Builds the query for the fetchable tasks of one priority level, oldest first. */
   readonly readyTasks: (priorities: string, moreColumns?: string) => string;
   readonly maxLevels: number;
-  /** The parameter with the `nextKey` of each pair. */
+  /** The SQL parameter that has, for each channel and deployment, the fairness key whose turn is next. */
   readonly nextKeys: string;
   /** A queue of the claim has limits for its keys. */
   readonly hasKeyLimits: boolean;
@@ -36,10 +36,10 @@ const place = (row: string): string =>
     .map((name) => `${row}.${name}`)
     .join(', ');
 
-/** Of a key `k`. One whose first task was found locked by others gives nothing, so the walk goes on for each of those. */
+/** SQL for the number of keys to visit. With key limits it grows by one for each contended task, whose key may yield nothing. */
 const LIMITED_REACH = 'k.wanted + CASE WHEN k.room IS NULL THEN 0 ELSE cardinality($1::uuid[]) END';
 
-/** `fair_key`: for each level, the keys that have a task, in the order of their turns. */
+/** Builds the CTE `fair_key`, which lists for each priority level the keys that have a task, in round-robin order. */
 function fairKeys({ isReady, maxLevels, nextKeys, hasKeyLimits }: ClaimParts): string {
   const [gateOf, gateColumns, step, reach] = hasKeyLimits
     ? [keyGate, ', gate.room, gate.holder_id', '(COALESCE(gate.room, 1) > 0)::integer', LIMITED_REACH]
@@ -84,8 +84,8 @@ fair_key AS (
 }
 
 /**
- * `limited`: the tasks that the keys with limits have room for (R4). A task that was found locked by others keeps its place,
- * so that the one behind it does not overtake it. The keys of the last level are found by a scan.
+ * Builds the CTE `limited`, with the tasks that fit within their concurrency key's limits (R4). A task that another transaction
+ * has locked keeps its place, so the next task cannot overtake it. The keys of the last level are found by a scan.
  */
 function limitedTasks({ isReady, isDue, maxLevels }: ClaimParts): string {
   const task = `t.id, t.ctid AS address, t.channel, t.priority, t.visible_at, ${BODY_BYTES} AS size_bytes`;
@@ -148,8 +148,8 @@ const LIMITED_TASKS = `
 const HAS_KEY = `, t.policy ->> 'fairnessKey' IS NOT NULL AS has_key`;
 
 /**
- * `found`: the candidates, with a `visible_at` that puts them in the order of their turns. Those with a key count as one
- * deployment, because turns between deployments would undo the turns between keys.
+ * Builds the CTE `found`, with the candidate tasks and a synthetic `visible_at` that puts them in round-robin order. Tasks with a
+ * key count as one deployment, because alternating between deployments would undo the order of the keys.
  */
 export function fairCandidates(parts: ClaimParts): string {
   const { isReady, readyTasks, maxLevels, hasKeyLimits } = parts;
@@ -199,8 +199,8 @@ found AS (
 }
 
 /**
- * `candidate`: of the rows `found`, as many as each gate allows, the most urgent first.
- * @param gates the parameter with a number for each pair's gate; @param allowances that with its allowance, or null
+ * Builds the CTE `candidate`, which keeps as many rows of `found` as each service's gate allows, the most urgent first. The SQL
+ * parameters `gates` and `allowances` have each pair's gate number and its allowance, which may be null.
  */
 export function withinAllowance(gates: string, allowances: string): string {
   return `

@@ -1,23 +1,21 @@
 /**
- * Taking tasks: the claim of many waiting fetches in one statement, and the question when there will be
- * something to take.
+ * Claims tasks for many waiting fetches in one statement, and finds out when a queue will next have a task.
  *
- * F1 A task goes to at most one slot, and a slot gets at most one task: the task is dealt to one group
- *    (its queue's share), ranked once in it, and the rank is the slot's position.
- * F2 Only what is handed out is locked. Candidates are read without locks; the picked ones are locked by
- *    their address with SKIP LOCKED, and the whole predicate is checked again on the locked row, so what
- *    another replica took in between is left alone and answered as `contended`.
- * F3 Fetchable: open, not held, `visible_at <= now()`, deadline absent or ahead; by the database's clock. A contract's
- *    task whose lock has expired is not, until a turn has settled that lock.
+ * F1 A task goes to at most one slot, and a slot gets at most one task. Each task is offered to one group of fetches, and its
+ *    rank in that group is the slot's position.
+ * F2 Only picked tasks are locked. Candidates are read without locks. The picked ones are locked by `ctid` with SKIP LOCKED and
+ *    checked again, so a task that another replica took meanwhile is skipped and reported as contended.
+ * F3 A task is fetchable if it is open, not held, visible and before any deadline, by the database's clock. A contract's task
+ *    with an expired lock is not fetchable until a turn has settled that lock.
  * F4 The bodies of one claim are bounded: no task is picked once those before it exceed `maxBodyBytes`.
- * F5 What was not picked is counted in the answer, per queue: no fetchable task is forgotten.
- * F6 A claim ends no attempt. If it picks a task whose lock has expired, it hands out nothing and names that task, so that
- *    its caller can end the attempt and claim again, in the same order.
+ * F5 The result counts each queue's candidates that were not picked, so no fetchable task is forgotten.
+ * F6 A claim ends no attempt. If it picks a task whose lock has expired, it hands out nothing and names that task, so that its
+ *    caller can end the attempt and claim again, in the same order.
  * F7 A lock ends when `lockEnd` says, and a new one begins without a progress note.
- * F8 The usual claim has a cheaper statement, which gives what the full one would.
+ * F8 The usual claim has a cheaper statement, with the same result as the full one.
  * F9 The queues of one limit get no more tasks together than it allows. Fairness keys take turns (`fair-claim.ts`).
  *
- * Within a group: priority first, then turn by turn across deployments, then the longest waiting.
+ * Within a group, tasks are ordered by priority, then in turn across deployments, and then oldest first.
  */
 import type { Sent, SentContent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
@@ -46,36 +44,36 @@ export interface QueuePair extends LivePair {
   readonly queue: string;
 }
 
-/** All pairs of a queue have the same limit. */
+/** Limits the tasks that a claim takes from a queue. All channels and deployments of the queue have the same limit. */
 export interface QueueLimit {
-  /** Queues of the same group share the count. */
+  /** Queues with the same group share one limit on their number of tasks. */
   readonly group: string;
-  /** May be Infinity. */
+  /** The most tasks that the claim may take, or Infinity if there is no limit. */
   readonly count: number;
   /** This is the fairness key whose turn is next, or any string before it. It is null if the queue has no keys. */
   readonly nextKey: string | null;
-  /** Its keys have limits. The claim's transaction must hold the gate's row, and debit the keys. */
+  /** The limits for each concurrency key. The claim's transaction must lock the service's gate, and call `debitKeys`. */
   readonly perKey?: ScopedKeyLimit;
 }
 
 export interface FetchPair extends QueuePair {
   /** The limit is absent if the queue has neither a gate nor fairness keys. */
   readonly limit?: QueueLimit;
-  /** How many tasks the claim could use of it. */
+  /** The most tasks that the claim could use from this channel and deployment. */
   readonly wanted: number;
 }
 
 /** A fetch can set these terms for one channel, beside its terms for all of them. */
 export interface ChannelTerms {
-  /** If this is null, the slot's duration counts. */
+  /** If this is null, the lock duration of the whole fetch applies. */
   readonly lockDurationMs: number | null;
   /** If this is null, the channel may fill all slots of the group. */
   readonly maxTasks: number | null;
 }
 
 /**
- * A group's part of a queue. Where `shareCount` groups want the same queue, its tasks are dealt to
- * them in turn; `shareIndex` is this group's place in the deal.
+ * The share of a queue that one group of fetches gets. If `shareCount` groups want the same queue, they get its tasks in turn,
+ * and `shareIndex` is this group's position among them.
  */
 export interface FetchShare {
   readonly queue: string;
@@ -85,7 +83,7 @@ export interface FetchShare {
   readonly terms?: ChannelTerms;
 }
 
-/** Room for one task. Positions of a group count from 1 without gaps. */
+/** A fetch's room for one task. The slots of a group of fetches are numbered from 1 without gaps. */
 export interface FetchSlot {
   readonly group: number;
   readonly position: number;
@@ -99,7 +97,7 @@ export interface FetchRequest {
   readonly pairs: readonly FetchPair[];
   readonly shares: readonly FetchShare[];
   readonly slots: readonly FetchSlot[];
-  /** Tasks to leave alone: picked before, and found locked. */
+  /** The claim skips these tasks, because an earlier round found them locked. */
   readonly exceptIds: readonly string[];
   readonly maxBodyBytes: number;
   readonly defaultLockDurationMs: number;
@@ -109,7 +107,7 @@ export interface FetchRequest {
 export interface FetchedTask extends Sent, SentContent {
   readonly group: number;
   readonly position: number;
-  /** The attempt that this lock is; the first is 1. */
+  /** The number of the attempt that this lock begins, counted from 1. */
   readonly generation: number;
   readonly retries: number;
   readonly priority: number;
@@ -125,17 +123,17 @@ export interface FetchedTask extends Sent, SentContent {
 
 export interface FetchResult {
   readonly tasks: readonly FetchedTask[];
-  /** Picked, but locked or taken by someone else. */
+  /** The tasks that were picked but not granted, usually because another transaction had locked or taken them. */
   readonly contendedIds: readonly string[];
-  /** Those of them whose lock has expired (F6). */
+  /** The picked tasks that still have an expired lock. The caller must end their attempts and claim again (F6). */
   readonly expiredIds: readonly string[];
-  /** Queues that have more than was picked. A count of at least 1; not the size of the backlog. */
+  /** The queues that still have fetchable tasks. Each count is a lower bound, and not the size of the backlog. */
   readonly leftover: ReadonlyMap<string, number>;
-  /** Of those among them that have fairness keys. */
+  /** The fairness key whose turn is next, for each fair queue that has tasks left. */
   readonly nextKeys?: ReadonlyMap<string, string>;
 }
 
-/** The text says what it uses, and why. */
+/** The usual claim of tasks. `CLAIM` in `claim.ts` explains its query plan. */
 export const FETCH_AND_LOCK: Statement = { name: 'fetch_and_lock', text: CLAIM };
 
 /** This statement is for claims in which groups share a queue or have terms for one. */
@@ -164,13 +162,13 @@ type FetchRow =
       readonly id: null;
       readonly contendedId: string | null;
       readonly isExpired: boolean;
-      /** The index of the first pair of the queue. */
+      /** Identifies the queue that has tasks left, by the index of its first entry in the request's `pairs`. */
       readonly leftoverQueue: number;
       readonly leftoverCount: number;
       readonly nextKey?: string | null;
     };
 
-/** Claims for all slots at once. Tasks come in no order: `group` and `position` say whose they are. */
+/** Claims tasks for all slots at once. They are returned in no order, and `group` and `position` identify each task's slot. */
 export async function fetchAndLock(connection: Connection, request: FetchRequest): Promise<FetchResult> {
   const { pairs, shares, slots } = request;
   const numbers = queueNumbers(pairs);
@@ -248,7 +246,7 @@ function statementFor(request: FetchRequest): readonly [Statement, readonly unkn
   return isUsual ? [FETCH_AND_LOCK, []] : [FETCH_AND_LOCK_IN_FULL, furtherValues(request)];
 }
 
-/** In SQL a queue is the index of its first pair. */
+/** Numbers the queues for the SQL statement. A queue's number is the index of its first entry in `pairs`. */
 function queueNumbers(pairs: readonly QueuePair[]): ReadonlyMap<string, number> {
   const numbers = new Map<string, number>();
   pairs.forEach(({ queue }, index) => {
@@ -266,7 +264,7 @@ function furtherValues({ shares }: FetchRequest): readonly unknown[] {
   ];
 }
 
-/** The earliest `visible_at` of the tasks of one level that will still be before their deadline then. */
+/** Builds the query for when a priority level next has a fetchable task. It ignores tasks whose deadline comes first. */
 const nextTask = (priorities: string, order: string): string => `
     SELECT ${order}
     FROM external_task AS t

@@ -18,7 +18,7 @@ export interface ScopedKeyLimit extends KeyLimit {
 
 const MINUTE_AGO = `now() - interval '1 minute'`;
 
-/** The tasks `t` that the row `g` of a key lists, and that meet the condition. */
+/** Builds a FROM item of the tasks `t` that a concurrency key's row lists and that meet the condition. */
 const listed = (condition: string, row = 'g'): string => `unnest(${row}.task_ids) AS listed (id)
         CROSS JOIN LATERAL (
           SELECT t.id, t.channel, t.deployment_id, t.created_at, t.visible_at <= now() AND ${IS_SETTLED} AS is_due
@@ -27,10 +27,10 @@ const listed = (condition: string, row = 'g'): string => `unnest(${row}.task_ids
           LIMIT 1
         ) AS t`;
 
-/** This holds for a task `t` that keeps its key (L2). The state is not asked as open, so that the planner goes by the id. */
+/** Holds if task `t` still occupies its concurrency key (L2). It avoids `state = 'open'`, so the planner uses the primary key. */
 const KEEPS_KEY = `t.state NOT IN ('failed', 'blocked') AND NOT t.held AND (t.deadline IS NULL OR t.deadline > now())`;
 
-/** The parameters of a claim that have the limits, by pair. */
+/** The claim's SQL parameters for key limits. Each is an array with an entry for each channel and deployment. */
 const [SCOPES, MAX_CONCURRENT, PER_MINUTE] = ['$22::text[]', '$23::integer[]', '$24::integer[]'];
 
 const ofQueue = (parameter: string, row: string): string => `(${parameter})[${row}.queue + 1]`;
@@ -39,8 +39,8 @@ const ofQueue = (parameter: string, row: string): string => `(${parameter})[${ro
 export const scopeOf = (row: string): string => `${ofQueue(SCOPES, row)} COLLATE "C"`;
 
 /**
- * Joins `gate`, for a key of the queue and channel of `row`. `room` is the number of its tasks that may be handed out; null
- * if the queue has no limits. If `holder_id` is set, it is the only task that may.
+ * Builds a join `gate` for one concurrency key in the queue of `row`. Its `room` is the number of the key's tasks that may be
+ * handed out, or null if the queue has no limits. If `holder_id` is set, only that task may be handed out.
  */
 export function keyGate(row: string, key: string): string {
   const [maxConcurrent, perMinute] = [ofQueue(MAX_CONCURRENT, row), ofQueue(PER_MINUTE, row)];
@@ -73,7 +73,7 @@ export function keyGate(row: string, key: string): string {
   ) AS gate`;
 }
 
-/** Uses the primary keys. A listed task that has no lock is dropped: under L2, nothing else is handed out while it counts. */
+/** Uses the primary keys. Unlocked tasks leave the key's list: if one still occupied the key, no other would be claimed (L2). */
 export const DEBIT_KEYS: Statement = {
   name: 'debit_keys',
   text: `
@@ -114,7 +114,7 @@ export function debitKeys(transaction: Connection, debits: readonly KeyDebit[]):
   ]);
 }
 
-/** This holds for a key's row that limits nothing once its last hand-out is a minute old. */
+/** Builds the condition that no task occupies a concurrency key. Its row can be deleted a minute after its last use. */
 export const isKeyFree = (row: string): string =>
   `NOT EXISTS (SELECT FROM ${listed(`t.state <> 'failed'`, row)})`;
 
@@ -140,7 +140,7 @@ FROM (
 WHERE next.at > now()`,
 };
 
-/** Returns the milliseconds after which time alone may let a task of the pairs pass, or null if it never will. */
+/** Returns the milliseconds until a lock, delay or rate limit may expire and free a task of these channels, or null if never. */
 export async function nextKeyOpeningMs(
   connection: Connection,
   pairs: readonly { readonly channel: string; readonly deploymentId: string }[],

@@ -7,7 +7,7 @@
 const PRINCIPAL = '\u001f([0-9a-f-]{36})$';
 const PRINCIPAL_PATTERN = new RegExp(PRINCIPAL);
 
-/** The worker's id of the column `lock_owner`, in SQL. */
+/** SQL that extracts the worker's id from the column `lock_owner`. */
 export const WORKER_ID = `regexp_replace(lock_owner, '${PRINCIPAL}', '')`;
 
 export function lockOwnerOf(workerId: string, principalId: string | null): string {

@@ -1,18 +1,17 @@
 /**
- * What the holder of a lock does with it: extends it, and says how far the work is. And how one task is locked
- * by its id, for clients that know which one they want.
+ * Extends a worker's lock, stores its progress, and locks a single task by its id.
  *
- * K1 Every guard is in the WHERE clause and by the database's clock: the row has this owner, the lock has not expired, and
- *    where a token is given it is this lock's. A terminal task has no owner (a CHECK), so its state needs no asking.
- * K2 One statement each, of one row; no row: nothing was changed, ask `explainTask` why.
- * K3 A lock never outlives the timeout of its attempt, nor the task's deadline unless the call can be undone.
- * K4 A statement that waits for a turn that has the row holds no other row meanwhile.
+ * - Every guard is in the WHERE clause and uses the database's clock: the owner matches, the lock has not expired, and any token
+ *   matches. A CHECK ensures that a terminal task has no owner, so the state need not be tested.
+ * - Each function is one statement on one row. If it returns no row, nothing was changed, and `explainTask` says why.
+ * - A lock never outlives the timeout of its attempt, nor the task's deadline unless the call can be undone.
+ * - A statement holds no other row while it waits for a turn that has locked the task.
  */
 import type { Connection, Statement } from '../driver/database.ts';
 import { lockEnd, provesLock, IS_INTERRUPTED } from './contract-rules.ts';
 import type { TaskPlace } from './tasks.ts';
 
-/** A claimant is a worker that asks for a task, with its proof. */
+/** Identifies a task, a worker that acts on it, and the token that proves the worker's lock. */
 export interface TaskClaimant {
   readonly taskId: string;
   readonly workerId: string;
@@ -20,7 +19,7 @@ export interface TaskClaimant {
   readonly tokenHash: Uint8Array | null;
 }
 
-/** $1 to $3 are the claimant. */
+/** The SQL condition that task $1 has an unexpired lock of worker $2 with token hash $3, and is not interrupted. */
 export const HELD = `t.id = $1::uuid
   AND t.lock_owner = $2::text
   AND t.visible_at > now()
@@ -66,7 +65,7 @@ WHERE ${HELD}
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
-/** @param progress JSON text. The lock stays as long as it was. */
+/** Stores a worker's progress, which is a JSON string, without extending its lock. */
 export async function noteProgress(
   connection: Connection,
   { taskId, workerId, tokenHash }: TaskClaimant,
@@ -78,9 +77,9 @@ export async function noteProgress(
 }
 
 /**
- * Uses `external_task_pkey`. A retry time that is still ahead is no obstacle: who names a task wants this one. A worker
- * that holds it already gets a lock of its own anew, and the older attempt is over. Neither holds for a contract's task,
- * which can be locked only when a fetch could take it.
+ * Locks a task by its id, even before its retry time. A worker that already holds the task gets a new lock, which ends its
+ * earlier attempt. Neither applies to a task under a contract, which can be locked only when a fetch could take it. Uses
+ * `external_task_pkey`.
  */
 export const LOCK_TASK: Statement = {
   name: 'lock_task',

@@ -5,10 +5,10 @@ import { notSetAside, returningDue } from '../triggers/set-aside.ts';
 import type { NextTimer } from '../triggers/timers.ts';
 import { HAS_CONTRACT } from './contract-rules.ts';
 
-/** The predicate of `external_task_expiry`. */
+/** The locked tasks under a contract. The condition matches the partial index `external_task_expiry`. */
 const LOCKED = `external_task AS t WHERE t.lock_owner IS NOT NULL AND ${HAS_CONTRACT}`;
 
-/** Uses `external_task_expiry`. Its row locks end with the statement: they only leave out what a turn is working on. */
+/** Uses `external_task_expiry`. The row locks end with the statement. They only skip the tasks that a turn has locked. */
 const selectDue = (filter: string): string => `
 SELECT t.id
 FROM ${LOCKED} AND t.visible_at <= now()${filter}

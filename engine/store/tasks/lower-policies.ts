@@ -9,9 +9,9 @@ export interface PolicyCeilings {
   readonly maxRetryTimeoutMs: number;
 }
 
-/** Rows that one statement changes, so that no fetch waits long for one. A guess. */
+/** One statement changes at most this many rows, so that it does not delay fetches for long. The number is a guess. */
 const CHUNK_ROWS = 2_000;
-/** A commit holds a row for milliseconds. After so many tries 50 ms apart, a row that is still held is left. */
+/** A row that is still locked after this many tries, 50 ms apart, is skipped. A commit holds a row for only milliseconds. */
 const MAX_TRIES = 40;
 
 const lowered = (key: string, ceiling: string): string =>
@@ -60,7 +60,7 @@ export async function lowerPolicies(
   { maxLockDurationMs, maxRetryTimeoutMs, maxRetries }: PolicyCeilings,
 ): Promise<number> {
   let count = 0;
-  // The outbox first: its rows become tasks.
+  // The outbox is updated first, because its rows may become tasks meanwhile.
   for (const statement of [LOWER_OUTBOX_POLICIES, LOWER_TASK_POLICIES]) {
     let afterId: string | null = '00000000-0000-0000-0000-000000000000';
     for (let tries = 1; afterId !== null; tries += 1) {

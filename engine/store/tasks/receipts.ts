@@ -41,12 +41,12 @@ export interface Receipt extends Pick<
 
 export interface FoundReceipt
   extends Omit<Receipt, 'outcome'>, Pick<Attempt, 'reasonCode' | 'retries' | 'endedAt'> {
-  /** `step`: it only says that the task is that of a cancelled step. */
+  /** The source of the receipt. A `step` receipt says only that the task belongs to a cancelled step. */
   readonly of: 'task' | 'step' | 'attempt';
   readonly status: Attempt['status'] | 'withdrawn' | 'cancelled';
-  /** Of an attempt, or of the lock that a withdrawal revoked, until it would have expired. A timeout revokes none. */
+  /** The token hash of the attempt, or of a withdrawn task's lock until that would have expired. A timeout leaves none. */
   readonly tokenHash: Uint8Array | null;
-  /** This field and the next three are those of a withdrawal. */
+  /** The deployment, tenant, module and `hasContract` are set only if the task was withdrawn. */
   readonly deploymentId: string | null;
   readonly tenant: string | null;
   readonly module: string | null;

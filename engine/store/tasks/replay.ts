@@ -1,4 +1,4 @@
-/** Replaying a terminal task: what is read to judge it, and what its turn writes beside re-arming it. */
+/** Reads a terminal task to decide whether it can be replayed, and moves a replayed task to another contract version. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { TaskUpgrade } from '../../ports/task-completion.ts';
@@ -39,7 +39,7 @@ export async function readReplayableTask(
   return (await withWholeBodies(runner, rows))[0] ?? null;
 }
 
-/** Uses the primary key. The wait that a boundary event has for the task stays. */
+/** Uses the primary key. The new policy keeps the task's link to its boundary event, its undo flags and its fairness key. */
 export const UPGRADE_TASK: Statement = {
   name: 'upgrade_task',
   text: `
@@ -53,7 +53,10 @@ SET channel = $2::text, task_type = $2::text, deployment_id = $3::text, version 
 WHERE id = $1::uuid`,
 };
 
-/** The turn holds the task's row. @param shownAttempts what the new backoff, if there is one, shows as its `maxAttempts` */
+/**
+ * Gives a task another channel and policy. The turn must have locked its row. `shownAttempts` becomes its backoff's
+ * `maxAttempts`.
+ */
 export function upgradeTask(
   runner: StatementRunner,
   taskId: string,

@@ -72,7 +72,7 @@ FROM parked
 GROUP BY channel`,
 };
 
-/** Parks at most `limit` due deliveries, the longest due first; answers how many, per channel. */
+/** Turns at most `limit` due deliveries into tasks, the longest due first. Returns their number for each channel. */
 export const parkTasks = returningChannelCounts<[limit: number]>(PARK_TASKS);
 
 interface NewTask {
@@ -117,7 +117,7 @@ const NEW_TASKS_WITH_VALUES = new RowParameters<NewTask>({
   ],
 });
 
-/** Uses `instance_value_pkey`. The turn has written the values before. */
+/** SQL for the columns that link a new task to its large values, which must be written first. Uses `instance_value_pkey`. */
 const OF_VALUES = `, r.value_bytes,
     (SELECT array_agg(v.tag)
       FROM instance_value AS v
@@ -164,7 +164,7 @@ export const INSERT_TASKS_WITH_VALUES: Statement = {
   text: inserting('many', NEW_TASKS_WITH_VALUES),
 };
 
-/** The lock with which a task is born, unless its deadline has passed. */
+/** The lock with which a task is inserted for a waiting worker, unless its deadline has passed. */
 export interface NewLock {
   readonly workerId: string;
   readonly tokenHash: Uint8Array;
@@ -228,8 +228,8 @@ GROUP BY channel`,
 };
 
 /**
- * Frees locks whose holder never got the answer. The generation stays: an attempt number is never used
- * twice (T2), so the next fetch shows one attempt more. Answers how many were freed, per channel.
+ * Frees the locks of tasks that never reached their worker, and returns their number for each channel. An attempt's number is
+ * never reused (T2), so the next fetch shows one more attempt.
  */
 export const releaseLocks = returningChannelCounts(RELEASE_LOCKS, {
   bind: (locks: readonly TaskLock[]) => [

@@ -1,12 +1,11 @@
 /**
- * How much there is to do on each channel.
+ * Counts the open, locked, delayed and terminal tasks of each channel.
  *
- * N1 What is counted is bounded: `MAX_COUNT` rows of each kind for each channel, deployment and priority, whatever the
- *    table holds; a count that reaches it says "at least so many".
- * N2 Open and hidden tasks are told apart by the order of `external_task_fetch`: within one priority the fetchable ones are
- *    one range of it, those that are locked or wait for their retry time another, in the order of that time. So a million
- *    hidden ones hide no open one. Of the hidden ones, locked and delayed are told apart after that: where they are more
- *    than `MAX_COUNT` together, only those that come first are seen.
+ * - A count reads at most `MAX_COUNT` rows of each kind for each channel, deployment and priority. A count that reaches that
+ *   limit is a lower bound.
+ * - Within one priority, `external_task_fetch` has the fetchable tasks in one range, and the locked and delayed tasks in
+ *   another. So a million locked tasks hide no fetchable one. Locked and delayed tasks share their limit: if they exceed
+ *   `MAX_COUNT` together, only those that become visible first are counted.
  */
 import type { Scope } from '../../ports/scope.ts';
 import type { Connection, Statement } from '../driver/database.ts';
@@ -15,23 +14,23 @@ import { isQueuedOn, LEVELS, maxLevels } from './claim.ts';
 import type { LivePair } from './fetch.ts';
 
 /**
- * Of one kind on one channel. Two channels with 500,000 parked tasks each, of three priorities that all have more of both
- * kinds, took 100 ms together: 120,000 rows.
+ * The most tasks of one kind that are counted on a channel. Counting two channels, each with 500,000 tasks in three priorities,
+ * read 120,000 rows in 100 ms.
  */
 export const MAX_COUNT = 10_000;
 
 export interface OpenCounts {
   readonly channel: string;
-  /** Fetchable now. */
+  /** The number of tasks that can be fetched now. */
   readonly open: number;
   readonly locked: number;
-  /** Their retry time is ahead. */
+  /** The number of unlocked tasks that wait for a later time, such as their next retry. */
   readonly delayed: number;
   /** The oldest open task has been fetchable for this long. The age is null if none is open. */
   readonly oldestAgeSeconds: number | null;
 }
 
-/** What is visible, or not yet visible, of one level. */
+/** Builds the query for the tasks of one priority level that meet the condition `visibility`. */
 const part = (priorities: string, visibility: string): string => `
     SELECT t.visible_at, t.lock_owner IS NOT NULL AS is_locked,
       t.visible_at <= now() AND (t.deadline IS NULL OR t.deadline > now()) AS is_open
@@ -41,8 +40,8 @@ const part = (priorities: string, visibility: string): string => `
       ${visibility}`;
 
 /**
- * Uses `external_task_fetch`. The last level stands for all priorities below, whose ranges are not contiguous: of it only
- * the first so many rows are looked at.
+ * Uses `external_task_fetch`. The last level covers all lower priorities, whose ranges are not contiguous, so only its first rows
+ * are counted.
  */
 export const COUNT_OPEN_TASKS: Statement = {
   name: 'count_open_tasks',
@@ -99,8 +98,8 @@ export function countOpenTasks(
 }
 
 /**
- * Uses `external_task_terminal`: a walk over its channels, whatever deployment they were of, because a terminal task does
- * not keep its deployment.
+ * Counts terminal tasks by stepping through the channels in `external_task_terminal`. It ignores deployments, because a terminal
+ * task's deployment may have retired.
  */
 const countingTerminal = (condition: string): string => `
 WITH RECURSIVE

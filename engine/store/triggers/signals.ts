@@ -1,18 +1,17 @@
 /**
- * Signals: who waits for one, what it starts, and the deliveries on their way. BPMN 2.0.2 §10.5.5.
+ * Stores the waits for signals, and their pending deliveries. Source: BPMN 2.0.2 §10.5.5.
  *
- * D1 A delivery goes in the commit of the turn that it became, so it is delivered once.
- * D2 A throw reaches exactly those whose waits, and those start events whose deployment's activation, were
- *    committed before the statement that throws.
- * D3 A `held` delivery (its instance has failed) is not due until the repair's commit releases it, and goes with the
- *    commit that ends the instance. All of it happens under the instance's row lock, so no release is missed.
+ * D1 A delivery is deleted in the commit of the turn that receives it, so it is delivered once.
+ * D2 A signal reaches exactly the waits and start events that were committed before the statement that throws it.
+ * D3 A delivery to a failed instance is `held`. The commit that repairs the instance releases it, and the commit that ends the
+ *    instance deletes it. All of this happens under the instance's row lock, so no release is missed.
  */
 import type { TraceContext } from '../../../base/trace-context.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningIds, returningNothing } from '../driver/returning.ts';
 import { notSetAside } from './set-aside.ts';
 
-/** An instance waits for the signal `name` of its tenant, at however many of its waits. */
+/** An instance waits for the signal `name` of its tenant. It has one such row, however many of its tokens wait. */
 export interface SignalWait {
   readonly tenant: string;
   readonly name: string;
@@ -27,7 +26,7 @@ function waitColumns(waits: readonly SignalWait[]): readonly unknown[] {
   ];
 }
 
-/** A row that is there already is a bug: only the instance's own turns write it. */
+/** There is no ON CONFLICT clause: only the instance's own turns write these rows, so a duplicate would be a bug. */
 export const INSERT_SIGNAL_WAITS = {
   name: 'insert_signal_waits',
   text: `
@@ -38,7 +37,7 @@ FROM unnest($1::text[], $2::text[], $3::uuid[]) AS w (tenant, name, instance_id)
 
 export const insertSignalWaits = returningNothing(INSERT_SIGNAL_WAITS, { bind: waitColumns });
 
-/** Uses `signal_wait_pkey` to find, the row's address to delete. */
+/** Finds the rows by `signal_wait_pkey`, and deletes them by `ctid`. */
 export const DELETE_SIGNAL_WAITS = {
   name: 'delete_signal_waits',
   text: `
@@ -61,9 +60,9 @@ export const deleteSignalWaits = returningCount(DELETE_SIGNAL_WAITS, { bind: wai
 export interface ThrownSignal {
   readonly tenant: string;
   readonly name: string;
-  /** An encoded value. */
+  /** The signal's payload, encoded as a string. */
   readonly payload: string;
-  /** The instance that threw the signal has already had it. A signal from outside has no thrower. */
+  /** The instance that threw the signal gets no delivery, because it has already received it. An external signal has no thrower. */
   readonly throwerId: string | null;
   readonly trace?: TraceContext | undefined;
 }
@@ -74,7 +73,7 @@ export interface SignalReach {
   readonly starts: number;
 }
 
-/** Uses `signal_wait_pkey` and `signal_start_pkey`. In the order of the throws, which becomes that of the ids. */
+/** Uses `signal_wait_pkey` and `signal_start_pkey`. The deliveries get their ids in the order in which the signals were thrown. */
 export const THROW_SIGNALS = {
   name: 'throw_signals',
   text: `
@@ -100,7 +99,7 @@ SELECT count(instance_id)::integer AS instances, (count(*) - count(instance_id))
 FROM inserted`,
 };
 
-/** One delivery for each who waits, but for the thrower, and one for each signal start event. */
+/** Inserts a delivery for each waiting instance except the thrower, and for each signal start event. */
 export async function throwSignals(
   runner: StatementRunner,
   signals: readonly ThrownSignal[],
@@ -121,18 +120,18 @@ FROM signal_delivery
 WHERE id = ANY($1::bigint[]) AND NOT held`;
 
 /**
- * Uses `signal_delivery_due` or the primary key: a held delivery is not to be had. Its payload was read before: it
- * never changes.
+ * Locks deliveries that are not held, without rereading their payloads, which never change. Uses `signal_delivery_due` or the
+ * primary key.
  */
 export const LOCK_SIGNAL_DELIVERIES = {
   name: 'lock_signal_deliveries',
   text: `${SELECT_SIGNAL_DELIVERIES} FOR UPDATE SKIP LOCKED`,
 };
 
-/** The ids that are now locked by this transaction. */
+/** Locks signal deliveries without waiting, and returns the ids of the locked ones. */
 export const lockSignalDeliveries = returningIds<[ids: readonly number[]], number>(LOCK_SIGNAL_DELIVERIES);
 
-/** As above. Tells one that is locked elsewhere (present) from one that is settled or held. */
+/** Distinguishes a delivery that is locked elsewhere, which it returns, from one that is settled or held. */
 export const SIGNAL_DELIVERIES_EXIST = { name: 'signal_deliveries_exist', text: SELECT_SIGNAL_DELIVERIES };
 
 export const signalDeliveriesExist = returningIds<[ids: readonly number[]], number>(SIGNAL_DELIVERIES_EXIST);
@@ -188,7 +187,7 @@ WHERE instance_id = ANY($1::uuid[]) AND held`,
 export const dropHeldSignalDeliveries =
   returningNothing<[instanceIds: readonly string[]]>(DROP_HELD_SIGNAL_DELIVERIES);
 
-/** One that nobody holds. */
+/** A pending signal delivery that is neither held nor locked by a turn. */
 export interface DueSignal {
   readonly id: number;
   readonly tenant: string;
@@ -212,9 +211,8 @@ export type SignalTarget =
     };
 
 /**
- * Uses `signal_delivery_due`, from its beginning: every id is above zero. The locks end with the statement: they
- * only keep out what a turn is delivering at this moment. The running sum of bytes bounds what is held in memory;
- * the first row comes whatever its size.
+ * Uses `signal_delivery_due` from its start, since every id is above zero. The row locks end with the statement, and only skip
+ * the rows that a turn is delivering. A running sum of bytes bounds memory, but the first row is always returned.
  */
 const selectDue = (filter: string): string => `
 SELECT s.id, s.tenant, s.name, s.payload, s.instance_id AS "instanceId", s.deployment_id AS "deploymentId",
@@ -261,7 +259,7 @@ interface DueSignalRow {
   readonly lagMs: number;
 }
 
-/** Reads at most `limit` deliveries and about `maxBytes` of payload, oldest first, without the deliveries and instances in `away`. */
+/** Reads at most `limit` deliveries and about `maxBytes` of payload, oldest first. `excludedKeys` names deliveries and instances. */
 export async function dueSignalDeliveries(
   runner: StatementRunner,
   away: readonly string[],
@@ -284,7 +282,7 @@ export async function dueSignalDeliveries(
   }));
 }
 
-/** The table's checks say that one of the two is complete. */
+/** The table's constraints ensure that a row names either an instance or a complete start event. */
 function targetOf(row: DueSignalRow): SignalTarget {
   const { instanceId, deploymentId, module, processId, startEventId, trigger } = row;
   if (instanceId !== null) return { kind: 'instance', instanceId };

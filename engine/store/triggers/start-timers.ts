@@ -1,10 +1,10 @@
 /**
- * Timer start events of active deployments, and the rows by which signals find their start events: armed in the
- * commit that makes a deployment active, disarmed in the one that ends it. BPMN 2.0.2 §10.5.2, timer start event.
+ * Stores the timer and signal start events of active deployments. The commit that activates a deployment adds them, and the
+ * commit that drains it removes them. Source: BPMN 2.0.2 §10.5.2, timer start event.
  *
- * S1 A start timer fires in the commit that moves its row to the next time, or deletes it: once for each time.
- * S2 Whether one is due is decided by the database's clock alone.
- * S3 Only an active deployment has rows here; whoever disarms waits for a firing under way, and none comes after.
+ * S1 A start timer fires in the commit that moves its row to the next time or deletes it, so each time fires once.
+ * S2 Only the database's clock decides whether a timer is due.
+ * S3 Only an active deployment has rows here. Removing them waits for a firing in progress, and none follows.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
@@ -22,7 +22,7 @@ export interface StartTimerKey {
 export interface StartTimerTimes {
   /** Milliseconds since the epoch by the database's clock. */
   readonly dueAtMs: number;
-  /** How often it fires again after that, and how long after. Null: without end, and: not at all. */
+  /** The number of firings after the next one, or null for no limit. `intervalMs` is the time between them. */
   readonly remaining: number | null;
   readonly intervalMs: number | null;
 }
@@ -34,7 +34,7 @@ export type LockedStartTimer = StartTimerRow & {
   readonly activatedAtMs: number;
 };
 
-/** A trigger that a signal of the deployment's tenant reaches. */
+/** A start event that a signal in the deployment's tenant triggers. */
 export interface SignalStartRow {
   readonly name: string;
   readonly processId: string;
@@ -108,7 +108,7 @@ export async function insertSignalStarts(
   ]);
 }
 
-/** Reads both tables whole: they are as small as the models that are active. */
+/** Scans `start_timer` and `signal_start`, which are small because only active deployments have rows there. */
 export const DISARM_MODULE = {
   name: 'disarm_module',
   text: `
@@ -126,7 +126,7 @@ DELETE FROM signal_start
 WHERE deployment_id = ANY(ARRAY(SELECT id FROM ended))`,
 };
 
-/** Disarms every deployment of this deployment's module that is not active. */
+/** Removes the start timers and start signals of all inactive deployments in this deployment's module. */
 export const disarmModule = returningNothing<[deploymentId: string]>(DISARM_MODULE);
 
 /** Uses `start_timer_pkey`. Reads the clock of this moment, not of the transaction's start. */
@@ -147,13 +147,13 @@ FROM ${DUE_OF_KEYS}
 FOR UPDATE OF t SKIP LOCKED`,
 };
 
-/** The timers that are now locked by this transaction: due, and held by nobody else. */
+/** Locks and returns the given start timers that are due and not locked elsewhere. */
 export const lockStartTimers = returningRows<LockedStartTimer, [keys: readonly StartTimerKey[]]>(
   LOCK_START_TIMERS,
   { bind: keyValues },
 );
 
-/** Uses `start_timer_pkey`. Tells one that is locked elsewhere (due) from one that has fired or was disarmed. */
+/** Uses `start_timer_pkey`. Distinguishes a due timer that is locked elsewhere from one that has fired or was removed. */
 export const START_TIMERS_DUE = {
   name: 'start_timers_due',
   text: `
@@ -205,8 +205,8 @@ export interface DueStartTimer extends StartTimerKey {
 }
 
 /**
- * Uses `start_timer_due`. Run outside a transaction, the locks end with the statement: they only keep timers out
- * of the answer that a turn is firing at this moment.
+ * Uses `start_timer_due`. Outside a transaction the row locks end with the statement. They only serve to skip the timers that a
+ * turn is firing.
  */
 const selectDue = (filter: string): string => `
 SELECT ${KEY_COLUMNS}, d.tenant, d.module,
@@ -230,7 +230,7 @@ export const DUE_START_TIMERS_EXCEPT = {
 /** Reads at most `limit` due timers that no turn holds, the longest due first. */
 export const dueStartTimers = returningDue<DueStartTimer>(DUE_START_TIMERS, DUE_START_TIMERS_EXCEPT);
 
-/** `dueStartTimers` leaves a timer out by this key. */
+/** Returns the key by which a caller excludes a timer from `dueStartTimers`. */
 export function startTimerKeyText({ deploymentId, processId, startEventId, trigger }: StartTimerKey): string {
   return `${deploymentId} ${processId} ${startEventId} ${trigger}`;
 }

@@ -9,7 +9,6 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningOne, returningRows } from '../driver/returning.ts';
 import { notSetAside, returningDue } from './set-aside.ts';
 
-/** Names a timer: the wait of an instance. */
 export interface TimerKey {
   readonly instanceId: string;
   readonly waitId: number;
@@ -46,8 +45,8 @@ export async function insertTimers(connection: StatementRunner, rows: readonly T
 }
 
 /**
- * Uses `timer_pkey` to find, the row's address to delete. Joined as a table, a planner that sees an empty one
- * reads all timers of each instance, and an instance may have thousands.
+ * Finds the rows by `timer_pkey`, and deletes them by `ctid`. With a plain join, a plan that was made for an empty table would
+ * read all timers of each instance, and an instance may have thousands.
  */
 export const DELETE_TIMERS = {
   name: 'delete_timers',
@@ -114,8 +113,8 @@ export const timersExist = returningRows<TimerKey, [keys: readonly TimerKey[]]>(
 });
 
 /**
- * Uses `timer_due`. Run outside a transaction, the locks end with the statement: they only keep timers out
- * of the answer that a turn is firing at this moment.
+ * Uses `timer_due`. Outside a transaction the row locks end with the statement. They only serve to skip the timers that a turn is
+ * firing.
  */
 const selectDue = (filter: string): string => `
 SELECT instance_id AS "instanceId", wait_id AS "waitId",
@@ -141,7 +140,7 @@ export interface DueTimer extends TimerKey {
 /** Reads at most `limit` due timers that no turn holds, the longest due first. */
 export const dueTimers = returningDue<DueTimer>(DUE_TIMERS, DUE_TIMERS_EXCEPT);
 
-/** `dueTimers` leaves a timer out by this key, or by the id of its instance. */
+/** Returns the key by which a caller excludes a timer from `dueTimers`. An instance's id excludes all its timers. */
 export function timerKeyText({ instanceId, waitId }: TimerKey): string {
   return `${instanceId} ${waitId}`;
 }
@@ -163,11 +162,11 @@ export const NEXT_TIMER_DUE = { name: 'next_timer_due', text: selectNextDue('tim
 export interface NextTimer {
   /** The database's clock as the statement began. */
   readonly nowMs: number;
-  /** A timer is due already: somebody holds it, or it came due after the last look. */
+  /** A timer is already due. Another transaction may hold it, or it became due after the last poll. */
   readonly isOneDue: boolean;
   /** The next timer that is not yet due falls due at this time, if there is one. */
   readonly nextDueAtMs: number | null;
 }
 
-/** Outside a transaction: inside, its clock stands still. */
+/** Call this outside a transaction, because `now()` does not advance inside one. */
 export const nextTimerDue = returningOne<NextTimer>(NEXT_TIMER_DUE);

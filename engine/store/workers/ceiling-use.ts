@@ -1,13 +1,13 @@
-/** Records, over all replicas, what workers ask for and use below the ceilings, and who was refused. */
+/** Records, across replicas, the amounts that workers request and use under the operator's ceilings, and the refused callers. */
 import type { Scope } from '../../ports/scope.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningNothing } from '../driver/returning.ts';
 import { inScopeSql } from '../queries/scope.ts';
 import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
 
-/** Long enough to have seen a weekly job. */
+/** Usage is kept for a week, so that it includes weekly jobs. */
 export const KEPT_HOURS = 7 * 24;
-/** A worker chooses its id, so these are bounded: the rows of a tenant, and the callers shown for a ceiling. */
+/** Workers choose their own ids, so the refusals stored for a tenant and the callers shown for a ceiling need limits. */
 const MAX_REFUSAL_ROWS = 2_000;
 const MAX_REFUSED_CALLERS = 20;
 
@@ -36,12 +36,12 @@ ON CONFLICT (hour, name, kind, tenant, module, caller, step) DO UPDATE
 SET count = u.count + excluded.count, most = GREATEST(u.most, excluded.most), last_at = excluded.last_at`,
 };
 
-/** Each key once. */
+/** Adds counts to the current hour's rows. No two counts may have the same key. */
 export async function addCeilingUse(connection: Connection, counts: readonly CeilingCount[]): Promise<void> {
   await connection.run(ADD_CEILING_USE, [JSON.stringify(counts)]);
 }
 
-/** A scan of the table. */
+/** Deletes old usage, and each tenant's oldest refusals over the limit. It scans the table. */
 export const FORGET_CEILING_USE: Statement = {
   name: 'forget_ceiling_use',
   text: `
@@ -62,11 +62,11 @@ WHERE ctid = ANY (ARRAY(
 
 export const forgetCeilingUse = returningNothing(FORGET_CEILING_USE);
 
-/** $1: hours before the present one. $2: a scope, or null. */
+/** Matches the rows of the current hour and the $1 hours before it, within the scope $2 unless that is null. */
 const VISIBLE = `hour >= date_trunc('hour', now(), 'UTC') - $1::integer * interval '1 hour'
     AND ($2::jsonb IS NULL OR ${inScopeSql('$2', 'ceiling_use', false)})`;
 
-/** A scan of the period. A percentile is the largest amount of its step, so it is one that occurred, and at most a fifth too high. */
+/** Scans the period's rows. A percentile is the maximum of its histogram bucket, so it did occur, and is at most 20 % too high. */
 export const READ_CEILING_USE: Statement = {
   name: 'read_ceiling_use',
   text: `
@@ -82,7 +82,7 @@ FROM (
 GROUP BY name, kind`,
 };
 
-/** A scan of the period. */
+/** Reads the most recently refused callers of each ceiling, by scanning the period's rows. */
 export const READ_REFUSED_CALLERS: Statement = {
   name: 'read_refused_callers',
   text: `
@@ -99,7 +99,7 @@ WHERE r.age <= ${MAX_REFUSED_CALLERS}
 ORDER BY r.age`,
 };
 
-/** The amounts are null only for refusals. */
+/** The distribution of the amounts counted for a ceiling. The percentiles and the maximum can be null only for refusals. */
 export interface Spread extends Pick<CeilingCount, 'name' | 'kind' | 'count'> {
   readonly p50: number | null;
   readonly p95: number | null;
@@ -110,14 +110,14 @@ export interface RefusedCaller extends Pick<CeilingCount, 'name' | 'count' | 'mo
   readonly tenant: string | null;
   readonly workerId: string | null;
   readonly principalId: string | null;
-  /** Its name. Null also for the admin key, and for one that was deleted. */
+  /** The principal's name. It is null if the caller had none, used the admin key, or its principal was deleted. */
   readonly principal: string | null;
   readonly lastAt: Date;
 }
 
 export interface CeilingReading {
   readonly spreads: readonly Spread[];
-  /** The latest first. */
+  /** The refused callers, most recent first. */
   readonly refused: readonly RefusedCaller[];
 }
 

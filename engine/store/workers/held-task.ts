@@ -21,7 +21,7 @@ export interface HeldTask {
   readonly lockExpiresAt: Date;
   /** The earlier of the task's deadline and the end of this attempt. */
   readonly deadline: Date | null;
-  /** The database's time. */
+  /** The database's time when the task was read. */
   readonly readAt: Date;
 }
 

@@ -6,7 +6,7 @@ import { returningNothing, returningRows } from '../driver/returning.ts';
 /** A worker counts as present for this long after its last fetch. Twice the default wait of a long poll. */
 export const PRESENT_SECONDS = 60;
 
-/** SQL: a contact at this time makes its worker present. */
+/** Builds the SQL condition that a contact at this time is recent enough for its worker to count as present. */
 export const isLately = (at: string): string => `${at} > now() - interval '${PRESENT_SECONDS} seconds'`;
 
 export interface Poller {
@@ -19,7 +19,7 @@ export interface PollerContact extends Poller {
   readonly lockOwner: string;
   readonly tenant: string | null;
   readonly module: string | null;
-  /** The most tasks that it asked for in one fetch. */
+  /** The most tasks that the worker asked for in one fetch. */
   readonly slots: number;
   readonly isStreaming: boolean;
 }
@@ -37,12 +37,12 @@ ON CONFLICT (id) DO UPDATE SET slots = excluded.slots, is_streaming = excluded.i
   last_contact_at = excluded.last_contact_at`,
 };
 
-/** Each id once. */
+/** Records the latest contact of each polling worker. An id may occur only once in `contacts`. */
 export async function notePollers(connection: Connection, contacts: readonly PollerContact[]): Promise<void> {
   await connection.run(NOTE_POLLERS, [JSON.stringify(contacts)]);
 }
 
-/** A scan of the pollers. */
+/** Deletes the pollers that have not fetched recently. It scans the table. */
 export const FORGET_POLLERS: Statement = {
   name: 'forget_pollers',
   text: `
@@ -56,7 +56,7 @@ WHERE id = ANY (ARRAY(
 
 export const forgetPollers = returningNothing(FORGET_POLLERS);
 
-/** A scan of the pollers and of the revoked workers. */
+/** Scans the pollers, and leaves out revoked workers. */
 export const READ_POLLERS: Statement = {
   name: 'read_pollers',
   text: `
@@ -66,5 +66,5 @@ WHERE ${isLately('last_contact_at')}
   AND lock_owner NOT IN (SELECT id::text FROM worker WHERE revoked_at IS NOT NULL)`,
 };
 
-/** Reads the requests of the present workers. Workers that ask for the same are one entry. */
+/** Reads the distinct combinations of channels and access with which workers have fetched recently. */
 export const readPollers = returningRows<Poller>(READ_POLLERS);

@@ -4,11 +4,11 @@
  */
 import { isUuid, newId } from '../../../base/new-id.ts';
 
-/** The predicate of the index `external_task_worker` has this mark too. */
+/** These fixed digits mark a registered worker's id. The predicate of the index `external_task_worker` repeats them. */
 const MARK = '8a5e-b07a';
 const MARK_AT = 14;
 
-/** The time in milliseconds, the mark, and 42 random bits. */
+/** Creates an id from the time in milliseconds, the fixed digits that mark a registration, and 42 random bits. */
 export function newRegistrationId(): string {
   const id = newId();
   return `${id.slice(0, MARK_AT)}${MARK}${id.slice(MARK_AT + MARK.length)}`;

@@ -65,7 +65,7 @@ export interface EndedLock {
   readonly deploymentId: string;
 }
 
-/** Can be repeated. Answers the locks that the workers had. */
+/** Revokes workers, and returns the locks that they held. It is safe to repeat. */
 export async function revokeWorkers(
   database: Database,
   ids: readonly string[],

@@ -1,10 +1,10 @@
 /**
  * Registered workers, and their locks.
  *
- * W1 A registered worker gets a lock only in a transaction that holds its row. A revocation takes the same row.
- * W2 Locks are counted in a statement after the one that takes the row. One statement would count from a snapshot that is
- *    older than its row lock, and two replicas could both see room.
- * W3 Only `last_contact_at` and `revoked_at` of a row ever change.
+ * - A registered worker gets a lock only in a transaction that holds its row. A revocation takes the same row.
+ * - Locks are counted in a statement after the one that takes the row. One statement would count from a snapshot that is
+ *   older than its row lock, and two replicas could both see room.
+ * - Only `last_contact_at` and `revoked_at` of a row ever change.
  */
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningFirst, returningIds } from '../driver/returning.ts';
@@ -82,7 +82,7 @@ FROM worker
 WHERE id = ANY ($1::uuid[])
 ${locking}`;
 
-/** Uses `worker_pkey`. For the dispatcher, whose other fetches must not wait behind one row. */
+/** Uses `worker_pkey`. It skips locked workers, so that one row does not delay the dispatcher's other fetches. */
 export const TRY_LOCK_WORKERS: Statement = {
   name: 'try_lock_workers',
   text: lockingWorkers('FOR UPDATE SKIP LOCKED'),
@@ -159,5 +159,5 @@ WHERE release_id = $1::uuid
   AND revoked_at IS NULL`,
 };
 
-/** The ids of those that are not revoked. */
+/** Returns the ids of a release's workers that are not revoked. */
 export const workersOfRelease = returningIds<[releaseId: string]>(WORKERS_OF_RELEASE);
