@@ -60,12 +60,12 @@ export class CallerTasks {
     return (async () => this.fetchInPlace(demand, signal))().finally(free);
   }
 
-  /** Takes one of the tenant's places for fetches, and returns the function that frees it. @throws EngineError SUTRA.TENANT.FETCHES_FULL */
+  /** Reserves a slot in the tenant's limit on open fetches, and returns its release. @throws EngineError SUTRA.TENANT.FETCHES_FULL */
   takePlace(): (() => void) | undefined {
     return this.#deps.fetchPlaces?.take(this.#scope);
   }
 
-  /** Fetches without taking a place, because a stream holds one place for all its fetches. */
+  /** Fetches without reserving a slot in the tenant's limit, because a stream holds one slot for all its fetches. */
   fetchInPlace(demand: Omit<FetchDemand, 'access'>, signal: AbortSignal): ReturnType<TaskService['fetch']> {
     const startedAt = performance.now();
     return this.#fetch(demand, signal).then((fetched) => {
@@ -108,7 +108,7 @@ export class CallerTasks {
     };
   }
 
-  /** The route's guard has checked the scope. */
+  /** Locks a task by its id. The route's guard has already checked that the task is in the caller's scope. */
   async lock(taskId: string, workerId: string, lockDurationMs: number): ReturnType<TaskService['lock']> {
     const { tasks, workers, database, ceilingUse } = this.#deps;
     ceilingUse.lockAsked(this.#scope, lockDurationMs);
@@ -274,7 +274,7 @@ export class CallerTasks {
 /** Whether the error shows that the task exists, or existed. */
 function tellsOfTask(error: unknown): boolean {
   if (!(error instanceof EngineError)) return false;
-  // The Camunda APIs take the worker's id from the task.
+  // Errors about the worker also reveal the task, because the Camunda APIs take the worker's id from the task.
   if (error.code === 'SUTRA.INTAKE.INSTANCE_BUSY' || /^SUTRA\.WORKER\./.test(error.code)) return true;
   if (error.attributes['reason'] !== undefined) return true;
   return /^SUTRA\.EXTERNAL_TASK\.(?!NOT_FOUND$|REQUEST_INVALID$)/.test(error.code);

@@ -11,12 +11,12 @@ import { OPTIONAL_APIS } from './route-table.ts';
 import type { Services } from './services.ts';
 
 const CODE = 'SUTRA.DEPLOYMENT.PATH_UNREACHABLE';
-/** The URL standard takes these for `.` and `..`, so clients remove them before they send. */
+/** Matches the path segments that the URL standard treats as `.` and `..`. Clients remove them before sending. */
 const DOT_SEGMENT = /\/(?:\.|%2e){1,2}(?:\/|$)/i;
 
 interface Obstacle {
   readonly reason: string;
-  /** It is false if the conflict would arise only once an API is switched on. */
+  /** Whether the conflict exists now. It is false if it would arise only once an API is switched on. */
   readonly isPresent: boolean;
 }
 
@@ -41,7 +41,7 @@ export class ChannelPaths {
     }));
   }
 
-  /** Logs once for each live deployment, so also at the start of a replica on which an API has been switched on. */
+  /** Logs unreachable paths once for each live deployment, so they also show when a replica restarts with another API switched on. */
   log(deployments: readonly LiveDeployment[]): void {
     const { log } = this.#services();
     for (const { id: deploymentId, model } of deployments) {

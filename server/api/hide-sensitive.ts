@@ -26,7 +26,7 @@ export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
       for (const [instanceId, rows] of rowsWithText(answer.body.value, freeText)) {
         const named = rows[0]?.['deploymentId'];
         const deploymentId = typeof named === 'string' ? named : null;
-        // A list whose rows name no deployment has only rows of live ones.
+        // Rows that name no deployment belong to live ones, so they need no masking unless a live package has sensitive data.
         const isList = Object.keys(call.params ?? {}).length === 0;
         if (isList && deploymentId === null && !hasSensitivePackage(deps)) continue;
         const data = await readSensitiveData(deps, instanceId, deploymentId);

@@ -17,16 +17,16 @@ import { idOf } from './camunda/v8/keys.ts';
 import type { GuardedId } from './http/concerns.ts';
 import type { Route } from './http/route.ts';
 
-/** @param given the path's parameter. One that is no id passes, and the handler refuses it. */
+/** Throws if the id in a path is out of scope. A malformed id passes, and the handler refuses it. */
 type Check = (database: Database, scope: Scope, given: string) => Promise<void>;
 
-/** Such a function returns null if the text is not an id. */
+/** Converts a path parameter to an id, or returns null if it is malformed. */
 type ReadId = (given: string) => string | null;
 
 const uuid: ReadId = (given) => (isUuid(given) ? given.toLowerCase() : null);
 const deploymentId: ReadId = (given) => (isDeploymentId(given) ? given : null);
 
-/** Clients of Camunda name called instances too. */
+/** Camunda's clients also use the ids of called instances, which have their own table. */
 const instanceTable = (id: string): ScopedTable => (isCalledInstanceId(id) ? 'called_instance' : 'instance');
 
 function row(

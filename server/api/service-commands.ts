@@ -86,7 +86,7 @@ export class ServiceCommands {
   }
 }
 
-/** By tenant, module and name. */
+/** Lists the matching services, sorted by tenant, module and name. */
 async function findAll(
   { registry }: ServiceCommandOptions,
   filter: ServiceFilter,
@@ -153,7 +153,7 @@ async function readOne(options: ServiceCommandOptions, service: LiveService): Pr
   return reading;
 }
 
-/** Resolves when no replica can hand out a task against the change. */
+/** Changes a service, and resolves once every replica obeys the change when it hands out tasks. */
 async function change(
   options: ServiceCommandOptions,
   name: string,

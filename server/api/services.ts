@@ -49,7 +49,7 @@ export interface Services {
   /** Returns null if the settings have never been reloaded. */
   readonly lastReload: () => Reload | null;
   readonly instances: Pick<InstanceCommands, keyof InstanceCommands>;
-  /** The loop that takes the steps of operations on sets. */
+  /** The background loop that runs bulk operations on instances. */
   readonly operations: { wake(): void };
   readonly runs: Runs;
   readonly schedules: Schedules;
@@ -63,16 +63,16 @@ export interface Services {
   readonly buffer: Pick<MessageBuffer, 'discard'>;
   readonly erasure: Pick<Erasure, keyof Erasure>;
   readonly httpChannel: HttpIntake;
-  /** Messages that no HTTP channel brings: those of the Camunda APIs. Call `httpChannel.checkSender` and `rate.take` first. */
+  /** Delivers the messages of the Camunda APIs, which bypass HTTP channels. Call `httpChannel.checkSender` and `rate.take` first. */
   readonly inbound: Omit<AddressedInboundPort, 'deliver'>;
-  /** These two are null if no tenant has such a limit. */
+  /** The tenants' limits on message rate and, below, on open fetches. Each is null if no tenant has such a limit. */
   readonly rate: MessageRate | null;
   readonly fetchPlaces: FetchPlaces | null;
   readonly transports: readonly Pick<Transport, 'name' | 'health' | 'connections'>[];
   readonly metrics: Metrics;
-  /** It is undefined if this process is alone behind its port. */
+  /** The other engine processes that share this port, if there are any. */
   readonly siblings?: Siblings | undefined;
   readonly log: Log;
-  /** Has everything started, and is nothing stopping? The database is probed beside this. */
+  /** Whether all services have started and none is stopping. The database is probed separately. */
   readonly isReady: () => boolean;
 }

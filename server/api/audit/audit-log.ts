@@ -30,11 +30,11 @@ import { hasAdminKey, isRecorded } from './is-recorded.ts';
 import { RefusalBudget } from './refusal-budget.ts';
 
 const MAX_TARGET_CHARACTERS = 2_000;
-/** Anybody can choose the path of a refused request. */
+/** The recorded path of a refused request is cut to this length, because anybody can send any path. */
 const MAX_REFUSED_TARGET_CHARACTERS = 200;
-/** A refusal waits so long for its entry. */
+/** The response to a refused request waits at most this long for its audit entry to be written. */
 const REFUSAL_WAIT_MS = 1_000;
-/** This long after a write, its link is sealed and the refusals that got no entry are summed up. */
+/** This long after a write, new entries are sealed into the hash chain, and unrecorded refusals get a summary entry. */
 const SETTLE_MS = 2_000;
 
 type Target = Pick<Exchange, 'path' | 'query'>;
@@ -82,7 +82,7 @@ export class AuditLog implements Service {
     });
   }
 
-  /** Runs the route's handler. */
+  /** Runs the route's handler, and records the request if it belongs in the audit log. */
   handle(route: Route, call: Call, exchange: Target): Promise<Answer> {
     const isWanted = isRecorded(route, call, this.#options.hasReads);
     return isWanted ? this.#record(route, call, exchange) : route.handle(call);
@@ -152,7 +152,7 @@ export class AuditLog implements Service {
       answer = await route.handle(call);
     } catch (error) {
       const { status, code } = problemOf(error, silentLog).problem;
-      // The outcome is unknown then, and a second wait for the database would only delay the answer.
+      // If the database is unavailable, the outcome is unknown, and a second wait for it would only delay the response.
       if (code !== 'SUTRA.PERSISTENCE_UNAVAILABLE')
         await this.#close(id, { place, status, code, detail: {} });
       throw error;
@@ -173,17 +173,17 @@ export class AuditLog implements Service {
     return ownersOf(this.#options.database, concerns, isKnown ? {} : parts);
   }
 
-  /** Finds the owners in the answer to a request that named none. It never rejects. */
+  /** Finds the affected tenants and modules in the response, for a request that named none. It never rejects. */
   async #ownersIn(answer: Answer, route: Route, call: Call): Promise<readonly Owner[]> {
     const parts = { answer: jsonOf(answer), answerHeaders: answer.headers };
     const owners = await this.#ownersOf(route, call, parts).catch(() => []);
     if (owners.length > 0 || route.grant === 'admin') return owners;
-    // Routes take the only tenant for granted.
+    // If there is only one live tenant, a request that names no tenant concerns that one.
     const [tenant, ...others] = new Set(this.#options.liveTenants());
     return tenant === undefined || others.length > 0 ? [] : [{ tenant, module: null }];
   }
 
-  /** The change has happened by now, so the caller gets its answer even if this fails. */
+  /** Stores the outcome in the audit entry. A failure is only logged, because the change has already happened. */
   async #close(id: string, outcome: AuditOutcome): Promise<void> {
     const { database, log } = this.#options;
     await closeAuditEntry(database, id, outcome).catch((error: unknown) => {

@@ -13,7 +13,7 @@ import { valuesAt, type Concerns, type FieldPath, type Parts } from '../http/con
 import { isJsonObject } from '../http/parse-request.ts';
 
 const LABEL = /^[^\0\p{Surrogate}]{1,200}$/u;
-/** No page has as many rows, and no request for several tasks as many ids. */
+/** The limit on the values that are read for one audit entry. No page has this many rows, and no batch this many task ids. */
 const MAX_VALUES = 2_000;
 
 export async function ownersOf(
@@ -56,7 +56,7 @@ export function isPlainParameter(concerns: Concerns, name: string, value: string
   return plainParameters.includes(name);
 }
 
-/** The declared ids at the top of an answer, which say what was changed or created. */
+/** Returns the declared ids at the top level of a response. They identify the things that were changed or created. */
 export function answeredIds(
   { ids = [], auditedFields = [] }: Concerns,
   answer: unknown,
@@ -68,7 +68,10 @@ export function answeredIds(
   );
 }
 
-/** An owner outside the actor's scope does not count: the request cannot have reached its data. */
+/**
+ * Returns the tenant and module of an audit entry. Owners outside the actor's scope are ignored, as the request cannot reach
+ * them.
+ */
 export function placeOf(scope: Scope, owners: readonly Owner[]): AuditPlace {
   const reached = owners.filter(
     ({ tenant, module }) =>

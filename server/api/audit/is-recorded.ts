@@ -3,7 +3,7 @@ import type { Caller } from '../http/access.ts';
 import { grantRows, needsAdminKey } from '../http/grants.ts';
 import type { Call, Route } from '../http/route.ts';
 
-/** No further grant takes a caller's request out of the log. @param hasReads `sutra.audit.reads` */
+/** Whether a request is audited. An extra role never exempts a caller. @param hasReads the setting `sutra.audit.reads` */
 export function isRecorded(route: Route, call: Call, hasReads = false): boolean {
   const { method, grant, isAudited } = route;
   const { principal } = call.caller;
@@ -12,7 +12,7 @@ export function isRecorded(route: Route, call: Call, hasReads = false): boolean 
   if (isAudited === true) return true;
   if (audit === undefined || method === 'GET' || isAudited === false) {
     if (!hasReads || showsPayloads !== true || route.showsNoPayloads === true) return false;
-    // A worker's fetch is its work. That of an administrator is a read.
+    // A worker's fetch is routine work, but an administrator's fetch is audited as a read of payloads.
     if (audit === undefined || audit === 'always') return true;
   }
   // Without authentication, only the admin key tells a person from a program.

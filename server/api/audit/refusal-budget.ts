@@ -16,7 +16,7 @@ export interface LeftOut {
 }
 
 export class RefusalBudget {
-  /** Both by the principal's id, which is empty for none. */
+  /** This map and the next are keyed by the principal's id, or by the empty string for anonymous callers. */
   readonly #taken = new Map<string, number>();
   readonly #leftOut = new Map<string, LeftOut>();
   #endsAt = 0;
@@ -43,7 +43,7 @@ export class RefusalBudget {
     getOrAdd(this.#leftOut, own?.id ?? '', () => ({ actor: own, count: 0 })).count += count;
   }
 
-  /** The counts since the last call. */
+  /** Returns how many refusals of each caller got no audit entry since the last call, and resets the counts. */
   takeLeftOut(): readonly LeftOut[] {
     const counts = [...this.#leftOut.values()];
     this.#leftOut.clear();

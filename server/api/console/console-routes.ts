@@ -32,7 +32,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** It ends with `connect-src`, to which the identity provider is added. */
+/** The console's Content Security Policy. It must end with `connect-src`, because the identity provider's origin is appended. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -84,7 +84,7 @@ export function consoleRoutes({
     ...row,
     path: '/console/assets/{file}',
     params: z.object({ file: z.string() }),
-    // The name of an asset has the hash of its content.
+    // An asset can be cached permanently, because its name contains the hash of its content.
     handle: (call) =>
       serve(call.params.file, call, {
         'cache-control': 'public, max-age=31536000, immutable',
@@ -119,7 +119,7 @@ async function readFiles(): Promise<ReadonlyMap<string, ConsoleFile>> {
   const files = new Map<string, ConsoleFile>();
   for (const name of await readdir(folder)) files.set(name, { bytes: await readFile(new URL(name, folder)) });
   const html = files.get('index.html')?.bytes.toString() ?? '';
-  // Relative, so that the console works below any path prefix.
+  // The page's URLs are made relative, so that the console works below any path prefix.
   for (const path of PAGES) {
     const relative = html.replaceAll('"/console/', `"./${'../'.repeat(depthOf(path))}console/`);
     files.set(pageName(path), { bytes: Buffer.from(relative) });

@@ -16,7 +16,7 @@ export interface Problem {
   readonly type: 'about:blank';
   readonly title: string;
   readonly status: number;
-  /** A row of a `codes.ts` table; on HTTP channels also a code that an author's model throws. */
+  /** A code from a `codes.ts` table. On HTTP channels it can also be a code that a user's model throws. */
   readonly code: string;
   readonly detail: string;
   readonly attributes: Readonly<Record<string, unknown>>;
@@ -31,13 +31,16 @@ export const PROBLEM_CONTENT_TYPE = 'application/problem+json';
 
 /** Long enough for any sentence; a message that quotes a caller's value must not echo megabytes. */
 const MAX_DETAIL_CHARACTERS = 2_000;
-/** Guesses: a queue drains within a second; a database takes longer to come back. */
+/**
+ * The `Retry-After` for each status. The values are guesses: a queue drains within a second, and a database takes longer to
+ * recover.
+ */
 const RETRY_AFTER_SECONDS: Readonly<Record<number, number>> = { 429: 1, 503: 2 };
 
-/** An overloaded engine refuses many with one and the same error. */
+/** Caches the response for each error object, because an overloaded engine refuses many requests with the same one. */
 const coded = new WeakMap<EngineError, ProblemAnswer>();
 
-/** Turns whatever was thrown into the answer; logs what is our own fault. */
+/** Converts any thrown value to an error response, and logs internal errors. */
 export function problemOf(thrown: unknown, log: Log): ProblemAnswer {
   if (thrown instanceof EngineError) {
     const known = coded.get(thrown);
@@ -69,7 +72,7 @@ export function problemOf(thrown: unknown, log: Log): ProblemAnswer {
   );
 }
 
-/** A problem with a status of the caller's choice: for codes that no table of ours holds. */
+/** Builds a problem with an explicit status, for codes that are not in the registry. */
 export function makeProblem(
   status: number,
   code: string,
@@ -108,7 +111,7 @@ function challenge(scheme: unknown): string {
   return scheme === 'basic' ? 'Basic realm="sutra", charset="UTF-8"' : 'Bearer realm="sutra"';
 }
 
-/** `SUTRA.EXTERNAL_TASK.LOCK_LOST` is titled "Lock lost"; what is not such a code has its status' phrase. */
+/** Derives a title from the code: `SUTRA.EXTERNAL_TASK.LOCK_LOST` gives "Lock lost". Other formats get the HTTP status text. */
 function titleOf(code: string, status: number): string {
   const last = code.split('.').at(-1) ?? '';
   if (!/^[A-Z][A-Z0-9_]*$/.test(last)) return STATUS_CODES[status] ?? 'Error';
@@ -116,7 +119,7 @@ function titleOf(code: string, status: number): string {
   return `${words.charAt(0).toUpperCase()}${words.slice(1)}`;
 }
 
-/** The bytes of a problem. Attributes are our own plain data, save for numbers that JSON has no form for. */
+/** Serialises a problem as JSON. A bigint among its attributes is written as a string. */
 export function encodeProblem(problem: Problem): Buffer {
   return Buffer.from(
     JSON.stringify(problem, (_key, value: unknown) => (typeof value === 'bigint' ? value.toString() : value)),

@@ -5,15 +5,15 @@ import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Grant } from './grants.ts';
 
 export interface Principal {
-  /** A UUID, also for the admin key and for a token without a linked principal. */
+  /** The id is always a UUID, even for the admin key and for a token without a linked principal. */
   readonly id: string;
   readonly name: string;
-  /** Matched against the candidate groups of user tasks. */
+  /** The principal's groups, which are matched against the candidate groups of user tasks. */
   readonly groups: readonly string[];
   readonly grants: readonly RoleGrant[];
 }
 
-/** Names a credential without being one, so that work which outlives its request can be stored and checked again. */
+/** Identifies a credential without containing its secret. Background work stores it, to check the caller's rights again later. */
 export type Authority =
   | { readonly kind: 'adminKey' }
   | { readonly kind: 'key'; readonly digest: string }
@@ -28,7 +28,7 @@ export type Authority =
 export interface Caller {
   /** There is no principal while authentication is off, nor on a public route. */
   readonly principal: Principal | null;
-  /** It is null whenever `principal` is. */
+  /** Identifies the caller's credential. It is null whenever `principal` is. */
   readonly authority: Authority | null;
   /** @throws EngineError with status 401 or 403, unless the caller has the grant somewhere */
   authorize(grant: Grant): void;
@@ -36,7 +36,7 @@ export interface Caller {
   scope(grant: Grant): Scope;
 }
 
-/** A caller as the pipeline sees it. */
+/** A caller, plus the means for the request pipeline to notice that its credential has changed. */
 export interface Session extends Caller {
   /** The credential was revoked or has expired, or its grants have changed. Authenticate again to learn which. */
   readonly hasEnded: boolean;
@@ -53,7 +53,7 @@ export interface Guard {
 }
 
 /**
- * A promise only if the database or the identity provider has to be asked.
+ * Identifies the caller. It returns a promise only if it must query the database or the identity provider.
  * @throws EngineError SUTRA.AUTH.UNAUTHENTICATED, or a 503 when the credential cannot be checked
  */
 export type Authenticate = (request: IncomingMessage, guard: Guard) => Session | Promise<Session>;

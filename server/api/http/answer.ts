@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 export type AnswerBody =
   | { readonly kind: 'json'; readonly value: unknown }
   | { readonly kind: 'bytes'; readonly contentType: string; readonly bytes: Uint8Array }
-  /** Neither a body nor a word about one. */
+  /** The response has no body, and no headers that describe one. */
   | { readonly kind: 'none' };
 
 export interface Answer {
@@ -13,7 +13,7 @@ export interface Answer {
   readonly headers?: Readonly<Record<string, string>>;
   /** Accepts a WebSocket handshake: it gets the request's connection, and writes the response itself. */
   readonly upgrade?: (request: IncomingMessage) => void;
-  /** Called once if the answer could not be handed over whole. */
+  /** Called once if the response could not be written in full. */
   readonly undelivered?: (() => Promise<void>) | undefined;
 }
 
@@ -37,5 +37,5 @@ export function bytesAnswer(
 
 export const noContent: Answer = { status: 204, body: { kind: 'none' } };
 
-/** The headers of an answer with a secret. */
+/** Headers that forbid caching, for a response that contains a secret. */
 export const NO_STORE = { 'cache-control': 'no-store', pragma: 'no-cache' } as const;

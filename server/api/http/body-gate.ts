@@ -1,4 +1,4 @@
-/** Bounds the request bodies that are received, and those that are decoded at one time. Until then a body is a buffer, outside the heap. */
+/** Limits the memory of request bodies that are being received or decoded. An undecoded body is a buffer outside the heap. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { MemoryGate } from '../../../base/memory-gate.ts';
@@ -33,7 +33,7 @@ export class ArrivingBody {
   }
 }
 
-/** Resolves with the function that gives the room back. @throws EngineError SUTRA.INTAKE.CAPACITY */
+/** Waits for memory to decode a body, and returns the function that releases it. @throws EngineError SUTRA.INTAKE.CAPACITY */
 export function admitBody(bytes: number): Promise<() => void> {
   if (gate.waitingBytes < heapLimits.waitingBytes) return gate.enter(bytes);
   throw noRoom(gate.waitingBytes);

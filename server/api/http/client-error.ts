@@ -30,7 +30,7 @@ const MALFORMED: RawAnswer = {
   detail: 'the bytes on this connection are not a valid HTTP request',
 };
 
-/** Answers and closes; only closes when nobody can read it or another answer comes first. */
+/** Sends an error response and closes the socket. It only closes if the client is gone or an earlier response is still due. */
 export function answerClientError(error: NodeJS.ErrnoException, socket: Socket, isAnswerOwed: boolean): void {
   if (error.code === 'ECONNRESET' || !socket.writable || isAnswerOwed) {
     socket.destroy();
@@ -57,7 +57,7 @@ export function answerRaw(
     ...extra,
   };
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
-  // The rest of what the client sends is of no use; its errors are expected.
+  // The connection is being closed, so further socket errors are expected and ignored.
   socket.on('error', () => socket.destroy());
   socket.write(`HTTP/1.1 ${String(status)} ${STATUS_CODES[status] ?? ''}\r\n${lines.join('')}\r\n`);
   socket.end(body, () => socket.destroySoon());

@@ -1,7 +1,7 @@
 /**
- * A route's row says what the route concerns. The scope guard, the audit log and the hiding of sensitive values read only
- * the fields that it names. They never search a request or an answer, which may be large, and in whose payload a field
- * called `tenant` or `message` means something else.
+ * Each route declares which of its fields hold ids, tenants and free text. The scope guard, the audit log and the masking of
+ * sensitive values read only those fields. They never search a request or response, which may be large, and in whose payload a
+ * field called `tenant` or `message` means something else.
  */
 import { isJsonObject } from './parse-request.ts';
 
@@ -33,9 +33,9 @@ export type TextField = string | { readonly path: string; readonly when: (holder
 
 /** The text in an answer that may quote a sensitive value, such as an error message or a business key. */
 export interface FreeText {
-  /** The objects of which each belongs to one instance. */
+  /** The paths to the response's rows. Each row belongs to one instance. */
   readonly rows: readonly FieldPath[];
-  /** The field of such a row that has the instance's id. */
+  /** The name of the field in which each row has its instance's id. */
   readonly instanceId: string;
   readonly fields: readonly TextField[];
 }

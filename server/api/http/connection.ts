@@ -10,7 +10,7 @@ export class Connection<Open = unknown> {
   #idleAtBytes: number | null = null;
   #idleCount = 0;
 
-  /** Made on first use, and once for all requests of the connection: a signal is dear to make. */
+  /** Aborts when the connection closes. It is created on first use and shared by all requests, because an AbortSignal is costly. */
   get closed(): AbortSignal {
     if (this.#controller === null) {
       this.#controller = new AbortController();
@@ -35,7 +35,7 @@ export class Connection<Open = unknown> {
     return this.#idleCount;
   }
 
-  /** Gives what was under way. */
+  /** Marks the connection as closed, and returns the requests that were still in progress. */
   close(): readonly Open[] {
     this.#isClosed = true;
     this.#controller?.abort();

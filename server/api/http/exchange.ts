@@ -21,7 +21,7 @@ import { ClientGoneError, discardBody, readBody } from './read-body.ts';
 import type { HeaderList } from './security-headers.ts';
 import { switchProtocols } from './upgrade.ts';
 
-/** A flat list, which Node does not take apart. An answer's own headers come before the common ones. */
+/** Builds the headers as a flat list, which Node writes without conversion. A response's own headers override the common ones. */
 function headersOf(
   own: Answer['headers'],
   common: HeaderList,
@@ -36,7 +36,7 @@ function headersOf(
   return headers;
 }
 
-/** Node writes a text in one piece with the head. */
+/** Serialises a response body. Node writes a string together with the headers, in one write. */
 function contentOf(body: AnswerBody): string | Uint8Array {
   switch (body.kind) {
     case 'json':
@@ -63,7 +63,7 @@ export interface ExchangeOptions {
   readonly log: Log;
   readonly isClosing: () => boolean;
   readonly protocolOf: (path: string, method: string | undefined) => Protocol;
-  /** The `Keep-Alive` header of an answer whose connection stays open. Null: the server writes its own. */
+  /** The `Keep-Alive` header for connections that stay open, or null if the application's server writes its own. */
   readonly keepAlive: string | null;
   /** The path below which the engine is mounted. */
   readonly prefix?: string;
@@ -77,9 +77,9 @@ export class Exchange {
   readonly query: string;
   /** The route's template, for metrics. */
   route: string;
-  /** Sent with the answer, unless it has its own of that name. */
+  /** These headers are sent with the response, unless it sets a header of the same name. */
   commonHeaders: HeaderList;
-  /** Words the refusals. */
+  /** The API's protocol, which formats error responses. */
   readonly protocol: Protocol;
   readonly startedAt = performance.now();
   readonly #connection: Connection;
@@ -110,8 +110,7 @@ export class Exchange {
     return this.#connection.closed;
   }
 
-  /** Resolves when the heap has room to decode the body. `releaseBody` gives the room back. */
-  /** @param unpack without it, a compressed body is refused */
+  /** Reads the body, and waits for memory to decode it (see `releaseBody`). Without `unpack`, a compressed body is refused. */
   async readBody(maxBytes: number, unpack?: Unpack): Promise<Buffer> {
     let body = await readBody(this.request, this.response, maxBytes, unpack !== undefined);
     if (unpack !== undefined) body = await unpack(body);
@@ -119,7 +118,7 @@ export class Exchange {
     return body;
   }
 
-  /** Called when the request's handler has ended, at the latest. */
+  /** Releases the memory that was reserved for the body. It is called when the handler ends, if not before. */
   releaseBody(): void {
     this.#releaseBody?.();
   }
@@ -148,7 +147,7 @@ export class Exchange {
     this.#write(answer, content, !canGoOn || this.#options.isClosing());
   }
 
-  /** Answers what was thrown, unless the client is gone. */
+  /** Sends the error response for a thrown value, unless the client has disconnected. */
   async fail(thrown: unknown): Promise<void> {
     if (thrown instanceof ClientGoneError || this.#state !== 'open') {
       if (!(thrown instanceof ClientGoneError) && this.#state !== 'gone')
@@ -164,7 +163,7 @@ export class Exchange {
     });
   }
 
-  /** Called by the server when the answer was handed over. */
+  /** The server calls this once the response has been written in full. */
   finished(): void {
     if (this.#state === 'gone') return;
     this.#state = 'finished';
@@ -201,7 +200,7 @@ export class Exchange {
       this.response.writeHead(status, all);
       this.response.end(content);
     } catch (error) {
-      // A header that Node refuses to write. Nothing is on the wire, and nothing of it can be trusted.
+      // Node refused to write a header. Nothing was sent, but the response is unusable, so the socket is closed.
       this.#options.log.error('http.answer-unwritable', { route: this.route, status, error });
       this.request.socket.destroy();
     }

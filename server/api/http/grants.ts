@@ -2,41 +2,41 @@
 import type { Role } from '../../../config/roles.ts';
 
 interface GrantRow {
-  /** Beside `admin`, which holds every grant. `all`: any principal, even one without a role. */
+  /** The roles that hold the grant, besides `admin`, which holds all grants. `all` means any principal, even one without a role. */
   readonly roles: readonly Role[] | 'all';
-  /** While authentication is off, it needs the admin key. Every other grant is then open to anybody. */
+  /** While authentication is off, this grant needs the admin key. Grants without this flag are then open to anybody. */
   readonly needsAdminKey?: true;
-  /** It shows all tenants at once, so a role with a scope does not hold it. */
+  /** The grant exposes all tenants at once, so a role with a scope does not hold it. */
   readonly isGlobal?: true;
-  /** Its changes go into the audit log, unless the caller holds it by this role of programs alone. Absent: never. */
+  /** Whether changes under this grant are audited. `except` exempts callers that hold it only by that role. Default: never. */
   readonly audit?: 'always' | { readonly except: Role };
-  /** Its reads go into the audit log if `sutra.audit.reads` is set. */
+  /** Reads under this grant can return payloads, so they are audited if `sutra.audit.reads` is set. */
   readonly showsPayloads?: true;
 }
 
 const rows = {
-  /** The health probes, and what a browser needs to log in. */
+  /** Covers the health probes, and the routes that a browser needs to log in. */
   public: { roles: 'all' },
-  /** Facts about the caller or the software, and no tenant's data. */
+  /** Covers facts about the caller or the software, but no tenant's data. */
   authenticated: { roles: 'all' },
-  /** Instances, tasks, incidents, deliveries and history. */
+  /** Allows reading instances, tasks, incidents, deliveries and history. */
   read: { roles: ['viewer', 'operator'], showsPayloads: true },
-  /** A run by its id, with its steps and their results; and schedules. */
+  /** Allows reading schedules, and a run by its id, with its steps and their results. */
   'runs:read': { roles: ['producer', 'viewer', 'operator'], showsPayloads: true },
   'deployments:read': { roles: ['viewer', 'operator', 'deployer'] },
   'metrics:read': { roles: ['viewer', 'operator'], isGlobal: true },
   'tasks:work': { roles: ['worker'], audit: { except: 'worker' }, showsPayloads: true },
   'user-tasks:read': { roles: ['user', 'viewer', 'operator'], showsPayloads: true },
   'user-tasks:work': { roles: ['user', 'operator'], audit: 'always' },
-  /** Messages, signals, starts, and the steps of runs. */
+  /** Allows sending messages and signals, starting instances, and adding steps to runs. */
   'messages:send': { roles: ['producer', 'operator'], audit: { except: 'producer' } },
   'schedules:write': { roles: ['producer', 'operator'], audit: 'always' },
-  /** Cancelling an instance and setting its variables. */
+  /** Allows cancelling an instance and setting its variables. */
   'instances:write': { roles: ['operator'], audit: 'always' },
-  /** Repairs, dead letters, buffered messages and data stores. */
+  /** Allows repairs, and access to dead letters, buffered messages and data stores. */
   operate: { roles: ['operator'], needsAdminKey: true, audit: 'always', showsPayloads: true },
   deploy: { roles: ['deployer'], needsAdminKey: true, audit: 'always' },
-  /** Principals, keys and the audit log. */
+  /** Allows managing principals and keys, and reading the audit log. */
   admin: { roles: [], needsAdminKey: true, audit: 'always' },
 } as const satisfies Readonly<Record<string, GrantRow>>;
 

@@ -13,15 +13,15 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { eventLoopShare } from '../../../engine/turns/pacing.ts';
 
-/** Answered without delay: so many at once, and so many a second after that. They take about 2 % of the thread. */
+/** This many refusals in a burst, and this many a second after it, are sent without delay. They take about 2 % of the thread. */
 export const FREE_REFUSALS = 200;
-/** Below the ten seconds after which many senders of webhooks give up. */
+/** A refusal is delayed for at most this long, because many webhook senders give up after ten seconds. */
 const LONGEST_HOLD_MS = 8_000;
 const HOLD_PER_MAX_WAIT = 4;
 const TICK_MS = 20;
-/** As in `Pacing`: an engine whose database is full is about half busy. */
+/** Below this utilisation the thread has time to spare. As in `Pacing`, an engine whose database is saturated is half busy. */
 const SPARE_BELOW_SHARE = 0.5;
-/** A guess: a request with its response, and what Node reads of a body before it stops. */
+/** Guesses at the memory of a held request: its request and response objects, and the part of its body that Node buffers. */
 const REQUEST_BYTES = 6_000;
 const UNREAD_BODY_BYTES = 131_072;
 
@@ -32,13 +32,13 @@ const TENANT_LIMIT_CODES: ReadonlySet<string> = new Set([
 ]);
 
 export interface HeldRefusalsOptions {
-  /** `sutra.intake.max-wait`: an operator who wants quick refusals lowers it. 0 holds nothing. */
+  /** Returns `sutra.intake.max-wait`. A lower value gives quicker refusals, and 0 turns the delay off. */
   readonly maxWaitMs: () => number;
   /** Default: this process's monotonic clock. */
   readonly nowMs?: () => number;
-  /** Default: as Node tells. */
+  /** Returns the share of time for which the thread is busy. Default: Node's event loop utilisation. */
   readonly busyShare?: () => number;
-  /** Default: a quarter of what waiting request bodies may take. */
+  /** The memory that held requests may use. Default: a quarter of the limit for waiting request bodies. */
   readonly maxBytes?: number;
 }
 
@@ -72,7 +72,7 @@ export class HeldRefusals {
     return this.#held.length;
   }
 
-  /** Resolves when the refusal may be sent. Null: at once. @param bodyBytes as announced; NaN: unknown */
+  /** Resolves when the refusal may be sent, or returns null to send it now. @param bodyBytes the Content-Length, or NaN */
   hold(bodyBytes: number): Promise<void> | null {
     const since = this.#refill();
     if (this.#held.length === 0 && this.#allowance >= 1) {
@@ -100,7 +100,7 @@ export class HeldRefusals {
     if (this.#held.length > 0) setTimeout(() => this.#release(), TICK_MS);
   }
 
-  /** Answers the time. */
+  /** Refills the allowance of immediate refusals, and returns the current time. */
   #refill(): number {
     const nowMs = this.#options.nowMs();
     this.#allowance = Math.min(

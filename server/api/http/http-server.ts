@@ -31,7 +31,7 @@ import { Request, responseToHandshake } from './upgrade.ts';
 
 export interface HttpServerOptions {
   readonly host: string;
-  /** 0: any free port. */
+  /** The port to listen on. With 0, any free port is used. */
   readonly port: number;
   readonly router: Router;
   readonly origins: Origins;
@@ -43,22 +43,22 @@ export interface HttpServerOptions {
 }
 
 export interface HttpTimeouts {
-  /** Until the headers are whole. Default: 15 s, a guess. */
+  /** The time that a client has to send its headers. Default: 15 s, a guess. */
   readonly headersMs: number;
-  /** Until the body is whole. Default: 60 s; 10 MiB then need 1.4 Mbit/s. */
+  /** The time that a client has to send its whole request. Default: 60 s; 10 MiB then need 1.4 Mbit/s. */
   readonly requestMs: number;
-  /** An idle connection's life. Default: 75 s, above the 60 s at which load balancers drop theirs. */
+  /** How long an idle connection stays open. Default: 75 s, above the 60 s after which load balancers close theirs. */
   readonly keepAliveMs: number;
 }
 
 export const DEFAULT_TIMEOUTS: HttpTimeouts = { headersMs: 15_000, requestMs: 60_000, keepAliveMs: 75_000 };
 /** Node checks for requests that have timed out at this interval. */
 const TIMEOUT_CHECK_MS = 1_000;
-/** Looks for idle connections within `keepAliveMs`: one lives for up to a tenth longer. */
+/** Idle connections are checked this many times per `keepAliveMs`, so one may stay open up to a tenth longer. */
 const IDLE_CHECKS = 10;
-/** Requests of one socket that wait for their answers. A guess: real clients do not pipeline at all. */
+/** One socket may have this many unanswered requests. The number is a guess, since real clients do not pipeline at all. */
 export const MAX_PIPELINED = 64;
-/** Answered also while stopping: the orchestrator must see that the process lives. */
+/** The liveness probe is answered even during shutdown, so that the orchestrator sees that the process is alive. */
 const LIVE_PATH = '/sutra/health/live';
 
 interface RequestLabels {
@@ -74,9 +74,9 @@ export class HttpServer {
   readonly #connections = new Map<Socket, Connection<Exchange>>();
   /** These connections belong to the application's own server, which decides when they are closed. */
   readonly #mounted = new Map<Socket, Connection<Exchange>>();
-  /** Constants for the meter, by route: as many as there are routes, methods and statuses. */
+  /** Caches the metric labels of each route, with one entry for each method and status. */
   readonly #labels = new Map<string, readonly RequestLabels[]>();
-  /** The connections under the TLS ones, from before their handshake. */
+  /** The raw TCP sockets of TLS connections, tracked from before their handshake. */
   readonly #tcpSockets = new Set<Socket>();
   readonly #batch = new RequestBatch();
   readonly #keepAliveMs: number;
@@ -102,10 +102,10 @@ export class HttpServer {
       connectionsCheckingInterval: Math.min(TIMEOUT_CHECK_MS, timeouts.headersMs),
       headersTimeout: timeouts.headersMs,
       requestTimeout: timeouts.requestMs,
-      // Node would make a timer after each answer, and renew it at each read and write: see `#closeIdle`.
+      // `#closeIdle` replaces Node's timeout, which would create a timer for each response and reset it on all I/O.
       keepAliveTimeout: 0,
       noDelay: true,
-      // Node would answer a request without Host in its own words.
+      // Otherwise Node would reject a request without a Host header itself, and not in our error format.
       requireHostHeader: false,
     };
     const { tls } = options;
@@ -154,7 +154,7 @@ export class HttpServer {
   handler(prefix: string): RequestHandler {
     const options = { ...this.#exchangeOptions, keepAlive: null, prefix };
     return mount(prefix, (request, response, refusal) => {
-      // An earlier middleware may have waited for so long that nobody is left to answer.
+      // The client may have disconnected while an earlier middleware was running.
       if (request.socket.destroyed) return;
       if (!this.#mounted.has(request.socket)) this.#trackSocket(request.socket, this.#mounted);
       if (refusal === null) this.#take(request, response, options);
@@ -162,7 +162,7 @@ export class HttpServer {
     });
   }
 
-  /** No new connection, no new work; idle connections are closed. What is under way goes on. */
+  /** Stops accepting connections and requests, and closes idle connections. Requests in progress continue. */
   stopAccepting(): void {
     if (this.#isClosing) return;
     this.#isClosing = true;
@@ -214,7 +214,7 @@ export class HttpServer {
       });
     });
     server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
-      // Bytes behind a request that is whole: its own answer comes first on the wire, or none does.
+      // If the bad bytes follow a complete request, an error response must not overtake that request's response.
       const isAnswerOwed = (this.#connections.get(socket)?.open ?? []).some(
         ({ request, response }) => request.complete || response.headersSent,
       );
@@ -257,7 +257,7 @@ export class HttpServer {
     return exchange;
   }
 
-  /** Once for each exchange: when its answer is handed over, or its socket is closed. */
+  /** Counts a request as finished. It is called once, when the response has been written or the socket has closed. */
   #settle(): void {
     this.#openCount -= 1;
     if (this.#openCount > 0) return;

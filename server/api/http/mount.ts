@@ -15,7 +15,7 @@ export interface RequestHandler {
   readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 }
 
-/** Takes a request whose URL has lost its prefix. With a refusal, that is the answer. */
+/** Handles a request after the prefix was removed from its URL. If `refusal` is set, it responds with that error. */
 export type TakeMounted = (
   request: IncomingMessage,
   response: ServerResponse,
@@ -32,14 +32,14 @@ export function mount(prefix: string, take: TakeMounted): RequestHandler {
     );
   const handle = (request: IncomingMessage, response: ServerResponse, next?: () => void): void => {
     if (!enter(request, prefix)) return next === undefined ? void response.writeHead(404).end() : next();
-    // The application's server has answered it, and a second "100 Continue" would confuse the client.
+    // The application's server has already sent "100 Continue", and a second one would confuse the client.
     delete request.headers.expect;
     take(request, response, refusalOf(request));
   };
   const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): void => {
     if (!enter(request, prefix)) {
       const { server } = socket as { server?: NodeJS.EventEmitter };
-      // Node leaves the socket open once there is a listener.
+      // Node no longer closes unhandled upgrades once there is a listener, so close the socket if ours is the only one.
       if (server?.listenerCount('upgrade') === 1) socket.destroy();
       return;
     }
@@ -55,7 +55,7 @@ export function mount(prefix: string, take: TakeMounted): RequestHandler {
   return Object.assign(handle, { upgrade });
 }
 
-/** Takes the prefix off the request's URL. False: it is not below the prefix. */
+/** Removes the prefix from the request's URL. Returns false if the URL is not below the prefix. */
 function enter(request: IncomingMessage & { readonly originalUrl?: string }, prefix: string): boolean {
   // Express has taken its own mount path off `url`.
   const url = request.originalUrl ?? request.url ?? '';

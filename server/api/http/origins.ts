@@ -16,9 +16,9 @@ import type { Answer } from './answer.ts';
 import type { HeaderList } from './security-headers.ts';
 
 const UNSPOOFABLE_HOST = /^(?:(?:[^:]+\.)?localhost|\d+\.\d+\.\d+\.\d+|\[[0-9a-f:.]+\])(?::\d+)?$/;
-/** Many programs begin their name with `Mozilla/` too, but name no rendering engine. */
+/** Matches a browser's User-Agent. Many other programs also begin theirs with `Mozilla/`, but name no rendering engine. */
 const BROWSER = /^Mozilla\/.*(?:AppleWebKit|Gecko|Trident)\//;
-/** A page can send these to another origin without a preflight. Source: Fetch Standard, "CORS-safelisted request-header". */
+/** A page can send these content types cross-origin without a preflight. Source: Fetch Standard, "CORS-safelisted request-header". */
 const FORM_TYPE = /^$|text\/plain|application\/x-www-form-urlencoded|multipart\/form-data/i;
 const PREFLIGHT_SECONDS = '600';
 
@@ -35,7 +35,7 @@ export class Origins {
     this.#isRebindingUseless = auth.mode === 'required' || http.tls !== null;
   }
 
-  /** The headers that let a page of a listed origin read the answer. Null: the request is not from such a page. */
+  /** Returns the CORS headers for a request from a listed origin, or null for any other request. */
   corsHeaders({ origin }: IncomingHttpHeaders): HeaderList | null {
     if (origin === undefined || !this.#origins.includes(origin)) return null;
     return Object.entries({
@@ -84,7 +84,10 @@ export class Origins {
   }
 }
 
-/** Such as the Camunda Modeler, whose window is a local file. No web site has that origin, or can post without one. */
+/**
+ * Detects apps such as the Camunda Modeler, whose window is a local file. A web site cannot fake that origin, or post without
+ * one.
+ */
 function isDesktopProgram({ origin, referer, 'user-agent': agent }: IncomingHttpHeaders): boolean {
   if (origin !== undefined) return origin === 'file://';
   return agent?.includes(' Electron/') === true && referer?.startsWith('http') !== true;
@@ -102,13 +105,13 @@ function isBrowser(method: string | undefined, headers: IncomingHttpHeaders): bo
   const hasToken = /^Bearer /i.test(headers.authorization ?? '') || headers['x-api-key'] !== undefined;
   if (BROWSER.test(agent ?? '')) return hasLanguage || mayBeRebinding || !hasToken;
   if (hasLanguage && mayBeRebinding) return true;
-  // Its user may have changed or removed the browser's name. A request that needs a preflight cannot be from a page,
-  // because we refuse the preflight.
+  // A user may have changed or removed the browser's User-Agent. A request that needs a preflight cannot be from a page, because
+  // we refuse the preflight.
   const isForm = /^(?:GET|HEAD|POST)$/.test(method ?? '') && FORM_TYPE.test(headers['content-type'] ?? '');
   return isForm && !hasToken && (hasLanguage || agent === undefined);
 }
 
-/** The answer to a browser that asks whether it may send a request. Null: this is no such question. */
+/** Returns the response to a CORS preflight request, or null if the request is not a preflight. */
 export function preflightAnswer({ method, headers }: IncomingMessage): Answer | null {
   if (method !== 'OPTIONS' || headers['access-control-request-method'] === undefined) return null;
   const allowed = {

@@ -3,7 +3,7 @@ import type { ZodType, z } from 'zod';
 import type { EngineError } from '../../../base/engine-error.ts';
 
 export interface FieldError {
-  /** `moves[0].from`; empty: the value as a whole. */
+  /** The path of the invalid field, such as `moves[0].from`. It is empty if the whole value is invalid. */
   readonly field: string;
   /** Follows the field's name in the message. It repeats no string of the request, which may be a secret. */
   readonly reason: string;
@@ -15,7 +15,7 @@ export interface FieldError {
 type Issue = z.core.$ZodIssue;
 type Path = readonly PropertyKey[];
 
-/** @throws what `refuse` makes */
+/** Parses the input with the schema. If it is invalid, this throws the error that `refuse` creates. */
 export function parseWith<Value>(
   schema: ZodType<Value>,
   input: unknown,

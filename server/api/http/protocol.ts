@@ -4,13 +4,13 @@ import { encodeProblem, PROBLEM_CONTENT_TYPE, type Problem } from '../errors/pro
 import { bytesAnswer, type Answer } from './answer.ts';
 
 export interface Protocol {
-  /** Every path below it is this protocol's, whether it has a route or not, but for a POST to a channel. No `/` at the end. */
+  /** The protocol owns every path below this prefix, with or without a route, except a POST to a channel. It has no trailing `/`. */
   readonly prefix: string;
-  /** The server adds `Retry-After` and the like. @param path of the request, as it came */
+  /** Formats an error response. The server adds headers such as `Retry-After`. @param path the request's original path */
   readonly refuse: (problem: Problem, path: string) => Answer;
   /** The error for a request without a route. `allow`: the methods that its path has routes for. */
   readonly noRoute: (method: string, path: string, allow: readonly string[]) => EngineError;
-  /** The label in metrics of such a request. `nearest`: the path of a route for another method. */
+  /** Returns the metric label for a request without a route. `nearest` is the path of a route that differs only in its method. */
   readonly noRouteLabel: (nearest: string | null) => string;
 }
 

@@ -10,7 +10,7 @@
  *    handed its task.
  */
 
-/** A guess: enough to share the cost, and about a millisecond of reading. */
+/** The batch size is a guess: large enough to benefit from the CPU cache, and read in about a millisecond. */
 export const MAX_BATCH_SIZE = 32;
 
 export class RequestBatch {

@@ -37,7 +37,7 @@ export interface Call<Params = unknown, Query = unknown, Body = unknown> {
 export interface BodyReader<Body> {
   /** Checks the content type, then reads and decodes. @throws EngineError */
   readonly read: (exchange: Exchange, maxBytes: number) => Promise<unknown>;
-  /** Holds what was read against the route's schema. @throws EngineError */
+  /** Validates the decoded body against the route's schema. @throws EngineError */
   readonly parse: (decoded: unknown) => Body;
 }
 
@@ -45,25 +45,25 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
   readonly method: Method;
   /** The path has its parameters in braces, as in `/sutra/instances/{id}`. It is also the route's label in metrics. */
   readonly path: string;
-  /** There is no default, so that no route escapes the audit log or the hiding of sensitive values by accident. */
+  /** The fields that hold ids, tenants and free text. It is required, so that no route escapes auditing or masking by accident. */
   readonly concerns: Concerns;
   /** The answer has only counts, names from models or the engine's state, so `sutra.audit.reads` leaves the read out. */
   readonly showsNoPayloads?: true;
-  /** Found by a map in front of Express: for what workers and probes call. At most one parameter in the path. */
+  /** Marks a frequent route, which is found in a map without Express. Its path may have at most one parameter. */
   readonly isHot?: true;
   /** False keeps a frequent call that changes nothing of note out of the audit log. True records it whoever calls. */
   readonly isAudited?: boolean;
   /** The handler applies the scope to the id in the path. Otherwise `scope-guard.ts` does, before the handler. */
   readonly checksScope?: true;
   readonly protocol: Protocol;
-  /** Gets the decoded path parameters by name. */
+  /** The schema that validates the decoded path parameters. */
   readonly params: ZodType<Params>;
-  /** Gets the query parameters by name, a repeated one as an array. Null: the query is ignored. */
+  /** The schema of the query parameters, in which a repeated parameter is an array. With null, the query is ignored. */
   readonly query: ZodType<Query> | null;
   readonly body: BodyReader<Body> | null;
   /** Selects the facts that the audit log keeps beside the request's path. They must include no payload and no secret. */
   auditDetail?(call: Call<Params, Query, Body>): Readonly<Record<string, unknown>>;
-  /** Whether this call of a worker's route does an operator's work. It is then recorded for a worker too. */
+  /** Whether this call to a worker's route performs an operator's repair. If so, it is audited even when a worker makes it. */
   isRepair?(call: Call<Params, Query, Body>): boolean;
   handle(call: Call<Params, Query, Body>): Promise<Answer>;
 }

@@ -19,7 +19,7 @@ import { nativeProtocol, type Protocol } from './protocol.ts';
 import { PATH_PARAMETER, postRouteAt, type Route } from './route.ts';
 import { denialOf, runRoute, urlInvalid, type Pipeline } from './run-route.ts';
 
-/** No channel is served below these, whatever it is bound to. */
+/** These paths belong to the engine, and no channel is served below them. */
 const RESERVED = /^\/(?:sutra|admin|metrics|openapi\.json)(?:\/|$)/;
 
 export function isReservedPath(path: string): boolean {
@@ -31,10 +31,10 @@ export interface RouterOptions extends Pipeline {
   readonly channels: HttpIntake;
 }
 
-/** The hot routes of one path. */
+/** The routes of one path that bypass Express, one for each method. */
 interface HotPath {
   readonly routes: Route[];
-  /** Empty: the path has none. */
+  /** The name of the path's parameter, or the empty string if it has none. */
   readonly parameter: string;
 }
 
@@ -52,7 +52,7 @@ export class Router {
   readonly #exact = new Map<string, HotPath>();
   /** The hot paths with a parameter, by the text before the parameter and then by the text after it. */
   readonly #parametric = new Map<string, Map<string, HotPath>>();
-  /** A router and no application, which would change the prototypes of Node's request and response. */
+  /** A bare Express router is used, because an Express application would change the prototypes of Node's request and response. */
   readonly #express = (commonJs('express') as typeof Express).Router({ caseSensitive: true, strict: true });
   readonly #routings = new WeakMap<object, Routing>();
 
@@ -84,7 +84,7 @@ export class Router {
     return this.#channelAt(path) === null ? protocol : nativeProtocol;
   }
 
-  /** R3. Our own API takes a POST only at reserved paths. */
+  /** Returns the channel at the path, unless a route takes a POST there (R3). Our own POST routes all have reserved paths. */
   #channelAt(path: string): PathBinding | null {
     const channel = this.#options.channels.match(path);
     if (channel === null || isReservedPath(path)) return null;
@@ -133,7 +133,7 @@ export class Router {
       void runRoute(this.#options, route, {}, exchange);
       return true;
     }
-    // In our own API the word `complete` is never a task's id. Camunda's takes any word for one.
+    // In our own API a literal segment such as `complete` is never a task's id. In Camunda's, any word can be one.
     if (exact !== undefined && exchange.protocol === nativeProtocol) {
       refuse(exchange, exact);
       return true;
@@ -147,7 +147,7 @@ export class Router {
       if (hot === undefined || found === undefined) continue;
       const params: Record<string, string> = {};
       const raw = path.slice(prefix.length, end);
-      // Express decodes it.
+      // A percent-encoded parameter is left to Express, which decodes it.
       if (raw.includes('%')) return false;
       params[hot.parameter] = raw;
       void runRoute(this.#options, found, params, exchange);

@@ -29,7 +29,7 @@ export interface Pipeline {
   readonly authenticate: Authenticate;
   /** Runs the route's handler, and writes the audit log around it. */
   readonly handle: (route: Route, call: Call, exchange: Exchange) => Promise<Answer>;
-  /** Gets each error of an authorised request, with the worker that its body names. */
+  /** Called for each error of an authorised request, with the worker id from its body. */
   readonly refused: (call: Call, workerId: unknown, error: unknown) => void;
   /** Gets each error before it is answered, and writes a refusal of access into the audit log. Never rejects. */
   readonly denied: (denial: Denial, error: unknown) => Promise<void>;
@@ -39,7 +39,7 @@ export interface Pipeline {
   readonly maxPayloadBytes: number;
 }
 
-/** Never rejects: whatever is thrown becomes the answer. */
+/** Runs a request through the pipeline. It never rejects, because any error becomes the response. */
 export async function runRoute(
   { authenticate, handle, refused, denied, heldRefusals, tenantRefusals, maxPayloadBytes }: Pipeline,
   route: Route,
@@ -59,7 +59,7 @@ export async function runRoute(
     if (route.query !== null) call.query = parseQuery(route.query, exchange.query);
     call.params = route.params.parse(params);
     if (route.body !== null) call.takeBody(route.body, await route.body.read(exchange, maxPayloadBytes));
-    // A body may take a minute to arrive, and a fetch may wait as long: neither outlasts a revocation.
+    // The credential may be revoked while a body arrives or a fetch waits, so it is checked again after each.
     if (call.caller.hasEnded) await call.authenticateAgain();
     const answer = await handle(route, call, exchange);
     if (call.caller.hasEnded && answer.undelivered !== undefined)
@@ -97,7 +97,7 @@ export function denialOf({ request, path }: Exchange, route: string): Denial {
   };
 }
 
-/** A channel that checks its senders itself is public. */
+/** Whether the route takes incoming messages. `public` is the grant of a channel that authenticates its senders itself. */
 function isForSenders({ grant }: Route): boolean {
   return grant === 'messages:send' || grant === 'public';
 }
@@ -113,7 +113,7 @@ export function parseQuery(schema: NonNullable<Route['query']>, query: string): 
 
 function queryValues(query: string): Readonly<Record<string, string | string[]>> {
   try {
-    // URLSearchParams would replace what it cannot decode.
+    // This throws for invalid percent-encoding, which URLSearchParams would silently replace.
     decodeURIComponent(query);
   } catch {
     throw urlInvalid();
@@ -186,7 +186,7 @@ class ExchangeCall implements Call {
     this.#exchange.releaseBody();
   }
 
-  /** @param giveBack called if the caller is refused now */
+  /** Checks the credential again. @param giveBack undoes the handler's work if the caller is now refused */
   async authenticateAgain(giveBack?: () => Promise<void>): Promise<void> {
     try {
       this.caller = await this.#authenticate(this.#exchange.request, this.#route);

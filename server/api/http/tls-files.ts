@@ -1,8 +1,8 @@
 /**
- * The server's certificate, key and client authorities, read from their files again and again.
+ * Loads the server's certificate, key and client authorities, and reloads them when their files change.
  *
- * The files are polled, because a watch does not survive the ways in which they are renewed: Kubernetes and certbot
- * replace a link. Files that cannot be used are logged once, and the last good ones stay in use.
+ * The files are polled, because a watch does not survive the ways in which they are renewed: Kubernetes and certbot replace a
+ * link. Files that cannot be used are logged once, and the last good ones stay in use.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -48,7 +48,7 @@ export class TlsFiles {
     return this.#expiresAtMs;
   }
 
-  /** Calls `changed` whenever `options` has become another usable set. */
+  /** Polls the TLS files, and calls `changed` whenever new and valid ones have been loaded. */
   watch(changed: () => void): void {
     this.#poll = new Poll(POLL_MS, () => {
       try {
@@ -102,7 +102,7 @@ function readPem({ certFile, keyFile, clientCaFile }: TlsSettings): Pem {
   };
 }
 
-/** Returns the server's own certificate. */
+/** Validates the TLS files, and returns the server's own certificate. */
 function checked(pem: Pem, { certFile, keyFile, clientCaFile }: TlsSettings, log: Log): X509Certificate {
   const [certificate] = certificatesIn(pem.cert, certFile);
   if (clientCaFile !== null) checkAuthorities(pem.ca ?? '', clientCaFile, log);
@@ -138,7 +138,7 @@ function checkAuthorities(text: string, file: string, log: Log): void {
     if (Date.parse(validTo) < Date.now()) log.warn('http.tls-authority-expired', { file, subject });
 }
 
-/** Parses all of them, because Node silently skips a damaged authority. */
+/** Parses every certificate in the file, because Node would silently skip a damaged one. */
 function certificatesIn(text: string, file: string): [X509Certificate, ...X509Certificate[]] {
   try {
     const blocks = text

@@ -26,7 +26,7 @@ export class Request extends IncomingMessage {
   }
 }
 
-/** Node makes no response for a handshake, and no longer reads its connection. Null: the connection was closed. */
+/** Creates the response object for a WebSocket handshake, which Node does not. Returns null if it had to close the connection. */
 export function responseToHandshake(request: IncomingMessage, head: Buffer): ServerResponse | null {
   const { socket } = request;
   const response = new ServerResponse(request);
@@ -34,7 +34,7 @@ export function responseToHandshake(request: IncomingMessage, head: Buffer): Ser
   try {
     response.assignSocket(socket);
   } catch {
-    // It was pipelined behind a request that is not answered yet.
+    // The handshake was pipelined after a request that has not been answered yet.
     socket.destroy();
     return null;
   }

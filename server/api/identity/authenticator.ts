@@ -20,7 +20,7 @@ import { PrincipalDirectory, type StoredPrincipal } from './directory.ts';
 import { TRUST_MS, type OidcProviders } from './oidc.ts';
 import { PrincipalSession } from './principal-session.ts';
 
-/** Beyond it the oldest session ends, and its credential is checked anew at its next use. A guess. */
+/** Above this number, which is a guess, the oldest session ends. Its credential is checked again at its next use. */
 export const MAX_SESSIONS = 20_000;
 
 export const ADMIN_KEY_PRINCIPAL: Principal = {
@@ -30,13 +30,13 @@ export const ADMIN_KEY_PRINCIPAL: Principal = {
   grants: [{ role: 'admin', tenant: null, module: null, channels: null }],
 };
 
-/** A credential that is genuine, and may or may not still stand for somebody. */
+/** A verified credential, whose principal may since have been removed or disabled. */
 interface Credential {
   readonly authority: Authority;
   /** Looks the principal up in the present directory. A string is the reason why there is none. */
   readonly principal: () => Principal | string;
   readonly hasExpired: () => boolean;
-  /** Monotonic. After it, the credential's signature is checked again. */
+  /** The monotonic time after which the credential's signature is checked again. */
   readonly trustedUntil: number;
 }
 
@@ -75,7 +75,7 @@ export class Authenticator {
       if (digest === this.#adminDigest) return this.#adminSession;
       const known = this.#sessions.get(digest);
       if (known === undefined || known.credential.hasExpired()) continue;
-      // Metrics are needed most while the database is down.
+      // A stale directory is good enough for reading metrics, which are needed most while the database is down.
       const isCurrent = this.directory.isFresh || grant === 'metrics:read';
       if (isCurrent && performance.now() < known.credential.trustedUntil) return known.session;
     }
@@ -154,7 +154,7 @@ export class Authenticator {
     };
   }
 
-  /** The grants of the linked principal and of the mapped groups. Nothing else in a token grants anything. */
+  /** Builds a token's principal. Its grants come only from the linked principal and the mapped groups. */
   #principalOf({ issuerName = 'oidc', subject, name, groups }: TokenHolder): Principal | string {
     const { issuer = '', groupGrants = [] } = this.#oidc ?? {};
     const grants = groupGrants.filter(({ group }) => groups.includes(group)).map(({ grant }) => grant);
@@ -162,7 +162,7 @@ export class Authenticator {
     if (stored === undefined) {
       if (grants.length === 0)
         return `the token's subject ${JSON.stringify(subject)} is not linked to a principal`;
-      // No stored name has a colon, so a token cannot pass for somebody else's assignee.
+      // No stored principal's name has a colon, so this name cannot be mistaken for another user's in an assignment.
       return { id: v5(`${issuer} ${subject}`, v5.URL), name: `${issuerName}:${name}`, groups, grants };
     }
     const linked = enabled(stored);

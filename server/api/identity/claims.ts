@@ -3,19 +3,16 @@ import type { Issuer } from '../../../config/issuers.ts';
 
 type Claims = Readonly<Record<string, unknown>>;
 
-/** Subject and groups of a further issuer begin with its name, so that no issuer can speak for another. */
+/** The user behind a token. An additional issuer's name prefixes the subject and groups, so no issuer can impersonate another. */
 export interface TokenHolder {
-  /** It is absent for the issuer that `sutra.auth.oidc.issuer` names. */
+  /** The name of an additional issuer. It is absent for the main one, `sutra.auth.oidc.issuer`. */
   readonly issuerName?: string;
   readonly subject: string;
   readonly name: string;
   readonly groups: readonly string[];
 }
 
-/**
- * A string is the reason why the token stands for nobody.
- * @param otherNames of all further issuers
- */
+/** Returns the token's user, or the reason for rejecting it as a string. @param otherNames the names of all additional issuers */
 export function holderOf(
   claims: Claims,
   issuer: Issuer,
@@ -67,7 +64,7 @@ function isVerified(claims: Claims, claim: string, value: string): boolean {
   return flags.every((flag) => yes.includes(claimAt(claims, flag)));
 }
 
-/** Names are stored, in the audit log for one, and PostgreSQL's text cannot hold every string. */
+/** Whether a claim is usable as a name. Names are stored, as in the audit log, and PostgreSQL cannot store every string. */
 function isName(value: unknown): value is string {
   return typeof value === 'string' && /^[^\p{Cc}\p{Cs}]{1,255}$/u.test(value);
 }

@@ -18,10 +18,10 @@ import {
 } from '../../../engine/store/identity/principals.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 
-/** Together they keep the promise that a revocation takes effect within 2 s. */
+/** The poll interval and `FRESH_MS` together ensure that a revocation takes effect within 2 s. */
 const POLL_MS = 500;
 const FRESH_MS = 1_500;
-/** Limits what unknown keys can cost to 40 small statements a second. */
+/** The least time between two reads. It limits the load from requests with unknown keys to 40 small queries a second. */
 const GAP_MS = 25;
 
 export type StoredPrincipal = PrincipalWithKeys<RoleGrant>;
@@ -38,14 +38,14 @@ export class PrincipalDirectory {
   #keys: ReadonlyMap<string, StoredKey> = new Map();
   #subjects: ReadonlyMap<string, StoredPrincipal> = new Map();
   #revision: string | null = null;
-  /** Monotonic: when the last read that succeeded began. */
+  /** The monotonic time at which the last successful read began. */
   #readAt = -Infinity;
   #attemptAt = -Infinity;
   /** The database's time minus the monotonic time. */
   #clockOffsetMs = 0;
   /** Settles when the reads asked for so far are over. Never rejects. */
   #queue: Promise<void> = Promise.resolve();
-  /** The read that has not begun yet. */
+  /** The queued read that has not begun yet. All callers of `refresh` share it. */
   #next: Promise<void> | null = null;
   #listening: Promise<unknown> | null = null;
   #timer: NodeJS.Timeout | undefined;

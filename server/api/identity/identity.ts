@@ -13,7 +13,7 @@ import { Principals } from './principals.ts';
 export interface IdentityOptions {
   readonly settings: Pick<Settings, 'admin' | 'audit' | 'auth' | 'http'>;
   readonly database: Database;
-  /** Reaches the identity provider. */
+  /** The `fetch` function for requests to the identity provider. */
   readonly fetch: typeof fetch;
   readonly log: Log;
   /** Returns the tenants of the live deployments. By default there are none. */

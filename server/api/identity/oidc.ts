@@ -18,7 +18,7 @@ const TIMEOUT_MS = 5_000;
 
 export interface VerifiedToken {
   readonly holder: TokenHolder;
-  /** The provider has left its groups out. */
+  /** Whether the provider left the user's groups out of the token, because there are too many. */
   readonly lacksGroups: boolean;
   /** The token's expiry by this process's clock, with the tolerance added. */
   readonly expiresAtMs: number;
@@ -50,7 +50,7 @@ export interface BrowserLogin {
   readonly endSessionEndpoint: string | null;
 }
 
-/** All configured issuers. */
+/** Verifies tokens against all configured OIDC issuers. */
 export class OidcProviders {
   readonly #settings: OidcSettings;
   readonly #first: OidcProvider;
@@ -111,7 +111,7 @@ export class OidcProviders {
   }
 }
 
-/** The documents of one issuer. One that is down holds up no other. */
+/** Fetches and caches one issuer's discovery document and keys, so that an unavailable issuer delays no other. */
 class OidcProvider {
   readonly issuer: Issuer;
   readonly #fetch: typeof fetch;

@@ -24,7 +24,7 @@ import { ADMIN_KEY_PRINCIPAL } from './authenticator.ts';
 import { digestOf, newKey } from './credentials.ts';
 import type { PrincipalDirectory } from './directory.ts';
 
-/** Every replica holds all of them in memory, and reads them again after each change. */
+/** Principals are limited because every replica holds all of them in memory, and reloads them after each change. */
 export const MAX_PRINCIPALS = 10_000;
 export const MAX_KEYS = 20;
 
@@ -87,7 +87,7 @@ export class Principals {
     return store.listPrincipalKeys(this.#database, principalId);
   }
 
-  /** The only time that the key itself is known. The principal's expired keys are deleted. */
+  /** Creates a key and returns its secret, which cannot be read again later. It also deletes the principal's expired keys. */
   createKey(
     scope: Scope,
     principalId: string,
@@ -116,7 +116,7 @@ export class Principals {
     });
   }
 
-  /** P3. */
+  /** Refuses a change to a linked principal unless the administrator's scope covers all group grants (P3). */
   #requireWholeIdentity(scope: Scope, { name, subject }: PrincipalFields): void {
     if (subject === null || this.#groupGrants.every(({ grant }) => covers(scope, grant))) return;
     throw new EngineError(

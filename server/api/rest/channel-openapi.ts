@@ -23,7 +23,7 @@ const MEDIA_TYPES: Readonly<Record<Codec, string>> = {
   bytes: 'application/octet-stream',
 };
 
-/** A JSON Schema of another codec describes what the codec makes of the body, not the body. */
+/** Only with these codecs does a JSON Schema describe the body itself. With others it describes the decoded value. */
 const STRUCTURED_CODECS: ReadonlySet<Codec> = new Set(['json', 'yaml', 'form']);
 
 const RECEIPT: Schema = {
@@ -70,7 +70,7 @@ export function channelOpenApi(model: PackageModel, needsPrincipal: boolean): Sc
   };
 }
 
-/** It names no secret, and not where one is kept. */
+/** Describes a channel's authentication for OpenAPI, without revealing a secret or where it is stored. */
 function securityScheme(auth: ChannelAuth | null): Schema {
   if (auth === null) return { type: 'http', scheme: 'bearer', description: "A producer's key or token." };
   const name = credentialHeaderOf(auth);
@@ -116,14 +116,14 @@ function requestBody(
   return { required: choices.length > 0, content: { [MEDIA_TYPES[codec]]: { schema } } };
 }
 
-/** OpenAPI allows only these characters. */
+/** Escapes the characters that OpenAPI does not allow in a component's name. */
 function componentName(text: string): string {
   return text.replaceAll(/[^\w.-]/g, (char) => `_${char.charCodeAt(0).toString(16)}_`);
 }
 
 /**
- * A reference such as `#/$defs/line` begins at its file. Few tools follow an `$id` there, so such references are made to begin
- * at the document. A schema that uses ids or anchors stays a resource of its own.
+ * Embeds a schema in the OpenAPI document. References such as `#/$defs/line` are rewritten to start at the document's root,
+ * because few tools honour a nested `$id`. A schema that uses ids or anchors keeps its `$id` and is not rewritten.
  */
 function asComponent(name: string, schema: unknown): unknown {
   if (typeof schema !== 'object' || schema === null) return schema;

@@ -14,7 +14,7 @@ export const instances: Concerns = {
   freeText: { rows: ['answer.instances'], instanceId: 'id', fields: INSTANCE_TEXT },
 };
 
-/** The route commands the instance in its path, or shows something of it. */
+/** The concerns of routes that read or change the instance whose id is in their path. */
 export const instance: Concerns = {
   guarded: { id: 'instance' },
   ids: ['params.id', 'answer.id', 'answer.instanceId', 'answer.deploymentId'],
@@ -55,7 +55,7 @@ export const attempts: Concerns = {
   freeText: { rows: ['answer'], instanceId: 'instanceId', fields: ['attempts.errorMessage'] },
 };
 
-/** Starts, signals, conditions and decisions. Their bodies hold users' data. */
+/** The concerns of the routes for starts, signals, conditions and decisions. Their bodies are users' data, and are not read. */
 export const starts: Concerns = {
   ids: ['answer.instanceId', 'answer.deploymentId'],
   places: ['query', 'answer.started'],
@@ -145,17 +145,17 @@ export const deployments: Concerns = {
   ids: ['params.id', 'answer.id', 'answer.deploymentId'],
 };
 
-/** Runs, their steps, schedules and published contracts. */
+/** The concerns of the routes for runs, steps, schedules and published contracts. */
 export const jobs: Concerns = {
   ids: ['params.id', 'answer.id', 'answer.runId'],
   places: ['query', 'body', 'answer', 'answer.runs', 'answer.schedules'],
   plainParameters: ['status', 'channel'],
 };
 
-/** Registered workers and their releases. */
+/** The concerns of the routes for registered workers and their releases. */
 export const workers: Concerns = { ids: ['params.id', 'answer.id'], places: ['query', 'body', 'answer'] };
 
-/** Services, data stores and statistics, which a query names by their tenant and module. */
+/** The concerns of the routes for services, data stores and statistics, whose query names a tenant and module. */
 export const place: Concerns = { places: ['query', 'answer'] };
 
 export const subject: Concerns = {

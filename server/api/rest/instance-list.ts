@@ -1,4 +1,4 @@
-/** The one filter and the one list of instances, for the list's route and for whatever acts on all that it matches. */
+/** Filters and lists instances. The list route and the operations on sets share it, so they match the same instances. */
 import type { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
 import * as lists from '../../../base/operate/list-filters.ts';

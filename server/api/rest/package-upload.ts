@@ -17,7 +17,7 @@ export interface UploadedPackage {
 }
 
 const ZIP_TYPES: ReadonlySet<string | null> = new Set(['application/zip', 'application/x-zip-compressed']);
-/** A guess: three labels of at most 64 characters and their separators. */
+/** The longest package folder name. It is a guess that fits three labels of 64 characters and their separators. */
 const MAX_NAME_CHARACTERS = 300;
 
 const file = object({
@@ -50,7 +50,7 @@ export const packageBody: RestBody<UploadedPackage | Buffer> = {
   parse: (decoded) => (Buffer.isBuffer(decoded) ? decoded : json.parse(decoded)),
 };
 
-/** @param folderName of the query; null: the archive's wrapping folder, if it has one. @throws EngineError SUTRA.PACKAGE.* */
+/** @param folderName from the query; if null, the archive's top folder is used. @throws EngineError SUTRA.PACKAGE.* */
 export function packageOf(body: UploadedPackage | Buffer, folderName: string | null): UploadedPackage {
   if (Buffer.isBuffer(body)) {
     const archive = readPackageArchive(body);

@@ -19,7 +19,7 @@ export function uuidOf(what: string): z.ZodString {
   return pathParameter(isUuid, `${what}, which is a UUID`).toLowerCase();
 }
 
-/** PostgreSQL has no text with a NUL, and so no model has such a name. */
+/** The schema of a name in a path. It refuses NUL, which PostgreSQL cannot store, so no model has such a name. */
 export function nameOf(what: string, maxLength: number): z.ZodString {
   const isName = (given: string): boolean => given.length <= maxLength && !given.includes('\u0000');
   return pathParameter(isName, `${what}: 1 to ${maxLength} characters, none of them U+0000`);

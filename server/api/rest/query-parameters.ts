@@ -43,7 +43,7 @@ export function uuid(description: string): z.ZodType<string | null> {
   return orNull(parameter({ read, wanted: 'a UUID' })).meta({ description, type: 'string', format: 'uuid' });
 }
 
-/** The parameter has room for the ids of one full page. */
+/** The schema of a comma-separated list of UUIDs, long enough for the ids of one full page. */
 function uuids(description: string): z.ZodType<readonly string[] | null> {
   const read = (given: string): string[] | undefined => {
     const ids = given.toLowerCase().split(',');

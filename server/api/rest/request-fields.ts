@@ -19,7 +19,7 @@ export function orNull<Value>(schema: z.ZodType<Value>): z.ZodType<Value | null>
   return schema.optional().transform((value) => value ?? null);
 }
 
-/** Adds an issue, for a check or a transform. `field`: of the object that is being checked. */
+/** Reports a zod issue from a check or a transform. `field` is a path within the object that is being checked. */
 export function refuse(
   context: z.core.ParsePayload,
   { reason, attributes }: Violation,
@@ -71,7 +71,7 @@ export function list<Item>(item: z.ZodType<Item>, most: number | Limit): z.ZodTy
   );
 }
 
-/** Passed on as it is: zod would copy it, and drop a key `__proto__`. Exact JSON is a context of plain values. */
+/** The schema of an object of variables. It passes the object on unchanged, because zod's copy would drop a key `__proto__`. */
 export const variables = z
   .custom<Context>()
   .check(({ value, issues }) => {

@@ -15,7 +15,7 @@ import { readSensitiveData, processesOf } from '../views/sensitive-data.ts';
 export interface TaskReading extends FormData {
   readonly description: string | null;
   readonly form: Form | null;
-  /** Clients of Camunda 7 get these on top of `shown`. */
+  /** The loop's counter and counts, which Camunda 7 clients get in addition to `shown`. */
   readonly loopVariables: Context;
 }
 
@@ -77,7 +77,7 @@ export async function readTask(
   };
 }
 
-/** A title that is an expression may hold the value of a sensitive variable. No other costs a statement. */
+/** Masks sensitive values in a task's computed title. A fixed title needs no query. */
 export async function withSafeName(
   services: Pick<Services, 'database' | 'deployments'>,
   task: UserTaskRow,

@@ -50,7 +50,7 @@ export interface Completion {
   readonly variables: Context;
   /** The positions that the rows of the form's lists had before the person removed, added or moved some. */
   readonly rows?: RowOrigins;
-  /** Camunda 7's records of the variables' types. They are written beside the variables, and are no fields. */
+  /** The notes of the variables' Camunda 7 types. They are stored with the variables, but are not fields of the form. */
   readonly notes?: Context;
   /** The user from whom the request claims to come. */
   readonly user?: string | null;
@@ -184,7 +184,7 @@ export class UserTasks {
     );
   }
 
-  /** U2. @param named the user whom the request names */
+  /** Finds a task, and checks that the caller may change it (U2). @param named the user whom the request names */
   async #findToChange(id: string, named: string | null): Promise<UserTaskRow> {
     const task = await this.find(id);
     if (this.#holds('instances:write', task)) return task;
@@ -218,7 +218,7 @@ export class UserTasks {
     }
   }
 
-  /** A replica of release 0.1.0 leaves the row of a task that it ends. A token never comes back, so no lock is needed. */
+  /** Deletes a stale row that a 0.1.0 replica left, and throws "not found". It needs no lock, as a token never returns. */
   async #gone(task: UserTaskRow): Promise<never> {
     await deleteUserTasks(this.#services.database, [task]);
     throw taskNotFound(task.id);

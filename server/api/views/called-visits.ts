@@ -14,7 +14,7 @@ export interface Caller {
   readonly module: string;
   readonly processId: string;
   readonly called: ProcessDefinition;
-  /** By id, the call activities on its way that call the measured process, and whether each has a loop. */
+  /** Maps the id of each reachable call activity that calls the measured process to whether it has a loop. */
   readonly calls: ReadonlyMap<string, boolean>;
 }
 
@@ -27,7 +27,7 @@ export function callersOf(
   const called = home.processes.get(processId);
   if (called === undefined) return [];
   const { tenant } = home.identity;
-  // Another module that has a process of that id calls its own.
+  // A module that has its own process of that id calls that one, and is left out.
   const others = models.filter(
     (model) => model.identity.tenant === tenant && !model.processes.has(processId),
   );

@@ -1,4 +1,4 @@
-/** A decision that an instance has made, as its history has it, with the tables of the deployment that decided. */
+/** Shows a decision from an instance's history, together with the decision tables that were used. */
 import { logicsOf, type NamedLogic } from '../../../definitions/dmn/model-parts.ts';
 import type { DecisionTable, SourceText } from '../../../definitions/dmn/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
@@ -22,7 +22,7 @@ interface StepRecord {
   readonly value: unknown;
 }
 
-/** The history's own list shows that a decision was made, and none of its values. */
+/** Removes a decision's inputs and results from a history entry. The history list shows only that the decision was made. */
 export function withoutDecisionValues(entry: TimelineEntry): TimelineEntry {
   if (entry.event !== 'decided') return entry;
   const { payload: _, ...detail } = entry.detail;

@@ -23,7 +23,7 @@ export function summaryView(row: InstanceSummary): Record<string, unknown> {
   return { ...rest, elementIds, failure };
 }
 
-/** Such a function returns null if this replica cannot read the deployment's model. */
+/** Looks up a process definition. Returns null if this replica cannot read the deployment's model. */
 export type ProcessOf = (deploymentId: string, processId: string) => ProcessDefinition | null;
 
 export interface SnapshotView {
@@ -37,7 +37,7 @@ export interface SnapshotView {
   readonly interruptedCalls?: readonly Record<string, unknown>[];
 }
 
-/** `snapshot` with the parts that are to be shown. `copies` is `kept` where S3 does not apply. */
+/** Builds the view of a snapshot and its loaded parts. With `copies: 'kept'`, copies of sensitive values stay unmasked (S3). */
 export function snapshotView(
   snapshot: Snapshot,
   processOf: ProcessOf,
@@ -93,7 +93,7 @@ export function sensitiveValuesOf(snapshot: Snapshot, processOf: ProcessOf): Sen
   return values;
 }
 
-/** S3 for an API whose values have types, so that no part of one can be replaced. */
+/** Returns a filter that drops variables that contain a sensitive value (S3), for APIs whose typed values cannot be masked. */
 export function copyFilter(snapshot: Snapshot, processOf: ProcessOf): (variables: Context) => Context {
   const values = sensitiveValuesOf(snapshot, processOf);
   const names = sensitiveNames(processOf(snapshot.deploymentId, snapshot.processId)) ?? new Set();
@@ -104,9 +104,9 @@ export function copyFilter(snapshot: Snapshot, processOf: ProcessOf): (variables
 }
 
 /**
- * Whether a comparison with the variable would confirm a guess of a sensitive value. It is narrower than `copyFilter`, because
- * a message must still find an order whose id happens to contain somebody's PIN.
- * @param value as it is shown; undefined: it is not
+ * Whether a comparison with the variable would confirm a guess of a sensitive value. It is narrower than `copyFilter`, because a
+ * message must still find an order whose id happens to contain somebody's PIN.
+ * @param value the variable as operators see it, or undefined if it is hidden
  */
 export function tellsOfSensitive(
   snapshot: Snapshot,

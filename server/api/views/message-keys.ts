@@ -25,7 +25,7 @@ export function messageKeyView(
       : key;
 }
 
-/** Any alias counts, because a message may spell its key in another way than the element that registered it. */
+/** Whether a message key in the package may be sensitive. Every alias counts, as a message may compute the same key differently. */
 function hasSensitiveKey(model: PackageModel): boolean {
   const names = namesOf(model);
   if (names.size === 0) return false;

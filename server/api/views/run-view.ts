@@ -79,7 +79,7 @@ export function contractView({ model, channel, source }: ServedChannel): View {
   };
 }
 
-/** @param shown takes sensitive values out of a worker's text */
+/** @param shown masks the sensitive values in a worker's message */
 export function previewView(
   { task, version, refusal, upgrades }: ReplayPreview,
   executions: readonly Execution[],

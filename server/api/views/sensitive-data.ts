@@ -26,7 +26,7 @@ export interface SensitiveDeps {
 const MAX_PARTS_READ = 100;
 
 export class SensitiveData {
-  /** The declared names of the packages, and all that derive from them. */
+  /** The names that the packages declare sensitive, and the names of all data derived from them. */
   readonly #names: ReadonlySet<string>;
   readonly #values: SensitiveValues;
 
@@ -40,7 +40,7 @@ export class SensitiveData {
     return this.#names.size === 0;
   }
 
-  /** @param holders the names under which it is sensitive as a whole, such as `channel:orders` */
+  /** Masks a payload. It is withheld entirely if one of `holders`, such as `channel:orders`, is sensitive. */
   payload(value: Value, holders: readonly string[]): Value {
     const holder = [ANYTHING, ...holders].find((name) => this.#names.has(name));
     if (holder !== undefined) return this.withheld();
@@ -61,7 +61,7 @@ export class SensitiveData {
     );
   }
 
-  /** A value that somebody outside has sent, such as a note of progress. */
+  /** Masks the sensitive parts of a value that came from outside, such as a progress note. */
   value(value: Value): Value {
     return this.#values.mask(value, this.#names);
   }
@@ -72,8 +72,8 @@ export class SensitiveData {
 }
 
 /**
- * Reads the instance only if a package that can take part in it declares something sensitive.
- * @param deploymentId of the process that the shown row belongs to; null: not known
+ * Reads an instance's sensitive data. It skips the read if no package that may run in the instance declares any.
+ * @param deploymentId the deployment of the row that is shown, or null if it is unknown
  */
 export async function readSensitiveData(
   deps: SensitiveDeps,
@@ -97,9 +97,9 @@ export async function readSensitiveData(
 }
 
 /**
- * For data that belongs to no instance, such as a dead letter. Only names can tell what is sensitive in it. Its
- * administrators see all of it, because somebody must be able to correct it.
- * @param module null: all modules of the tenant share the data
+ * Returns the masking for data that belongs to no instance, such as a dead letter. It can go only by names. The module's
+ * administrators see everything, because somebody must be able to correct the data.
+ * @param module null if all modules of the tenant share the data
  */
 export function sensitiveDataOfModule(
   deps: SensitiveDeps,
@@ -110,7 +110,7 @@ export function sensitiveDataOfModule(
   return new SensitiveData(modelsHiddenFrom(deps, administered, tenant, module));
 }
 
-/** The live packages whose declarations hold for such data. None for its administrators. */
+/** Returns the live packages whose sensitive names apply to a module's data. It returns none for the module's administrators. */
 export function modelsHiddenFrom(
   { deployments }: SensitiveDeps,
   administered: Scope,
@@ -130,7 +130,7 @@ export function hasSensitivePackage({ deployments }: SensitiveDeps): boolean {
 
 const NO_NAMES: ReadonlySet<string> = new Set();
 
-/** All processes of a package have the same names. */
+/** Returns the package's sensitive names. All its processes have the same set, so the first one's is used. */
 export function namesOf({ processes }: PackageModel): ReadonlySet<string> {
   const [first] = processes.values();
   return first?.sensitiveNames ?? NO_NAMES;

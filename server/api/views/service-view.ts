@@ -26,7 +26,7 @@ export function serviceView({ tenant, module, name, channels, settings, gate }: 
     status,
     health: status === 'open' ? 'healthy' : status,
     reason: gate === null ? null : reasonOf(allowance, gate),
-    // A lock usually ends long before it would expire.
+    // A service at capacity shows no opening time, because locks usually end long before they expire.
     opensAt: opensAtMs === null || status === 'at-capacity' ? null : new Date(Math.ceil(opensAtMs)),
     activeLocks: maxConcurrent === null ? null : (gate?.taskIds.length ?? 0),
     startedLastMinute: perMinute === null || gate === null ? null : startedCount(gate),

@@ -3,9 +3,9 @@ import { isUtf8 } from 'node:buffer';
 import type { SentContent } from '../../../engine/ports/transport.ts';
 import { bodyFormOf } from '../http/media-type.ts';
 
-/** A JSON value or a string, as JSON in UTF-8. Null: the body is of another type, or does not match its type. */
+/** Returns a JSON or text body as JSON in UTF-8. Returns null if the body has another type, or does not match its type. */
 export function bodyJson({ contentType, body, bodyValues }: Omit<SentContent, 'headers'>): Buffer | null {
-  // The engine wrote such a body, so it need not be checked.
+  // A body with large values was written by the engine, so it needs no check.
   if (bodyValues !== undefined) return Buffer.from(body.buffer, body.byteOffset, body.length);
   const form = bodyFormOf(contentType);
   if ((form !== 'json' && form !== 'text') || !isUtf8(body)) return null;

@@ -9,7 +9,7 @@ import { bodyFormOf } from '../http/media-type.ts';
 import type { SensitiveData } from './sensitive-data.ts';
 import { backoffView } from './service-view.ts';
 
-/** The note of progress as the JSON value that it is; null without one, and `progressAt` too. */
+/** Shows a task's summary, with its contract, and with its progress note parsed from JSON. */
 export function taskSummaryView({ terms, ...task }: TaskSummary): Record<string, unknown> {
   const view = terms === null ? task : { ...task, contract: contractView(terms) };
   if (task.progress === null) return view;
@@ -29,16 +29,16 @@ function contractView({ effect, timeoutMs, lostLock, badResult, onTerminal, back
   };
 }
 
-/** The body as a worker would get it: a JSON value, a text, or base64. Sensitive values are withheld. */
+/** Shows a task with its body as a worker would get it: JSON, a string or base64. Sensitive values are withheld. */
 export function taskView({ body, ...task }: TaskRow, sensitive: SensitiveData): Record<string, unknown> {
   const view = { ...taskSummaryView(task), headers: sensitive.headers(task.headers) };
-  // A call's body has the names of its parameters. That of a send may be sensitive as a whole.
+  // A call's body is masked by the names of its parameters, but a send's body may be sensitive as a whole.
   const holders = task.idempotencyKey.includes('call-') ? [] : [`channel:${task.channel}`, 'channel:*'];
   const form = bodyFormOf(task.contentType);
   const parsed = form === 'json' || !sensitive.isEmpty ? parseExactJson(body) : null;
   if (form === 'json' && parsed?.ok)
     return { ...view, body: sensitive.payload(parsed.value as Value, holders) };
-  // Text and bytes have no parts to replace. A model may have sent JSON, a string or base64 under such a type.
+  // Text and bytes cannot be partly masked. They are withheld if they are sensitive when read as JSON, a string or base64.
   const readings = sensitive.isEmpty
     ? []
     : [parsed?.ok ? (parsed.value as Value) : null, body.toString(), body.toString('base64')];

@@ -11,7 +11,7 @@ import type { TaskSummary } from '../../../engine/store/queries/tasks.ts';
 
 export interface TimelineEntry {
   readonly at: Date;
-  /** The turn whose commit wrote it; null: a fact of a task or a delivery. */
+  /** The turn that wrote the entry, or null for an event of a task or a delivery. */
   readonly turn: number | null;
   readonly event: string;
   readonly elementId: string | null;
@@ -28,7 +28,7 @@ export interface TimelinePage {
   readonly until: number;
 }
 
-/** An error message is a line or two; more is in the task or the incident while it is there. */
+/** Error messages in the history are cut to this length. The task or incident has the full text for as long as it exists. */
 const MAX_ERROR_CHARACTERS = 500;
 
 /** A turn writes one of these events for a task that has ended. */
@@ -37,7 +37,7 @@ const ENDED_TASK: ReadonlySet<string> = new Set(['taskCompleted', 'taskBpmnError
 /** An entry may be nested this deeply, because it wraps an audited value. */
 const MAX_ENTRY_DEPTH = 2 * MAX_VALUE_DEPTH;
 
-/** Oldest first. */
+/** Merges the turns with the events of tasks and incidents, oldest first. */
 export function timelineOf({ turns, openTasks, incidents, after, until }: TimelinePage): TimelineEntry[] {
   const open = new Set(
     incidents.filter(({ resolvedAt }) => resolvedAt === null).map((each) => each.subjectId),
@@ -46,7 +46,7 @@ export function timelineOf({ turns, openTasks, incidents, after, until }: Timeli
     ...openTasks.flatMap((task) => openTaskEntries(task, open.has(task.id))),
     ...incidents.flatMap(incidentEntries),
   ].filter(({ at }) => at.getTime() > after && at.getTime() <= until);
-  // Stable: the entries of one turn have one instant and keep their order.
+  // The sort is stable, so the entries of one turn, which share a timestamp, keep their order.
   return [...turns.flatMap(entriesOf), ...facts].sort(
     (left, right) => left.at.getTime() - right.at.getTime(),
   );
@@ -82,7 +82,7 @@ function isJournalEntry(entry: unknown): entry is JournalEntry {
   );
 }
 
-/** The completion kept when its task was parked and last locked: the row itself is gone. */
+/** Rebuilds a finished task's parked and locked events from its history entry, because the task's row is deleted. */
 function finishedTaskEntries({ elementId, detail }: JournalEntry): TimelineEntry[] {
   const { taskId, channel, workerId, attempts, parkedAt, lockedAt } = detail;
   const parked = instantOf(parkedAt);
@@ -95,7 +95,7 @@ function finishedTaskEntries({ elementId, detail }: JournalEntry): TimelineEntry
   return entries;
 }
 
-/** @param hasIncident which says that it has failed for good, and why */
+/** Returns the events of an open task. @param hasIncident whether an incident already reports its permanent failure */
 function openTaskEntries(task: TaskSummary, hasIncident: boolean): TimelineEntry[] {
   const { id: taskId, channel, attempts, lockedAt, failedAt, lastError } = task;
   const facts: { event: string; at: Date; detail: Record<string, unknown> }[] = [];
@@ -107,7 +107,7 @@ function openTaskEntries(task: TaskSummary, hasIncident: boolean): TimelineEntry
   if (failedAt !== null && !hasIncident) {
     facts.push({ event: 'taskFailed', at: failedAt, detail: { attempts } });
   }
-  // When an attempt failed that was not the last one is not kept: the latest fact tells of it.
+  // The time of a failure that was retried is not stored, so its error is attached to the latest event.
   const error = lastError === null || hasIncident ? {} : { lastError: cut(lastError) };
   return facts.map(({ event, at, detail }, index) => {
     const last = index === facts.length - 1 ? error : {};

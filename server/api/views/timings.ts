@@ -24,11 +24,11 @@ export const SAMPLE_SIZE = 2_000;
 /** At most this much history is read. It is a guess at the amount that is read and parsed in a quarter of a second. */
 const MAX_CHARACTERS = 12_000_000;
 
-/** Milliseconds, by the interval in which they ended. */
+/** Durations in milliseconds, grouped by measure and then by the interval in which they ended. */
 type Measured = Record<Measure, Map<number, number[]>>;
 
 interface Spread {
-  /** Estimated for all instances, if they were sampled. */
+  /** The number of visits. If only a sample of instances was read, it is extrapolated to all of them. */
   readonly count: number;
   readonly measuredCount: number;
   readonly p50Ms: number;
@@ -53,7 +53,7 @@ export async function timingsOf(
       waiting: new Map(),
       working: new Map(),
     }));
-    // A turn has the time at which its transaction began, which may be just before the lock that it ends.
+    // A turn's time is the start of its transaction, which may precede the lock that it ends, so `ms` can be negative.
     getOrAdd(all[measure], Math.ceil((atMs - fromMs) / intervalMs) - 1, () => []).push(Math.max(0, ms));
   };
   const { nodes, sampledCount, isWhole } = await replay(deps, { ...filter, callers }, sample, report);
@@ -93,7 +93,7 @@ export async function timingsOf(
   };
 }
 
-/** `nodes`: those of the process, in any of its versions. `isWhole`: no history was left unread. */
+/** Measures the sampled histories. Returns the nodes of all versions of the process, and whether every history was read. */
 async function replay(
   { database, deployments }: SensitiveDeps,
   { processId, callers }: { readonly processId: string; readonly callers: readonly Caller[] },
@@ -134,7 +134,7 @@ async function replay(
   return { nodes, sampledCount: known.length, isWhole: true };
 }
 
-/** A percentile is the least value that so many hundredths of all are not above. */
+/** Computes the count, the median and the 95th percentile, by the nearest-rank method. */
 function spreadOf(values: readonly number[], scale: number): Spread {
   const sorted = Float64Array.from(values).toSorted();
   const percentile = (hundredths: number): number =>

@@ -51,17 +51,17 @@ export interface SearchReport extends ValueQuery {
 }
 
 export interface SearchPage<Row> extends Page<Row> {
-  /** It is absent unless the list was searched by value. */
+  /** The report of the search. It is absent unless the list was searched by value. */
   readonly search?: SearchReport;
 }
 
 /** A list that can be searched. Its two readers give rows in the list's order, with its other filters applied. */
 export interface SearchedList<Row extends Candidate, Result> {
-  /** Whether instances of the deployment can be behind its rows. */
+  /** Whether the list's rows can belong to instances of this deployment. */
   readonly concerns: (deployment: Omit<SearchedDeployment, 'searchable'>) => boolean;
-  /** It is null for a list that is so short that it is only scanned. */
+  /** Reads the rows that an index finds. It is null for a list that is short enough to be scanned. */
   readonly indexed: ((lookup: Lookup, page: PageRequest) => Promise<Candidates<Row>>) | null;
-  /** @param deploymentIds only their instances need to be read; null: all */
+  /** Reads the rows to scan. @param deploymentIds limits the scan to these deployments, unless it is null */
   readonly scanned: (deploymentIds: readonly string[] | null, page: PageRequest) => Promise<Candidates<Row>>;
   readonly cursorAfter: (row: Row) => string;
   /** Makes the result for a row whose instance matches. Returning null leaves the row out. */
@@ -72,7 +72,7 @@ export interface SearchedList<Row extends Candidate, Result> {
 const BUDGET_MS = 500;
 /** This shorter budget applies once an index has found something, because that result should not wait for the scan. */
 const BUDGET_AFTER_HIT_MS = 50;
-/** The engine's thread parses one batch between other work. A guess: some milliseconds. */
+/** Rows are parsed in batches of this size, a guess at a few milliseconds, so that other work can run in between. */
 const BATCH_ROWS = 250;
 
 const CURSOR = 'search';
@@ -80,15 +80,15 @@ type Stage = 'indexed' | 'scanned';
 
 interface Position {
   readonly stage: Stage;
-  /** The list's own cursor. */
+  /** The cursor of the underlying list, within the current stage of the search. */
   readonly cursor: string | null;
 }
 
 interface Plan {
-  /** It is null if no index applies. */
+  /** The index lookup for the search, or null if no index applies. */
   readonly lookup: Lookup | null;
   readonly indexedPaths: readonly string[];
-  /** The deployments whose instances must be scanned. Null: all. */
+  /** The deployments whose instances must be scanned, or null for all deployments. */
   readonly unindexed: readonly string[] | null;
 }
 
@@ -101,7 +101,7 @@ interface Step<Result> {
   readonly result?: Result | null;
   readonly isScanned?: boolean;
   readonly reachedAt?: Date | undefined;
-  /** The next step needs the database. */
+  /** Whether the next step queries the database, so that the search may stop here if its time is up. */
   readonly isPause: boolean;
 }
 
@@ -120,7 +120,7 @@ export async function searchList<Row extends Candidate, Result>(
   let reachedAt: Date | null = null;
   for await (const step of stepsOf(deps, list, query, plan, position)) {
     const { result = null, isScanned = false } = step;
-    // A full page goes on to the next match, to tell whether there is one.
+    // When the page is full, the search continues to the next match, to learn whether there is another page.
     if (result !== null && rows.length === limit) break;
     if (result !== null) rows.push(result);
     if (result !== null && !isScanned) budgetMs = BUDGET_AFTER_HIT_MS;
@@ -269,7 +269,7 @@ export function hasValue(variables: Context | null, { variable, value }: ValueQu
   );
 }
 
-/** F1. Null: it does not match. */
+/** Returns the instance's summary if a value that operators can see matches the query (F1), and null otherwise. */
 async function matching(
   deps: SensitiveDeps,
   row: InstanceRow,

@@ -10,7 +10,7 @@ import type { JournalEntry } from '../../../engine/turns/instance-work.ts';
 
 export type Measure = 'duration' | 'waiting' | 'working';
 
-/** @param elementId null: the instance as a whole */
+/** Receives one measured duration. `elementId` is null for the instance as a whole. */
 export type OnMeasured = (elementId: string | null, measure: Measure, endedAtMs: number, ms: number) => void;
 
 export class Visits {
@@ -25,7 +25,7 @@ export class Visits {
     this.#report = report;
   }
 
-  /** Takes the next turn. */
+  /** Processes the history entries of the instance's next turn. */
   take(entries: readonly JournalEntry[], atMs: number): void {
     const retried: string[] = [];
     for (const { event, elementId, detail } of entries) {
@@ -54,14 +54,14 @@ export class Visits {
     if (beganAtMs !== undefined) this.#report(elementId, 'duration', atMs, atMs - beganAtMs);
   }
 
-  /** The history names a flow only where there is a choice of flows, and has no entry for the arrival at a gateway. */
+  /** Follows a token that leaves an element. The history names a flow only at a choice, and omits arrivals at gateways. */
   #goOn(sourceId: string, takenFlowId: string | null, atMs: number): void {
     const { nodes, flows } = this.#process;
     const source = nodes.get(sourceId);
     if (takenFlowId !== null && source?.kind === 'eventBasedGateway') this.#leave(sourceId, atMs);
     let flowId = source?.outgoing.length === 1 ? source.outgoing[0] : takenFlowId;
     let isJoined = false;
-    // Through the gateways that merge flows, which a model may have put in a circle.
+    // Follow the flow through merging gateways. `passed` guards against a cycle of them.
     for (const passed = new Set<string>(); ;) {
       const next = nodes.get(flows.get(flowId ?? '')?.targetId ?? '');
       if (next?.kind === 'eventBasedGateway') {
@@ -82,7 +82,7 @@ export class Visits {
   #endTask(elementId: string, { parkedAt, lockedAt, attempts }: JournalEntry['detail'], atMs: number): void {
     const [parkedAtMs, lockedAtMs] = [Date.parse(String(parkedAt)), Date.parse(String(lockedAt))];
     if (Number.isNaN(parkedAtMs) || Number.isNaN(lockedAtMs)) return;
-    // Only the last lock is recorded. Before a later one lie failed attempts and their delays, which are no wait for a worker.
+    // Only the last lock is recorded, so the wait for a worker can be measured only if there was a single attempt.
     if (attempts === 1) this.#report(elementId, 'waiting', atMs, lockedAtMs - parkedAtMs);
     this.#report(elementId, 'working', atMs, atMs - lockedAtMs);
     const open = this.#open.get(elementId) ?? [];

@@ -45,7 +45,7 @@ export const credentialsRoute = weaveRoute({
   },
 });
 
-/** A UUID of version 8. A deployment never changes, so neither does the connection of one of its channels. */
+/** Derives the revision of a channel's connection, as a version 8 UUID. It is constant, because a deployment never changes. */
 function revisionOf({ deploymentId, channel }: HeldTask): string {
   const hex = sha256(`${deploymentId}/${channel}`).toString('hex');
   return hex.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*$/, '$1-$2-8$3-8$4-$5');

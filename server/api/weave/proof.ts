@@ -1,4 +1,4 @@
-/** A lease proof, and the worker that it names. */
+/** Creates and checks lease proofs, by which a Weave worker shows that it holds a task's lock. */
 import { workerError } from '../../../channels/pull/workers/codes.ts';
 import type { LockProof } from '../../../engine/ports/task-completion.ts';
 import type { Registration } from '../../../engine/store/workers/workers.ts';
@@ -27,7 +27,7 @@ export async function workerOf(
   );
 }
 
-/** Checks the owner, and translates the proof. Whether the lock is live is the task service's question. */
+/** Checks the proof's worker, and converts the proof to a lock. The task service checks whether that lock is still held. */
 export async function readProof(
   services: Pick<Services, 'workers'>,
   call: WeaveCall<unknown>,

@@ -18,7 +18,7 @@ export const admitRoute = weaveRoute({
       credentials: withCredentials.includes(channelOf(declared)),
       timeoutMs: declared.timeoutSeconds * 1_000,
     }));
-    // The channel has the schemas that count. Those of the request are only compared with a later request's.
+    // The channel's schemas are the ones enforced. The request's are only hashed, to compare them with a repeated request.
     const metadata = { weaveRequest: sha256(canonicalJson([body.capabilities, bindings])).toString('hex') };
     const request = { digest: body.image_digest, tenant, module, capabilities, metadata };
     const { release } = await workers.admit(request, scope);

@@ -5,7 +5,7 @@ import { DIGEST_FORM, isReleaseDigest } from '../../../definitions/model/release
 import { isJsonObject } from '../http/parse-request.ts';
 
 const MAX_ITEMS = 100;
-/** A century, which the database's clock can add. */
+/** The longest timeout is a century, which the database can still add to the current time. */
 const MAX_TIMEOUT_SECONDS = 36_500 * 86_400;
 
 const uuid = z.string().refine(isUuid, 'must be a UUID').toLowerCase();

@@ -6,11 +6,11 @@ import type { Snapshot, Token } from '../../../../engine/core/state/snapshot.ts'
 export interface ActiveElement {
   readonly tokenId: number;
   readonly elementId: string;
-  /** The token of the element around it. Null: the process. */
+  /** The token of the enclosing element, or null if the element is directly in the process. */
   readonly parentTokenId: number | null;
-  /** It stands for a loop as a whole, and each run is an element inside it. */
+  /** Whether the element represents a whole loop. Each iteration is then a child element. */
   readonly isLoop: boolean;
-  /** The failed tokens, and the idempotency keys of the calls, at it or hidden in it. */
+  /** The ids of the failed elements at or hidden inside this element. `keys` has the idempotency keys of the calls there. */
   readonly failedAt: Set<string>;
   readonly keys: Set<string>;
 }
@@ -20,20 +20,20 @@ export interface Subscription {
   readonly waitId: number;
   readonly elementId: string;
   readonly eventType: 'message' | 'signal' | 'conditional';
-  /** A model may compute it from a sensitive value. */
+  /** The name of the message or signal. A model may compute it from a sensitive value. */
   readonly eventName: string | null;
 }
 
 export interface ActiveElements {
   /** Each element comes after its parent. */
   readonly elements: readonly ActiveElement[];
-  /** The element that has the scope's variables. Null: the process. */
+  /** Returns the element that owns a scope's variables, or null if the process owns them. */
   readonly ownerOf: (scopeId: number) => ActiveElement | null;
   readonly timers: readonly { readonly waitId: number; readonly elementId: string; readonly dueAt: Date }[];
   readonly subscriptions: readonly Subscription[];
 }
 
-/** A call activity is a leaf, also if what it calls is no instance of its own. */
+/** Builds the tree of active elements. A call activity is always a leaf, even if the called process is not a separate instance. */
 export function activeElementsOf(snapshot: Snapshot, callId: number): ActiveElements {
   const all = [snapshot, ...(snapshot.parts ?? [])];
   const callIdOf = callIdsOf(snapshot);
@@ -52,7 +52,7 @@ export function activeElementsOf(snapshot: Snapshot, callId: number): ActiveElem
     const owner = byToken.get(ownerTokenId) ?? null;
     owners.set(id, owner);
     if (id !== callId && (kind === 'called' || calledScopes.has(parentId))) calledScopes.add(id);
-    // A frame that only holds an activity's local variables is that activity.
+    // A frame that only holds an activity's local variables is shown as part of that activity.
     const isHidden = calledScopes.has(id) || (kind === 'frame' && index === undefined);
     for (const { id: tokenId, elementId, loop, state } of tokensIn.get(id) ?? []) {
       const own = { tokenId, elementId, parentTokenId: owner?.tokenId ?? null, isLoop: loop !== undefined };

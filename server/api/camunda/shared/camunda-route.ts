@@ -9,7 +9,7 @@ import type { Protocol } from '../../http/protocol.ts';
 import type { BodyReader, Call, Method, Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 
-/** Handlers check them: a malformed id is an unknown one to Camunda's clients. */
+/** Path parameters are validated by the handlers, because Camunda's clients expect "not found" for a malformed id. */
 export type PathParams = Readonly<Record<string, string>>;
 
 export type CamundaCall<Body = unknown, Query = unknown> = Call<PathParams, Query, Body>;
@@ -18,7 +18,7 @@ export interface RowOptions<Body, Query> extends Pick<
   Route,
   'grant' | 'checksScope' | 'isHot' | 'isAudited' | 'showsNoPayloads'
 > {
-  /** Default: query parameters are passed over. */
+  /** The schema of the query. Without one, query parameters are ignored. */
   readonly query?: z.ZodType<Query>;
   readonly body?: BodyReader<Body>;
   readonly isRepair?: (call: CamundaCall<Body, Query>) => boolean;
@@ -26,7 +26,7 @@ export interface RowOptions<Body, Query> extends Pick<
 
 export type CamundaRoute = (services: Services) => Omit<Route, 'concerns'>;
 
-/** Completes the rows of each resource with what that resource concerns. */
+/** Binds the routes of each resource to the services, and gives them the resource's `Concerns`. */
 export function serveResources(
   services: Services,
   resources: readonly (readonly [Concerns, readonly CamundaRoute[]])[],
@@ -34,7 +34,7 @@ export function serveResources(
   return resources.flatMap(([concerns, routes]) => routes.map((bind) => ({ concerns, ...bind(services) })));
 }
 
-/** @param path below the protocol's prefix, without a `/` first */
+/** Defines a route. @param path relative to the protocol's prefix, without a leading `/` */
 export type DefineRoute<Result> = <Body, Query>(
   method: Method,
   path: string,
@@ -63,7 +63,7 @@ export function routesOf(protocol: Protocol): { route: DefineRoute<Answer>; comm
   return { route, command };
 }
 
-/** @param decode from the body's bytes and content type to what `schema` gets */
+/** Creates a body reader. @param decode converts the body's bytes to the value that `schema` validates */
 export function bodyOf<Body>(
   decode: (bytes: Buffer, contentType: string | undefined) => unknown,
   schema: z.ZodType<Body>,

@@ -21,16 +21,16 @@ export interface DeployedUpload {
   readonly model: PackageModel;
   /** The paths of the files that were uploaded; the others were carried over. */
   readonly paths: ReadonlySet<string>;
-  /** Beside those of the deployment. */
+  /** Warnings about the upload, in addition to the deployment's own warnings. */
   readonly warnings: readonly string[];
 }
 
 type DeployServices = Pick<Services, 'database' | 'deployments' | 'log' | 'settings'>;
 
-/** Only another replica, or a deployment through another API, can overtake an upload. A guess. */
+/** The limit on attempts when another replica or API deploys concurrently with an upload. The number is a guess. */
 const MAX_ATTEMPTS = 20;
 
-/** The last upload of each server. Those of one server take turns, so that they do not overtake each other. */
+/** The latest upload of each server. A server runs its uploads one at a time, so that they do not conflict. */
 const lastUploads = new WeakMap<object, Promise<unknown>>();
 
 /** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED, SUTRA.COMPAT.PROCESS_SHARED, SUTRA.DEPLOYMENT.* */
@@ -52,7 +52,7 @@ export async function deployUpload(
     (await activeIn(services, request.tenant)).active,
   );
   if (upload === null) {
-    // This throws, with the faults.
+    // The files do not compile, so this call throws an error that lists their problems.
     await services.deployments.deploy(files, folderName, null, scope);
     throw new Error('an upload that does not compile was deployed');
   }
@@ -72,7 +72,10 @@ export async function deployUpload(
   };
 }
 
-/** @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN: the upload might replace what that package defines */
+/**
+ * Reads the tenant's active packages. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN if one is unreadable, as it may
+ * overlap
+ */
 async function activeIn(
   { database, deployments }: DeployServices,
   tenant: string,

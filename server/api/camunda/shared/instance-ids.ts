@@ -19,7 +19,7 @@ export function clientIdOfTask(task: {
   return calledInstanceId(task.instanceId, callOfKey(task.idempotencyKey));
 }
 
-/** The rows of those UUIDs that are ids of called instances. Ids of roots cost no statement. */
+/** Reads the called instances among the given ids. It runs no query if all ids belong to root instances. */
 export async function calledAmong(
   database: Database,
   ids: readonly string[],
@@ -28,7 +28,7 @@ export async function calledAmong(
   return called.length === 0 ? [] : readCalledInstances(database, called);
 }
 
-/** Leaves out what can be the id of no instance. Whether a root exists is not looked up. */
+/** Maps clients' instance ids to a root and a call. It drops malformed ids, and does not check that a root exists. */
 export async function resolveInstances(
   database: Database,
   clientIds: readonly string[],

@@ -1,4 +1,4 @@
-/** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
+/** Reads instances for the Camunda APIs, and hides sensitive data by the rules of `views/instance-view.ts`. */
 import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { SensitiveValues } from '../../../../engine/core/data/sensitive-values.ts';
@@ -29,17 +29,17 @@ export interface InstanceReading {
   /** The id of the calling instance. A root has none. */
   readonly parentId: string | null;
   readonly summary: InstanceSummary;
-  /** It is undefined if this replica cannot read the model. */
+  /** The instance's process, or undefined if this replica cannot read the model. */
   readonly process: ProcessDefinition | undefined;
   /** The process's own variables, without the sensitive ones. All are withheld, as null, if the model cannot be read. */
   readonly variables: Context | null;
   /** Drops the variables that hold a sensitive value. Views call it, but the result of a start keeps those variables. */
   readonly withoutCopies: (variables: Context) => Context;
-  /** Replaces the sensitive values in a text, such as a computed name. */
+  /** Masks the sensitive values in a string, such as a computed name. */
   readonly redact: (text: string) => string;
-  /** Whether nobody may find the instance by this variable. */
+  /** Whether the variable is sensitive, so that no search may match the instance by its value. */
   readonly isSecret: (name: string) => boolean;
-  /** The scopes of sub-processes, loops and called processes that are no instances, including those in the parts that were read. */
+  /** The scopes of sub-processes, loops and inline called processes, including those in the snapshot parts that were read. */
   readonly scopes: readonly ScopeView[];
   /** One entry for each message wait of the root and of all called instances in it. */
   readonly messageWaits: readonly MessageWaitReading[];
@@ -57,10 +57,13 @@ interface MessageWaitReading {
 
 type ReadingDeps = Pick<Services, 'database' | 'deployments'>;
 
-/** Bounds the text that one statement reads. */
+/** Instances are read in groups of this size, to limit the data that one query returns. */
 const INSTANCES_PER_READ = 25;
 
-/** Returns undefined if no instance has the id. @param maxParts default: as many as operators are shown */
+/**
+ * Returns undefined if no instance has the id. @param maxParts how many snapshot parts to read; by default, as many as operators
+ * see
+ */
 export async function readInstanceState(
   deps: ReadingDeps,
   id: string,
@@ -70,7 +73,7 @@ export async function readInstanceState(
   return undefined;
 }
 
-/** Yields one instance at a time, so that the variables of a thousand are not in the heap together. @param ids as clients know them */
+/** Yields one instance at a time, so that their variables are not all in memory together. @param ids the ids that clients use */
 export async function* instanceStates(
   deps: ReadingDeps,
   ids: readonly string[],
@@ -93,7 +96,7 @@ export async function* instanceStates(
   }
 }
 
-/** The part of a called instance may lie beyond those that are shown. */
+/** Adds the snapshot part that holds a called instance, if it is not among the parts that were already read. */
 async function withPartOf(
   { database }: ReadingDeps,
   snapshot: Snapshot,
@@ -143,7 +146,10 @@ async function readingOf(
   };
 }
 
-/** While it runs, it fails with its root. @param isRunning by the snapshot, which was read after the row */
+/**
+ * Summarises a called instance. A running one has its root's status. @param isRunning from the snapshot, which is newer than the
+ * row
+ */
 function calledSummary(root: InstanceSummary, call: CalledInstanceRow, isRunning: boolean): InstanceSummary {
   const { id, deploymentId, processId, businessKey, createdAt } = call;
   const summary = { ...root, id, deploymentId, processId, businessKey, createdAt, activeElements: null };

@@ -82,13 +82,13 @@ function overlapOf(upload: PackageModel, model: PackageModel): Overlap {
   return { model, carried, shared, lost };
 }
 
-/** J4 */
+/** Whether an overlapping package may stay active next to the upload, because they share only decisions (J4). */
 function mayStay(upload: PackageModel, { model }: Overlap): boolean {
   if (upload.processes.size === 0 || model.identity.module === upload.identity.module) return false;
   return ![...model.processes.keys()].some((id) => upload.processes.has(id));
 }
 
-/** Nothing is lost, unless the uploader has evidently removed it. */
+/** Whether the upload may replace the package: no definition would be lost, except those that the uploader evidently removed. */
 function isReplaceable(upload: PackageModel, overlap: Overlap): boolean {
   const { model, lost } = overlap;
   if (upload.processes.size > 0 && !mayStay(upload, overlap)) {
@@ -105,11 +105,11 @@ function joined(upload: PackageModel, replaced: readonly Overlap[]): Omit<JointP
   const formIds = new Set(upload.forms.keys());
   for (const { model, carried } of replaced) {
     for (const { path: earlier, content } of carried) {
-      // The uploaded form of an id replaces the earlier one.
+      // An uploaded form replaces an earlier form with the same id.
       const formId = [...model.forms.values()].find(({ path }) => path === earlier)?.id;
       if (formId !== undefined && formIds.has(formId)) continue;
       if (formId !== undefined) formIds.add(formId);
-      // Modelers suggest the same file name for every new model.
+      // File names can collide, because modelers suggest the same name for every new model.
       const isTaken = files.some(({ path }) => path.toLowerCase() === earlier.toLowerCase());
       const path = isTaken ? earlier.replace('/', `/${model.deploymentId}/`) : earlier;
       files.push({ path, content });
@@ -135,7 +135,7 @@ function joined(upload: PackageModel, replaced: readonly Overlap[]): Omit<JointP
   return { files: [...files, manifestOf(keys, options)], supersededIds };
 }
 
-/** The deployment that calls of the file are bound to (J2). Null: it has no such call. */
+/** Returns the id of the deployment that the file's calls are bound to (J2), or null if it has no such call. */
 function originOf({ processes, deploymentId }: PackageModel, path: string): string | null {
   const calls = [...processes.values()].filter(({ place }) => place.file === path).flatMap(callsOf);
   for (const { binding } of calls) {

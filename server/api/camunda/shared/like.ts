@@ -2,7 +2,10 @@
 
 export const MAX_PATTERN_CHARACTERS = 500;
 
-/** `any` stands for any text, `one` for one character. Linear in the text for each part between `any`: no pattern can hang it. */
+/**
+ * Matches a pattern in which `any` stands for any string and `one` for one character. It never backtracks, so no pattern can hang
+ * it.
+ */
 export function isLike(text: string, pattern: string, any = '%', one = '_'): boolean {
   const parts = pattern.split(any);
   const [head = '', ...rest] = parts;
@@ -34,7 +37,7 @@ function indexOfPart(text: string, part: string, from: number, one: string): num
   };
   const masks = new Map(part.split('').map((char) => [char, maskOf(char)]));
   const otherwise = maskOf(one);
-  // Bit n: the first n + 1 characters of the part fit the text up to here.
+  // Bit n is set if the first n + 1 characters of the part match the text that ends at the current position.
   const fits = new Int32Array(words);
   for (let at = from; at < text.length; at += 1) {
     const mask = masks.get(text.charAt(at)) ?? otherwise;

@@ -10,7 +10,7 @@ import { allDeployments, versionNumbers } from './live-definitions.ts';
 
 export interface DeployedDecision extends CallableDecision {
   readonly owner: PackageModel;
-  /** Its position among the decisions of its package, from 0. */
+  /** The decision's zero-based position among the decisions of its package. */
   readonly index: number;
   readonly versionNumber: number;
 }
@@ -38,7 +38,7 @@ export async function liveDecisions(
   );
 }
 
-/** The deployment may have retired, because an earlier version of a decision can still be evaluated. */
+/** Lists a deployment's decisions, even if it is retired, because an earlier version of a decision can still be evaluated. */
 export async function decisionsOfDeployment(
   { database, deployments }: Services,
   deploymentId: string,
@@ -49,7 +49,7 @@ export async function decisionsOfDeployment(
   return decisionsOf(model, versionNumbers(await allDeployments(database, null)).get(deploymentId) ?? 1);
 }
 
-/** The decision's own table or expression, by the key of its step in an evaluation. */
+/** Returns the decision's own table or expression, with the key that identifies its step in an evaluation. */
 export function logicOf({ decision, model }: CallableDecision): readonly [string, BoxedExpression] | null {
   const own = model.source.decisions.find(({ id }) => id === decision.id)?.logic;
   const found = [...logicsOf(model.source)].find(([, { logic }]) => logic === own);

@@ -23,9 +23,9 @@ export interface LiveDefinition {
   readonly process: ProcessDefinition;
   readonly model: PackageModel;
   readonly deployment: DeploymentRow;
-  /** D1 */
+  /** The deployment's position among those of its module, starting at 1 (D1). */
   readonly versionNumber: number;
-  /** D2, within its tenant. */
+  /** Whether this is the latest definition of the process in its tenant (D2). */
   readonly isLatest: boolean;
 }
 
@@ -80,7 +80,7 @@ export async function latestDefinitions(
   scope: Scope,
 ): Promise<readonly StartableDefinition[]> {
   const latest = new Map<string, StartableDefinition>();
-  // The oldest first: a later one takes the place of those before.
+  // Deployments are listed oldest first, so a newer one overwrites its tenant's entry.
   for (const deployment of await listLiveDeployments(services.database)) {
     if (deployment.state !== 'active' || !isInScope(scope, deployment)) continue;
     const model = await services.deployments.model(deployment.id);
@@ -104,13 +104,13 @@ export function versionNumbers(rows: readonly DeploymentRow[]): ReadonlyMap<stri
   return numbers;
 }
 
-/** A guess: long enough that busy workers cost no statement a poll, short enough that nobody waits for a new number. */
+/** Version numbers are cached this long, so that busy workers do not cause a query for each poll. The time is a guess. */
 const NUMBERS_KEPT_MS = 5_000;
 
 /** Each server's cache of version numbers, by the deployment's id. */
 const keptNumbers = new WeakMap<Services, { numbers: ReadonlyMap<string, number>; readAtMs: number }>();
 
-/** The version number of all that the deployment has. It may be some seconds out of date. */
+/** Returns the version number that all definitions of a deployment share. It may be a few seconds out of date. */
 export async function versionNumberOf(services: Services, deploymentId: string): Promise<number> {
   let kept = keptNumbers.get(services);
   if (kept?.numbers.has(deploymentId) !== true || performance.now() - kept.readAtMs > NUMBERS_KEPT_MS) {

@@ -42,7 +42,7 @@ export interface PackageRequest {
 
 export interface PackageOfFiles {
   readonly files: readonly PackageFile[];
-  /** Its identity, as `tenant--module--version`. */
+  /** The package's identity, as `tenant--module--version`. */
   readonly folderName: string;
   /** The model is null if the files do not compile. Deploying them then reports the errors. */
   readonly model: PackageModel | null;
@@ -52,7 +52,7 @@ export interface PackageOfFiles {
 
 export interface LeftOutFile {
   readonly fileName: string;
-  /** A sentence's end: `is a form, …`. */
+  /** Why the file was left out, worded to follow the file's name: `is a form, …`. */
   readonly reason: string;
 }
 
@@ -66,7 +66,7 @@ const TAKEN: readonly (readonly [ending: string, folder: string, ending: string]
   ['.form', 'forms', '.form'],
 ];
 
-/** These would be run there, and are not here: a deployment without them is another one than was asked for. */
+/** Reasons for refusing a file, by its extension. Camunda would run these files, so leaving them out would change the deployment. */
 const REFUSED: Readonly<Record<string, string>> = {
   cmmn: 'is a case model; cases are not executed here',
   'cmmn10.xml': 'is a case model; cases are not executed here',
@@ -188,7 +188,7 @@ function isEarlierUpload(
   );
 }
 
-/** With code as tasks, a script or connector is a worker's unless the operator says otherwise. */
+/** If `runsCodeAsTasks` is on, workers run scripts and connectors, unless the operator has switched on their translation. */
 function leftToWorkers(compat: Settings['compat']): TranslateOptions {
   const runner = (translates?: boolean): Runner | undefined =>
     compat.runsCodeAsTasks && translates !== true ? 'worker' : undefined;
@@ -203,12 +203,12 @@ function allowedOptions(compat: Settings['compat']): readonly TranslateOptions[]
     codeChannel: compat.codeTopic ?? undefined,
   };
   const ignoring: TranslateOptions = compat.ignoresListeners ? { listeners: 'ignore-unsupported' } : {};
-  // Without a topic the two go together, so that the listeners that release 0.2.0 left out stay out.
+  // Without a topic for code, both options are tried together, so that listeners that release 0.2.0 ignored stay ignored.
   const first = codeAsTasks.codeChannel === undefined ? { ...codeAsTasks, ...ignoring } : codeAsTasks;
   return [...(compat.runsCodeAsTasks ? [first] : []), ...(compat.ignoresListeners ? [ignoring] : [])];
 }
 
-/** A `package.yaml` with these keys that allows whatever one of `options` allows. The first that says something wins. */
+/** Builds a `package.yaml` from `keys` that allows everything that any of `options` allows. The first to set an option wins. */
 export function manifestOf(keys: object, options: readonly TranslateOptions[]): PackageFile {
   const said = (key: keyof TranslateOptions): unknown =>
     options.map((each) => each[key]).find((value) => value !== undefined && value !== 'refuse');
@@ -235,7 +235,7 @@ export function packagePathOf(fileName: string): string | null {
   return null;
 }
 
-/** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED when it cannot be left out */
+/** Explains why a file is left out of the package. @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED if it must not be left out */
 function reasonFor(fileName: string): string {
   const lower = fileName.toLowerCase();
   const ending = (reasons: Readonly<Record<string, string>>): string | undefined =>
@@ -245,7 +245,7 @@ function reasonFor(fileName: string): string {
   return ending(LEFT_OUT) ?? 'is no model of BPMN or DMN';
 }
 
-/** 48 bits: two versions of one module never meet by chance, and a person can still compare two. */
+/** Hashes the files to a version label. 48 bits make a collision unlikely, and are short enough for a person to compare. */
 export function versionOf(files: readonly PackageFile[]): string {
   const whole = createHash('sha256');
   for (const { path, content } of [...files].sort((one, other) => (one.path < other.path ? -1 : 1))) {
@@ -260,7 +260,7 @@ function moduleOf(model: PackageModel | null, deploymentName: string | null): st
   return labelOf(others.length === 0 ? first : (deploymentName ?? first));
 }
 
-/** The text itself when it can be a label; else what of it can, and a hash that tells it from others. */
+/** Returns the string if it is a valid package label. Otherwise returns its valid characters plus a hash that keeps it unique. */
 function labelOf(text: string): string {
   if (identityOfFolderName(`t--${text}--v`) !== null) return text;
   const hash = createHash('sha256').update(text).digest('hex').slice(0, 8);

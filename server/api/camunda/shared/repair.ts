@@ -1,4 +1,4 @@
-/** Repairs what an incident is about, as the admin routes do. The route must have the grant `operate`. */
+/** Retries the work that caused an incident, as the admin routes do. The route must have the grant `operate`. */
 import { requeueDelivery } from '../../../../engine/store/outbox/repair.ts';
 import type { FoundIncident } from '../../../../engine/store/queries/compat-search.ts';
 import type { Services } from '../../services.ts';
@@ -15,7 +15,7 @@ export async function repair(
     return;
   }
   const delivery = await requeueDelivery(database, subjectId);
-  // Somebody else has just repaired it.
+  // Another request has just requeued the delivery.
   if (delivery === null) return;
   log.info('outbox.delivery-requeued', { deliveryId: subjectId, transport: delivery.transport });
   relay.wake(new Set([delivery.transport]));

@@ -3,7 +3,7 @@ import { MAX_PLACED_ELEMENTS, type Position } from '../../../../engine/core/stat
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { Call } from '../../http/route.ts';
 
-/** @param given null: absent */
+/** Checks that the instructions are an array within the size limit. @param given null if the field is absent */
 export function instructionsOf(given: unknown, refusal: (why: string) => Error): readonly unknown[] {
   if (given === null) return [];
   if (!Array.isArray(given)) throw refusal('must be an array');
@@ -11,7 +11,7 @@ export function instructionsOf(given: unknown, refusal: (why: string) => Error):
   throw refusal(`has ${given.length} entries; at most ${MAX_PLACED_ELEMENTS} are taken`);
 }
 
-/** Naming elements can skip an approval, so it takes an operator. @throws EngineError with status 403 */
+/** Starting at chosen elements can skip an approval, so it needs an operator's grant. @throws EngineError with status 403 */
 export function startingAt(
   { caller, scope }: Pick<Call, 'caller' | 'scope'>,
   elementIds: readonly string[],

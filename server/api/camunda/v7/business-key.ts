@@ -16,7 +16,7 @@ export function businessKeyOf(fields: CamundaFields): string | null {
   return fields.raw(BUSINESS_KEY) === '' ? null : fields.text(BUSINESS_KEY, MAX_CHARACTERS);
 }
 
-/** @throws EngineError when the variables say something else */
+/** Adds the business key to the variables. @throws EngineError if they already have a different `businessKey` */
 export function withBusinessKey(variables: Context, businessKey: string | null): Context {
   if (businessKey === null) return variables;
   const own = ownProperty(variables, BUSINESS_KEY);

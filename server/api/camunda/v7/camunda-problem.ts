@@ -17,7 +17,10 @@ interface Wording {
 const taken: Wording = { status: 400, type: 'RestException' };
 const gone: Wording = { status: 404, type: 'RestException' };
 
-/** Source: Camunda 7, REST API reference, External Task; what its clients' own tests expect. */
+/**
+ * Camunda's status and exception for our error codes. Source: Camunda 7 REST API reference, External Task, and its clients'
+ * tests.
+ */
 const wordings: Readonly<Record<string, Wording>> = {
   'SUTRA.CORE.DECISION_FAILED': { status: 500, type: 'RestException' },
   'SUTRA.EXTERNAL_TASK.REQUEST_INVALID': { status: 400, type: 'InvalidRequestException' },
@@ -36,7 +39,7 @@ const typesOfStatuses: Readonly<Record<number, string>> = {
   403: 'AuthorizationException',
 };
 
-/** Exceptions of the engine itself have a number beside their type: 0 is that of all that have none of their own. */
+/** Camunda gives these exception types a numeric `code`, which is 0 unless the error has a specific one. */
 const ENGINE_EXCEPTIONS: ReadonlySet<string> = new Set(['RestException', 'ProcessEngineException']);
 
 export function camundaProblem(problem: Problem): Answer {
@@ -51,11 +54,11 @@ export function camundaProblem(problem: Problem): Answer {
     code: ENGINE_EXCEPTIONS.has(type) ? 0 : null,
     ...(details === null ? {} : { details }),
   };
-  // No charset in the content type: with one the JavaScript client reads no body.
+  // The content type must have no charset, or Camunda's JavaScript client does not read the body.
   return jsonAnswer(status, body, { 'sutra-code': problem.code });
 }
 
-/** Camunda has one status for what is refused as it is: clients know no 409 and no 422. */
+/** Maps 409 and 422 to 400, because Camunda 7's clients know neither. */
 function statusOf({ status }: Problem): number {
   return status === 409 || status === 422 ? 400 : status;
 }

@@ -55,7 +55,7 @@ export const definitions: Concerns = {
   tenants: ['params.tenantId'],
 };
 
-/** The answer of an evaluation has the names that the decision's author chose. */
+/** No ids are read from the response to an evaluation, because the decision's author chooses its field names. */
 export const decisions: Concerns = { ids: ['params.id'], tenants: ['params.tenantId'] };
 
 export const messages: Concerns = {

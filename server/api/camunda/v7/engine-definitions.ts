@@ -64,7 +64,7 @@ function isOf({ process, deployment }: StartableDefinition, wanted: DefinitionKe
   return process.id === wanted?.processId && deployment.id === wanted.deploymentId;
 }
 
-/** Without a tenant: that of the definitions that have none; else the only tenant that there is. */
+/** Picks the tenant's definition. If no tenant is given, it picks the default tenant's, or else the only one. */
 function ofTenant<Definition extends StartableDefinition>(
   latest: readonly Definition[],
   key: string,
@@ -117,7 +117,7 @@ async function matching(
   const tenants = tenantsOf(fields);
   const version = fields.integer('version', { min: 1, max: Number.MAX_SAFE_INTEGER });
   const isLatestOnly = fields.flag('latestVersion') === true;
-  // Nothing is suspended here.
+  // A definition is never suspended in this engine.
   if (fields.flag('suspended') === true) return [];
   const equal = (name: string, value: string): boolean => (fields.text(name) ?? value) === value;
   const like = (name: string, value: string | null): boolean => {
@@ -211,7 +211,7 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
 
 const INSTRUCTION_FIELDS = ['type', 'activityId', 'transitionId', 'variables'];
 
-/** `variables`: those of all instructions. A variable with `local` is refused, as any unknown field of it is. */
+/** Reads the start elements, and merges the variables of all instructions. A variable with the field `local` is refused. */
 function readStartInstructions(
   fields: CamundaFields,
   process: ProcessDefinition,
@@ -252,7 +252,7 @@ function refuseUnsupported(fields: CamundaFields): void {
   if (fields.text('caseInstanceId') !== null) {
     throw fields.refuse('caseInstanceId', 'is not supported: there are no cases');
   }
-  // There are no listeners to skip, so that is so anyway.
+  // The flag is validated but has no effect: a started element always runs its listeners.
   fields.flag('skipCustomListeners');
   if (fields.flag('skipIoMappings') === true) {
     throw fields.refuse('skipIoMappings', 'is not supported: mappings are part of the model');

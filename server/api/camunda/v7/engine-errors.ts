@@ -3,7 +3,7 @@ import type { Finding } from '../../../../base/engine-error.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import type { Problem } from '../../errors/problem.ts';
 
-/** The exception of Camunda by our code. */
+/** Camunda's exception name for each of our error codes. */
 export const camundaTypes: Readonly<Record<string, string>> = {
   'SUTRA.COMPAT.REQUEST_INVALID': 'InvalidRequestException',
   'SUTRA.COMPAT.MULTIPART_INVALID': 'InvalidRequestException',
@@ -23,8 +23,8 @@ export const camundaTypes: Readonly<Record<string, string>> = {
 };
 
 /**
- * The `details` of a `ParseException`: by file, what is wrong where. Null: the problem is no refused deployment.
- * Source: the findings of `SUTRA.DEPLOYMENT.INVALID`.
+ * Returns the `details` of a `ParseException`: the findings of `SUTRA.DEPLOYMENT.INVALID`, grouped by file. Returns null for any
+ * other problem.
  */
 export function parseDetails({ code, attributes }: Problem): object | null {
   const { findings } = attributes;

@@ -14,7 +14,7 @@ import type { Call } from '../../http/route.ts';
 
 export const PREFIX = '/engine-rest';
 
-/** The tenant of what is deployed without one. Whatever is its, has no tenant for the clients. */
+/** The tenant of deployments that name none. Camunda's clients see its resources as having no tenant. */
 export const NO_TENANT = 'default';
 
 /** Camunda's clients see the default tenant as null. */
@@ -27,7 +27,7 @@ export interface DefinitionKey {
   readonly deploymentId: string;
 }
 
-/** Neither part of it can hold a colon: a process id is an XML name without one, a version a label. */
+/** Joins a definition's id with colons. This is unambiguous, because neither a process id nor a version label can contain one. */
 export function definitionIdOf(
   { processId, deploymentId }: DefinitionKey,
   { version }: Pick<PackageIdentity, 'version'>,
@@ -43,7 +43,7 @@ export function parseDefinitionId(id: string): (DefinitionKey & { readonly versi
   return { processId, version, deploymentId };
 }
 
-/** `2026-03-01T10:00:00.000+0000`: the clients' parsers take no `Z`. */
+/** Formats a date like `2026-03-01T10:00:00.000+0000`, because the clients' parsers do not accept `Z`. */
 export function camundaDate(at: Date): string {
   return at.toISOString().replace('Z', '+0000');
 }

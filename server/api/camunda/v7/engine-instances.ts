@@ -18,10 +18,10 @@ import { byDefinition, byVariables, flag, is, queryRoutes, type Filter } from '.
 import { route, command } from './protocol.ts';
 import type { VariableCondition } from './variable-conditions.ts';
 
-/** Instances that are read whole to be compared by their variables, which are in no index. A guess: some megabytes. */
+/** A search by variables reads at most this many instances, since variables have no index. It is a guess at a few megabytes. */
 export const MAX_COMPARED = 500;
 
-/** The live instance. `scope` is for a route that checks it itself. @throws EngineError SUTRA.COMPAT.NOT_FOUND */
+/** Reads an instance that has not ended. Routes without a scope guard pass `scope`. @throws EngineError SUTRA.COMPAT.NOT_FOUND */
 export async function requireLive(
   services: Services,
   id: string,
@@ -163,7 +163,7 @@ async function remove(
   { caller, params: { id = '' }, query: fields, scope }: CamundaCall<unknown, CamundaFields>,
 ): Promise<void> {
   try {
-    // An instance that the caller can see does exist, so it must not pass for one that has gone.
+    // An instance that the caller may read but not delete must be refused, and not treated as already deleted.
     const known = fields.flag('failIfNotExists') === false ? caller.scope('read') : scope;
     const { summary, ref } = await requireLive(services, id, 'Process instance', known);
     requirePlace(scope, summary);

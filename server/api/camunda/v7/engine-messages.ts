@@ -80,7 +80,7 @@ async function correlate(
   if (areVariablesWanted && !isResultWanted) {
     throw fields.refuse('variablesInResultEnabled', 'needs resultEnabled');
   }
-  // The receivers' variables are not the sender's own.
+  // Returning the receivers' variables needs the `read` grant, because they hold more than the sender sent.
   if (areVariablesWanted) caller.authorize('read');
   const shownIn = areVariablesWanted ? { scope: caller.scope('read') } : null;
   const results = await deliverAll(services, wanted, headers);
@@ -126,7 +126,7 @@ async function deliverAll(
   headers: CamundaCall['headers'],
 ): Promise<readonly Result[]> {
   const models = await modelsOf(services, wanted);
-  // Without `all`, it is refused as a mismatch.
+  // Without `all`, a message that no model in scope receives is refused below, as a mismatch.
   if (models.length === 0 && wanted.isForAll) await refuseIfOutOfScope(services, wanted);
   const waits = await findWaits(services, models, wanted);
   const starts =
@@ -137,7 +137,7 @@ async function deliverAll(
   ];
   for (const { tenant, module } of receivers)
     services.httpChannel.checkSender({ tenant, module, channel: wanted.channel }, headers);
-  // Once, before the first delivery, so that a message for all is not refused half way.
+  // The rate limit is applied before the first delivery, so that a message for all receivers is not refused half way.
   for (const tenant of new Set(receivers.map((receiver) => receiver.tenant))) services.rate?.take(tenant);
   if (wanted.isForAll) {
     if (wanted.areVariablesWanted) checkAnswerSize(waits, starts.length, wanted.variables);
@@ -162,7 +162,10 @@ async function deliverAll(
   }
 }
 
-/** M5. Only the caller's own tenants are searched, so the refusal tells nothing of another. */
+/**
+ * Refuses a message whose receivers are all out of scope (M5). It searches only the caller's tenants, to reveal nothing of
+ * others.
+ */
 async function refuseIfOutOfScope(services: Services, wanted: Correlation): Promise<void> {
   const { scope, tenant, channel } = wanted;
   if (scope === null) return;

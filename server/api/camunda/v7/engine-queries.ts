@@ -71,7 +71,7 @@ function sorted<Row>(fields: CamundaFields, rows: readonly Row[], keys: SortKeys
   });
 }
 
-/** The list and the count of what is deployed, whose rows are all at hand. */
+/** Creates the list and count routes of a deployed resource, whose rows are filtered and sorted in memory. */
 export function listRoutes<Row>(
   path: string,
   filters: readonly string[],

@@ -64,7 +64,7 @@ export async function modelsOf(
   return models;
 }
 
-/** Whether the message starts a process of it. */
+/** Whether a message on the channel starts a process of this deployment. */
 export function startsOn({ row, model }: LiveModel, channel: string): boolean {
   return (
     row.state === 'active' &&
@@ -76,7 +76,7 @@ export function startsOn({ row, model }: LiveModel, channel: string): boolean {
   );
 }
 
-/** A start event of the process itself waits for nobody. */
+/** Whether a running instance of the deployment can wait on the channel. A process's own start event does not count. */
 function waitsOn({ model }: LiveModel, channel: string): boolean {
   return [...model.processes.values()].some((process) =>
     [...process.nodes.values()].some(
@@ -90,9 +90,9 @@ function waitsOn({ model }: LiveModel, channel: string): boolean {
 }
 
 /**
- * One entry for each wait that fits. A key that is sensitive in an instance fits there with no value, or a sender could try
- * guesses. If nothing else fits, the message is refused for it, so that it is neither dropped nor starts a second instance.
- * @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE, and that refusal
+ * Returns one entry for each matching wait. A correlation key that is sensitive never matches, or a sender could guess its value.
+ * If no other wait matches, such a message is refused, so that it is neither dropped nor starts a second instance.
+ * @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE, SUTRA.COMPAT.REQUEST_INVALID
  */
 export async function findWaits(
   services: Services,
@@ -126,7 +126,7 @@ export async function findWaits(
     }
   };
   await search(ids);
-  // Without an id or a key, the candidates were only roots.
+  // Without an instance id or a business key, only root instances have been searched so far, so search the called ones too.
   if (processInstanceId === null && businessKey === null) await search(bounded([...calledIds]));
   const [secret] = secretKeys;
   if (secret === undefined || found.length > 0) return found;
@@ -165,7 +165,7 @@ function bounded(ids: readonly string[]): readonly string[] {
   );
 }
 
-/** Values are equal whatever types clients have given them. */
+/** Removes the type notes, so that correlation keys are compared by value, regardless of their Camunda types. */
 function withoutNotes(keys: Context): Context {
   return Object.fromEntries(Object.entries(keys).filter(([name]) => !isNote(name)));
 }

@@ -80,7 +80,7 @@ async function getData(services: Services, call: CamundaCall): Promise<Answer> {
   const headers = { 'content-disposition': filename === null ? 'attachment' : dispositionOf(filename) };
   // In this header a browser says how it will use the answer.
   const destination = call.headers['sec-fetch-dest'];
-  // Whoever stored the file chose its type. No browser is to run it as a script or a style sheet of our origin.
+  // The uploader chose the file's media type, so a browser must not run the file as a script or style sheet of our origin.
   const isActive = /script|css/i.test(type) && destination !== undefined && destination !== 'empty';
   return bytesAnswer(200, (isActive ? null : headerText(type)) ?? 'application/octet-stream', bytes, headers);
 }
@@ -113,7 +113,7 @@ function checkName(name: string): string {
   throw requestInvalid(JSON.stringify(name.slice(0, 100)), `is no name of a variable: ${rule}`);
 }
 
-/** A deleted variable is null from then on, which is all that an expression can tell. */
+/** Returns the changes that delete a variable. It is set to null, which an expression cannot tell from a missing variable. */
 export function deleted(name: string): Context {
   checkName(name);
   return { [name]: null, [noteOf(name)]: null };
@@ -125,7 +125,7 @@ export function modified(fields: CamundaFields): Context {
   return { ...Object.fromEntries(gone), ...changed };
 }
 
-/** A file or bytes as a form's part `data`, with its type in the part `valueType`. */
+/** Reads a File or Bytes variable from a multipart form: its content from the part `data`, and its type from `valueType`. */
 function uploaded(parts: readonly FormPart[], name: string): Context {
   const data = parts.find((part) => part.name === 'data');
   const valueType = parts.find((part) => part.name === 'valueType');
@@ -162,7 +162,7 @@ function writing<Body>(changesOf: (body: Body, name: string) => Context) {
 
 interface FoundVariable {
   readonly name: string;
-  /** All variables of the scope in which it was found. */
+  /** All variables of the scope in which the requested variable was found. */
   readonly variables: Context;
   readonly reading: InstanceReading;
 }
@@ -176,7 +176,7 @@ async function requireVariable(
   const own = reading.withoutCopies(ofProcess(reading));
   if (isNote(name)) throw variableNotFound(name);
   if (Object.hasOwn(own, name)) return { name, variables: own, reading };
-  // The latest scope that has it: that of an activity which is at work.
+  // Fall back to the newest inner scope that has the variable, which belongs to a running activity.
   const holder = reading.scopes.findLast(
     ({ variables }) => variables !== null && Object.hasOwn(reading.withoutCopies(variables), name),
   );
@@ -188,7 +188,7 @@ function variableNotFound(name: string): Error {
   return notFound(`execution variable with name ${name.slice(0, 200)} does not exist`);
 }
 
-/** @throws EngineError SUTRA.COMPAT.NOT_FOUND when they are withheld */
+/** Returns the process's own variables. @throws EngineError SUTRA.COMPAT.NOT_FOUND if the model cannot be read */
 export function ofProcess({ variables, summary }: InstanceReading): Context {
   if (variables !== null) return variables;
   throw notFound(`the variables of ${summary.id} are withheld: its model cannot be read here`);

@@ -27,7 +27,7 @@ import { taskQueryRoutes } from './task-queries.ts';
 import { operatorRoutes, workerRoutes } from './task-reports.ts';
 import { userTaskRoutes } from './user-tasks.ts';
 
-/** Clients ask whether the server is new enough for them. Camunda has served these routes so since that version. */
+/** The version that is reported to clients, which check it. The routes behave as Camunda's have since this version. */
 const CAMUNDA_VERSION = '7.22.0';
 
 function constant(path: string, value: unknown): CamundaRoute {

@@ -27,7 +27,7 @@ export interface TopicRequest {
 export interface TopicFetchRequest {
   readonly workerId: string;
   readonly maxTasks: number;
-  /** 0: no long poll. */
+  /** How long the fetch waits for a task. With 0 it returns at once. */
   readonly waitMs: number;
   readonly topics: readonly TopicRequest[];
 }
@@ -68,7 +68,7 @@ export function readTopicFetch(fields: CamundaFields, limits: TaskLimits): Topic
 
 function readTopic(topic: unknown, index: number, limits: TaskLimits): TopicRequest {
   const fields = new CamundaFields(topic, TOPIC_FIELDS, `topics[${String(index)}].`);
-  // Here an empty list is no default: as in Camunda, it asks for no variables.
+  // As in Camunda, an empty list asks for no variables, whereas an absent one asks for all.
   const variables = fields.raw('variables') === null ? null : (fields.texts('variables') ?? []);
   return {
     topicName: requiredText(fields, 'topicName'),
@@ -82,7 +82,7 @@ function readTopic(topic: unknown, index: number, limits: TaskLimits): TopicRequ
   };
 }
 
-/** Tasks come by priority, and the oldest first among those of one priority. */
+/** Checks the requested order. Tasks are always handed out by priority, and then oldest first. */
 function checkOrder(fields: CamundaFields): void {
   const usesPriority = fields.flag('usePriority') === true;
   const sorting = fields.raw('sorting') ?? [];

@@ -37,7 +37,7 @@ export const fetchRoute = route(
   fetchAndLock,
 );
 
-/** A lock that this API takes could never be used. */
+/** Refuses the request if lock tokens are required. Camunda 7 workers cannot send one, so they could never use their lock. */
 export function refuseIfTokenRequired({ settings }: Services): void {
   if (!settings.externalTask.requiresLockToken) return;
   throw tokenRequired('the Camunda 7 API has no lock tokens, so its workers cannot take tasks');
@@ -127,7 +127,7 @@ async function lockedViews(
       ...taskView({ ...task, ...locked }, model, keys.get(clientIdOfTask(task))),
       errorDetails: lastErrorDetails,
       variables: writeVariables(variables, topic?.variables, deserialises),
-      // The only strings besides the variables that Camunda's clients hand to a handler.
+      // Trace headers travel here, because Camunda's clients pass only these properties and the variables to a handler.
       extensionProperties: {
         ...traceOf(task.headers),
         ...(code !== undefined && { [CODE_HEADER]: code }),

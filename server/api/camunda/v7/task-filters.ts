@@ -1,16 +1,14 @@
 /**
- * What a topic of a poll says of processes, versions and tenants: kept when it chooses all of the topic's tasks or none of
- * them, refused when it would have to choose among them.
+ * Applies the process, version and tenant filters of a topic in a poll.
  *
- * A claim is made for channels, and workers choose by topic. So a filter is decided before the claim, by the live
+ * Tasks are claimed by channel, so a filter cannot select single tasks. It is evaluated before the claim, against the live
  * definitions that can send to the topic:
  *
- *   all of them match   the filter changes nothing: the poll is made as without it
- *   none of them does   nothing can come of this topic now: the poll is made without it, and waits as long as it asked for
- *   some of them do     refused: locking the others and letting them go again would take them from those they are for
+ * - If all of them match, the poll runs as if it had no filter.
+ * - If none matches, the poll runs without this topic, and still waits for the requested time.
+ * - If only some match, the poll is refused. Locking and unlocking the other tasks would keep them from their workers.
  *
- * T1 A task that does not match never reaches the client, also when a deployment becomes live while the poll waits: such
- *    a task is unlocked at once.
+ * T1 A task that does not match never reaches the client. If its deployment became live during the poll, it is unlocked at once.
  */
 import { quoteText } from '../../../../base/quote-text.ts';
 import { TurnBudget } from '../../../../definitions/feel.ts';
@@ -77,7 +75,10 @@ export function isMatch(
   );
 }
 
-/** The topics of which nothing can come now. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID when some of it could. */
+/**
+ * Returns the topics whose filter matches no live definition. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID if it matches only
+ * some
+ */
 export async function findBarren(
   services: Services,
   topics: readonly { topicName: string; fields: CamundaFields; filter: TopicFilter | null }[],
@@ -113,7 +114,7 @@ export async function findBarren(
   return barren;
 }
 
-/** Whether the process has a task or an event that may send to the channel: one that says so, or that says so when it is run. */
+/** Whether a task or event of the process may send to the channel, because it names the channel or computes one at run time. */
 function canSendTo(process: ProcessDefinition, channel: string): boolean {
   for (const node of process.nodes.values()) {
     for (const target of targetsOf(node)) if (target === null || target === channel) return true;
@@ -121,7 +122,7 @@ function canSendTo(process: ProcessDefinition, channel: string): boolean {
   return false;
 }
 
-/** A target is null if it is known only at run time. */
+/** Returns the channels that a node sends to. An entry is null if the channel is known only at run time. */
 function targetsOf(node: FlowNode): readonly (string | null)[] {
   switch (node.kind) {
     case 'serviceTask':
@@ -148,7 +149,7 @@ function either(fields: CamundaFields, name: string, listName: string): readonly
   return inAll(textOf(fields, name), listOf(fields, listName));
 }
 
-/** An empty text or list is how clients leave it out. */
+/** Reads an optional filter. Clients send an empty string or list for a filter that they do not use. */
 function textOf(fields: CamundaFields, name: string): string | null {
   return isNothing(fields.raw(name)) ? null : fields.text(name);
 }

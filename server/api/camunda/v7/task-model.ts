@@ -12,9 +12,12 @@ import { noteOf } from './variables.ts';
 type TaskPlace = Pick<CompatTask, 'deploymentId' | 'processId' | 'channel'>;
 
 export interface TaskModel {
-  /** It is undefined if this replica cannot read the deployment. */
+  /** The task's process, or undefined if this replica cannot read the deployment. */
   readonly process: ProcessDefinition | undefined;
-  /** The retries that a task has when nobody has chosen any. Null: its channel declares some, or its edition always shows them. */
+  /**
+   * The default retry count, which clients see as null. It is null if the channel declares retries, or the edition always shows
+   * them.
+   */
   readonly defaultRetries: number | null;
 }
 
@@ -40,12 +43,12 @@ export async function taskModels(
   };
 }
 
-/** The variables that the task's input parameters set. A task of our own models has no others. */
+/** Returns the variables that the task's input parameters set. Outside Camunda 7 models, all of a task's variables count as local. */
 export function localVariablesOf({ process }: TaskModel, elementId: string, variables: Context): Context {
   const node = process?.isCamunda7 === true ? process.nodes.get(elementId) : undefined;
   if (node === undefined || !isActivity(node) || !hasBehaviour(process, 'camunda7-local-variables'))
     return variables;
-  // With listeners, a sub-process around the task has its inputs.
+  // A task with listeners is wrapped in a sub-process, which holds its input parameters.
   const around = process?.nodes.get(elementId + SCOPE_SUFFIX);
   const inputs = around !== undefined && isActivity(around) ? around.data.locals : [];
   const names = new Set([...node.data.locals, ...inputs].flatMap((name) => [name, noteOf(name)]));

@@ -114,7 +114,6 @@ async function listTopicNames({ database }: Services, { query: fields, scope }: 
     fields.flag('withLockedTasks') === true,
     fields.flag('withUnlockedTasks') === true,
   ];
-  // A task is never both.
   if (isLocked && isUnlocked) return jsonAnswer(200, []);
   const topics = await listCompatTopics(database, {
     scope,
@@ -124,7 +123,7 @@ async function listTopicNames({ database }: Services, { query: fields, scope }: 
   return jsonAnswer(200, topics);
 }
 
-/** Over `MAX_RESULTS` without a page is refused: a list that ends where nobody said is a wrong one. */
+/** Lists external tasks. An unpaged result over `MAX_RESULTS` is refused, because a silently truncated list would be wrong. */
 async function list(services: Services, { query, body, scope }: SearchCall): Promise<Answer> {
   const orders = readOrders(body ?? query, COMPAT_TASK_ORDERS);
   const { offset, limit } = readPage(query);
@@ -208,12 +207,12 @@ function uuids(list: readonly string[] | null): readonly string[] | null {
   return list?.filter((id) => isUuid(id)) ?? null;
 }
 
-/** The tenant that stands for none is nobody's id. */
+/** Removes the default tenant from a filter, because clients see it as "no tenant" and not as an id. */
 function withoutDefault(tenants: readonly string[] | null): readonly string[] | null {
   return tenants?.filter((tenant) => tenant !== NO_TENANT) ?? null;
 }
 
-/** `false` says nothing, as in Camunda. */
+/** Reads a pair of opposite flags. Returns null if neither is true, because Camunda ignores a flag that is `false`. */
 function choice(fields: CamundaFields, name: string, opposite: string): boolean | null {
   if (fields.flag(name) === true) return true;
   return fields.flag(opposite) === true ? false : null;

@@ -1,8 +1,8 @@
 /**
- * What workers and operators say about one external task, in Camunda 7's fields.
+ * The Camunda 7 routes by which workers and operators report on an external task, or change it.
  *
- * A failure means what Camunda's means: without `retries` there are none left, and without `retryTimeout` the task can be
- * fetched at once. It cannot carry variables here, so one that has some is refused.
+ * A failure follows Camunda's rules: without `retries` none are left, and without `retryTimeout` the task can be fetched at once.
+ * A failure that carries variables is refused.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
@@ -29,14 +29,14 @@ interface ScopedLock extends LockProof {
   readonly scope: Scope;
 }
 
-/** A worker's call on one task. */
+/** Defines a route by which a worker acts on one task. */
 function report(
   name: string,
   fields: readonly string[],
   act: (tasks: CallerTasks, lock: ScopedLock, body: CamundaFields, services: Services) => Promise<unknown>,
 ): CamundaRoute {
   const body = requiredFields(['workerId', ...fields], name === 'failure');
-  // All but `lock` are calls on a lock, to which `tasksFor` applies the scope.
+  // Every route except `lock` acts on an existing lock, for which `tasksFor` checks the caller's scope.
   const options = {
     grant: 'tasks:work',
     isHot: true,
@@ -74,7 +74,7 @@ export const workerRoutes = [
   report('extendLock', ['newDuration'], (tasks, lock, body, services) =>
     tasks.extend(lock, requiredInteger(body, 'newDuration', services.tasks.limits.lockDuration)),
   ),
-  // Clients send nothing, or the text `null`.
+  // For an unlock, clients send an empty body or the JSON text `null`.
   command(
     'POST',
     'external-task/{id}/unlock',
@@ -83,7 +83,7 @@ export const workerRoutes = [
   ),
 ];
 
-/** The result is the variables and nothing else: an empty one is `{}`, not the request again. */
+/** Builds a completion whose result is the reported variables. With none, the result is `{}` and not the task's request. */
 async function completionOf(
   services: Services,
   lock: ScopedLock,
@@ -97,7 +97,7 @@ async function completionOf(
   return { completionId: null, result: { scoped, ...result }, ...lock };
 }
 
-/** Some workers send back all that they got, `loopCounter` too. */
+/** Reads the variables of a report. Some workers send back every variable that they received, including `loopCounter`. */
 async function reported(
   services: Services,
   { taskId, scope }: ScopedLock,
@@ -142,11 +142,11 @@ function bpmnErrorOf(lock: LockProof, fields: CamundaFields, variables: Context)
   };
 }
 
-/** Names no worker: whichever worker of this principal holds the task loses it. */
+/** Unlocks a task. The request names no worker, so it ends the lock of whichever of the principal's workers holds it. */
 async function unlock(services: Services, call: CamundaCall): Promise<void> {
   const taskId = taskIdOf(call.params);
   const { workerId } = await readTaskHolder(services.database, taskId);
-  // A task that nobody holds only has to exist.
+  // Unlocking a task that is not locked succeeds, provided that the task exists.
   if (workerId === null) await readTask(services, taskId, call.scope);
   else
     await tasksFor(services, call)
@@ -154,7 +154,7 @@ async function unlock(services: Services, call: CamundaCall): Promise<void> {
       .catch(ignoreLostLock);
 }
 
-/** The lock has ended since it was read. */
+/** Ignores the error that the lock has already ended, which can happen between reading and unlocking the task. */
 function ignoreLostLock(error: unknown): void {
   if (!(error instanceof EngineError) || error.code !== 'SUTRA.EXTERNAL_TASK.LOCK_LOST') throw error;
 }

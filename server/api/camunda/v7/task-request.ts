@@ -6,7 +6,7 @@ import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limi
 import type { PathParams } from '../shared/camunda-route.ts';
 import type { CamundaFields } from './camunda-request.ts';
 
-/** @throws EngineError SUTRA.EXTERNAL_TASK.NOT_FOUND for what can be no id: a client that asks for it asks for a task. */
+/** Reads the task id in the path. @throws EngineError SUTRA.EXTERNAL_TASK.NOT_FOUND if it is malformed, as for an unknown task */
 export function taskIdOf({ id = '' }: PathParams): string {
   if (isUuid(id)) return id.toLowerCase();
   throw new EngineError(
@@ -15,7 +15,7 @@ export function taskIdOf({ id = '' }: PathParams): string {
   );
 }
 
-/** A name: 1 to 255 characters. */
+/** Reads a required name of 1 to 255 characters. */
 export function requiredText(fields: CamundaFields, name: string): string {
   const text = fields.text(name, MAX_NAME_LENGTH);
   if (text === null) throw fields.refuse(name, 'is required');

@@ -27,11 +27,11 @@ export function taskView(
     processDefinitionVersionTag: shownVersionTag(process) ?? task.version,
     tenantId: tenantIdOf(task.tenant),
     businessKey,
-    // Workers know the first failure by null, and choose their own number then.
+    // Camunda 7 workers recognise a first attempt by `retries: null`, and then choose their own retry count.
     retries: task.hasChosenRetries || task.retries !== defaultRetries ? task.retries : null,
     priority: task.priority,
     suspended: task.isHeld,
-    // A failure without a message has an empty one.
+    // A failure without a message is stored with an empty string.
     errorMessage: task.lastError === '' ? null : task.lastError,
   };
 }

@@ -1,15 +1,15 @@
 /**
- * Values with Camunda's types as values of ours, and back, one at a time; variables.ts is for whole sets of them.
+ * Converts single values between Camunda's types and ours. variables.ts converts whole sets of variables.
  *
- * W1 What a client sets comes back with its type and its value, numbers with all their digits.
- * W2 The process sees the plainest form that there is: a Long is a number, a Json what it holds, a Date a text that FEEL's
- *    `date and time` reads. Only what has no such form is a context with a mark: Bytes, File, Object, Xml, foreign types.
- *    Expressions see into an Object that is serialised as JSON (definitions/data/values/camunda-object.ts).
- * W3 The type is in the value where it can be (its natural type, or the mark). Else a note goes with it, `Long 5`, which
- *    holds as long as the value is that one: whoever sets another value sets its natural type.
+ * W1 A value that a client sets is returned with the same type and value. Numbers keep all their digits.
+ * W2 The process sees the plainest form: a Long is a number, a Json is its content, and a Date is a string that FEEL's `date and
+ * time` reads. Bytes, File, Object, Xml and unknown types become a context that names the type, called a mark. Expressions can
+ * read inside an Object that is serialised as JSON (definitions/data/values/camunda-object.ts).
+ * W3 If neither the value nor a mark implies the type, a note such as `Long 5` is stored with it. The note applies only while the
+ * value is unchanged. Any other value has its natural type.
  *
- * A Date is RFC 3339 text with milliseconds and the offset `-00:00`: of an instant without a place, as a date of Java is,
- * and different from what programs write of times (`Z`, `+00:00`). A String of that form has a note.
+ * A Date is an RFC 3339 string with milliseconds and the offset `-00:00`. That means an instant without a zone, like a Java date,
+ * and differs from the offsets that programs write (`Z`, `+00:00`). A String of that form gets a note.
  */
 import { isBase64 } from '../../../../base/base64.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
@@ -28,7 +28,7 @@ export interface CamundaVariable {
   readonly valueInfo: Readonly<Record<string, unknown>>;
 }
 
-/** A value of ours, and the note that it needs. */
+/** A converted value, with a note of its Camunda type if the value alone does not imply that type. */
 export interface TypedValue {
   readonly value: Value;
   readonly note: string | null;
@@ -43,7 +43,7 @@ const WHOLE_NUMBERS = {
   Long: { min: literal('-9223372036854775808'), max: literal('9223372036854775807') },
 } as const satisfies Record<string, { min: FeelNumber; max: FeelNumber }>;
 
-/** Doubles that no number is. */
+/** The values of a Java Double that are not finite numbers. */
 const NO_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
 const DATE_TEXT = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}-00:00$/;
 const CAMUNDA_DATE = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,3})?)(?:Z|([+-]\d\d):?(\d\d))$/;
@@ -78,7 +78,7 @@ const PLAIN_TYPES: ReadonlySet<string> = new Set([
   'Json',
 ]);
 
-/** @throws EngineError SUTRA.COMPAT.REQUEST_INVALID naming `at`. */
+/** Converts a typed Camunda value to ours. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID, which names the field `at` */
 export function readTyped(type: string | null, value: Value, info: Info, at: string): TypedValue {
   if (type === null) return readUntyped(value);
   const known = readers.get(type.toLowerCase());
@@ -92,7 +92,7 @@ export function readTyped(type: string | null, value: Value, info: Info, at: str
   return known.read(value, at, info);
 }
 
-/** `note`: what stands beside the value, if anything does. */
+/** Converts a value to a typed Camunda variable. @param note the type note that is stored with the value, if any */
 export function writeTyped(value: Value, note: Value | undefined): CamundaVariable {
   const mark = markOf(value);
   if (mark !== null) {
@@ -146,7 +146,7 @@ function notedType(value: Value, note: Value | undefined): string | null {
   return note === `${type} ${toPlainJson(value)}` && PLAIN_TYPES.has(type) ? type : null;
 }
 
-/** The type of a value that nothing is said about. */
+/** Infers the Camunda type of a value that has no type note. */
 function naturalType(value: Value): string {
   if (value === null) return 'Null';
   if (typeof value === 'boolean') return 'Boolean';
@@ -159,7 +159,7 @@ function naturalType(value: Value): string {
 }
 
 function valueFor(type: string, value: Value): unknown {
-  // JSON's own null is a value of that type, too: the text `null`.
+  // A null of the type Json is written as the string `null`.
   if (type === 'Json') return toPlainJson(value);
   if (value instanceof Temporal) return value.text;
   if (type === 'Date' && typeof value === 'string') return camundaDate(new Date(value));
@@ -175,7 +175,7 @@ function readNull(value: Value, at: string): TypedValue {
   return { value, note: null };
 }
 
-/** Scalars are taken as their texts, as Camunda does. */
+/** Reads a String. As in Camunda, a number or boolean is converted to one. */
 function readString(value: Value, at: string): TypedValue {
   if (typeof value === 'string') return noted('String', value);
   if (typeof value === 'boolean' || isFeelNumber(value)) return noted('String', toPlainJson(value));
@@ -204,7 +204,7 @@ function readDouble(value: Value, at: string): TypedValue {
   throw wrong(at, 'Double', 'a number');
 }
 
-/** Texts of numbers are taken as numbers: so a client whose numbers are doubles can send a whole Long. */
+/** Also accepts a numeric string, so that a client whose numbers are doubles can send a Long without losing digits. */
 function numberOf(value: Value): FeelNumber | null {
   return typeof value === 'string' ? readNumberLiteral(value) : isFeelNumber(value) ? value : null;
 }
@@ -220,7 +220,7 @@ function readDate(value: Value, at: string): TypedValue {
 export function readCamundaDate(text: string): Date | null {
   const [, local = '', hours = '+00', minutes = '00'] = CAMUNDA_DATE.exec(text) ?? [];
   const written = new Date(`${local}Z`);
-  // A day or an hour that there is not is another one to the runtime.
+  // `Date` rolls an impossible day or hour over to the next one, so the result is compared with the input.
   const isReal = !Number.isNaN(written.getTime()) && written.toISOString().startsWith(local.slice(0, 19));
   const date = new Date(isReal ? `${local}${hours}:${minutes}` : Number.NaN);
   return Number.isNaN(date.getTime()) ? null : date;
@@ -273,7 +273,7 @@ function literal(text: string): FeelNumber {
   return number;
 }
 
-/** Values are not repeated: they may be secret. */
+/** Creates the error for a value that does not fit its type. It does not quote the value, which may be secret. */
 function wrong(at: string, type: string, wanted: string): Error {
   return requestInvalid(at, `is of the type ${type} and must be ${wanted}`);
 }

@@ -1,6 +1,6 @@
 /**
- * Conditions on variables. In a query's URL they are `name_operator_value` with commas between, in a body objects with
- * `name`, `operator` and `value`; in a message's correlation keys typed values that are equal.
+ * Parses conditions on variables. A URL has a comma-separated list of `name_operator_value`. A body has objects with `name`,
+ * `operator` and `value`. A message's correlation keys are typed values that are compared for equality.
  */
 import { numberLiteral, readNumberLiteral } from '../../../../definitions/data/values/number-literal.ts';
 import { compare, isFeelNumber } from '../../../../definitions/data/values/number.ts';
@@ -29,7 +29,7 @@ const COMPARISONS: Readonly<Record<string, Comparison>> = {
     typeof actual === 'string' && typeof wanted === 'string' && isLike(actual, wanted),
 };
 
-/** Enough for any query that a person writes; each is held against each instance that is read. */
+/** The limit is enough for any handwritten query. Each condition is tested against each instance that is read. */
 const MAX_CONDITIONS = 50;
 
 export function readConditions(fields: CamundaFields, name: string): readonly VariableCondition[] {
@@ -43,7 +43,7 @@ export function readConditions(fields: CamundaFields, name: string): readonly Va
   );
 }
 
-/** Every one of the variables is there and equal. */
+/** Returns conditions that require each of the variables to exist and have the given value. */
 export function equalToAll(variables: Context): readonly VariableCondition[] {
   return Object.entries(variables).map(([name, value]) => condition(name, isSame, value));
 }
@@ -95,7 +95,7 @@ function checked(
   throw fields.refuse(name, `of like must be a text of at most ${String(MAX_PATTERN_CHARACTERS)} characters`);
 }
 
-/** A variable that is not there fits nothing, not even what is not equal, as there. */
+/** As in Camunda, a missing variable matches no condition, not even "not equal". */
 function condition(variable: string, comparison: Comparison, wanted: Value): VariableCondition {
   return (variables) => {
     const actual = ownProperty(variables, variable);
@@ -103,7 +103,7 @@ function condition(variable: string, comparison: Comparison, wanted: Value): Var
   };
 }
 
-/** Dates may have come as texts: both are their ISO text. */
+/** Compares two values. Dates are compared as ISO strings, because either may have arrived as a string. */
 function isSame(actual: Value, wanted: Value): boolean {
   const [left, right] = [plain(actual), plain(wanted)];
   if (isFeelNumber(left) && isFeelNumber(right)) return compare(left, right) === 0;

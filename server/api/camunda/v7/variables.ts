@@ -1,10 +1,10 @@
 /**
- * Variables as clients of Camunda send and read them, `{name: {type, value, valueInfo}}`, and as a process has them
- * (typed-values.ts says how).
+ * Converts between the variables of Camunda's clients, `{name: {type, value, valueInfo}}`, and those of a process.
+ * typed-values.ts has the rules for each value.
  *
- * V1 The note of a value's type is a variable of its own beside it, named as the value with `@camundaType` after it. So it
- *    goes wherever the value goes, and no two of them are ever merged. Clients never see one, nor can they set one.
- * V2 A transient variable is kept as any other: what is not to be stored is for the model to say.
+ * V1 A value's type note is a separate variable, whose name is the value's name plus `@camundaType`. So it travels with the
+ * value, and two notes are never merged. Clients can neither see nor set a note.
+ * V2 A transient variable is stored like any other. Only the model decides that a variable is not stored.
  */
 import { quoteText } from '../../../../base/quote-text.ts';
 import { contentOf, isCamundaObject, TYPE_TAG } from '../../../../definitions/data/values/camunda-object.ts';
@@ -21,7 +21,7 @@ const MAX_TYPE_LENGTH = 255;
 const FIELDS: ReadonlySet<string> = new Set(['type', 'value', 'valueInfo']);
 
 /**
- * `value`: as `parseExactJson` read it; null is as good as none. `at` names it in messages.
+ * Converts a client's variables, as `parseExactJson` read them. Null counts as none. `at` names the field in error messages.
  * @throws EngineError SUTRA.COMPAT.REQUEST_INVALID
  */
 export function readVariables(value: unknown, at: string): Context {
@@ -41,7 +41,7 @@ export function readVariables(value: unknown, at: string): Context {
 }
 
 /**
- * All of them, or those that are named, in the order of the context.
+ * Converts variables to Camunda's form, keeping their order. If `names` is given, only those are included.
  * @param deserialises whether an `Object` has its content as its value, instead of a string of JSON
  */
 export function writeVariables(
@@ -83,7 +83,7 @@ export function fileOf(value: Value | undefined): FileContent | null {
   };
 }
 
-/** The variable that holds the note of another: to be removed with it. */
+/** Returns the name of the variable that holds this variable's type note. The two must be removed together. */
 export function noteOf(name: string): string {
   return `${name}${TYPE_TAG}`;
 }
@@ -111,7 +111,7 @@ function readVariable(typed: Value, at: string): ReturnType<typeof readTyped> {
   return readTyped(type, ownProperty(typed, 'value') ?? null, withoutNulls(rest), at);
 }
 
-/** Clients in Java write what they do not say as null. */
+/** Drops null entries, because Java clients send null for unset fields. */
 function withoutNulls(info: Context): Context {
   return Object.fromEntries(Object.entries(info).filter(([, value]) => value !== null));
 }

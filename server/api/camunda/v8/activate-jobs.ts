@@ -39,10 +39,10 @@ const FIELDS = [
   'withLease',
 ];
 
-/** The lock's owner when the request names none, which it need not. */
+/** The lock's owner if the request omits the optional `worker` field. */
 export const NAMELESS_WORKER = 'camunda8';
 
-/** A guess: more variables, or tenants, than anyone names one by one. */
+/** A request may list this many variables or tenants. It is a guess at more than anyone needs. */
 const MAX_NAMES = 1_000;
 
 const options = { grant: 'tasks:work', isHot: true, isAudited: false, body: requiredBody(FIELDS) } as const;
@@ -82,7 +82,7 @@ function demandOf(body: RequestBody, type: string, limits: TaskLimits): Omit<Fet
   const workerId = body.optionalText('worker')?.trim() || NAMELESS_WORKER;
   const lockDurationMs = positive(body, 'timeout');
   const maxTasks = positive(body, 'maxJobsToActivate');
-  // 0, or none: as long as the operator allows. Less: no wait.
+  // A timeout that is 0 or absent waits as long as the operator allows. A negative one does not wait.
   const waitMs = Math.max(body.optionalInteger('requestTimeout') || limits.wait.max, 0);
   checkField('worker', nameViolation(workerId));
   checkField('type', nameViolation(type));

@@ -8,7 +8,7 @@ export const jobs: Concerns = {
   workerField: 'worker',
 };
 
-/** Instances, and their incidents, variables and user tasks. The lists hide sensitive text themselves. */
+/** The concerns of the routes for instances, incidents, variables and user tasks. Their lists mask sensitive text themselves. */
 export const rowsOfInstances: Concerns = {
   guarded: { processInstanceKey: 'camunda8Instance' },
   ids: [
@@ -22,7 +22,7 @@ export const rowsOfInstances: Concerns = {
   tenants: ['body.filter.tenantId', 'answer.tenantId', 'answer.items.tenantId'],
 };
 
-/** Starts, messages, signals and decisions. */
+/** The concerns of the routes for starts, messages, signals and decisions. */
 export const starts: Concerns = {
   ids: [
     'body.processDefinitionKey',

@@ -20,7 +20,7 @@ export interface Definition {
   readonly tenantId: string;
 }
 
-/** @throws SUTRA.COMPAT.NOT_FOUND when this replica cannot read the deployment; it can read all that is live. */
+/** @throws SUTRA.COMPAT.NOT_FOUND if this replica cannot read the deployment */
 export async function definitionOf(
   services: Services,
   { deploymentId, processId }: Pick<OutgoingRow, 'deploymentId' | 'processId'>,
@@ -41,7 +41,7 @@ interface KeyedProcess {
   readonly processId: string;
 }
 
-/** The deployment and the process that a key is of. Null: there is none. */
+/** Returns the package and the process that a definition key identifies, or null if there is none. */
 export async function findProcess({ deployments }: Services, key: string): Promise<KeyedProcess | null> {
   const place = definitionPlaceOf(key);
   const model = place === null ? null : await deployments.model(place.deploymentId);

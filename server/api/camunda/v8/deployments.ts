@@ -35,7 +35,7 @@ async function deploy(services: Services, call: CamundaCall<readonly FormPart[]>
   const { deploymentId } = deployed;
   const answer = { deploymentKey: deploymentKeyOf(deploymentId), tenantId: tenantIdOf(tenant), deployments };
   const warnings = [...upload.warnings, ...differencesOf(deployed)];
-  // Camunda 8 refuses such an upload, but release 0.1.0 took it.
+  // Camunda 8 refuses models without an executable process. Release 0.1.0 accepted them, so this is only a warning.
   if (processes.length === 0 && [...byPath.keys()].some((path) => path?.endsWith('.bpmn')))
     warnings.push('The upload has no executable process, so none can be started; set isExecutable="true".');
   return jsonAnswer(200, warnings.length === 0 ? answer : { ...answer, warnings });
@@ -102,7 +102,7 @@ function readUpload(parts: readonly FormPart[]): PackageRequest {
   return { files, tenant: tenantOfRequest(tenantId), deploymentName: null };
 }
 
-/** A file that the package cannot hold would be missed, so it is refused. */
+/** Checks an uploaded file's name. A file that no package can hold is refused instead of being left out. */
 function fileNameOf(fileName: string | null): string {
   if (fileName === null || fileName === '') {
     throw invalidRequest('resources', 'A part resources has no file name.');

@@ -103,7 +103,7 @@ export const incidentRoutes = [
 async function resolve(services: Services, call: CamundaCall<RequestBody>): Promise<void> {
   call.body.optionalReference('operationReference');
   const incident = await requireIncident(services, call);
-  // Clients first give a job retries and then resolve its incident. Here the first step has done both.
+  // Clients first give a job retries and then resolve its incident. In this engine the first step has already resolved it.
   if (incident.resolvedAt !== null) return;
   if (incident.kind !== 'task-terminal') return repair(services, call, incident);
   const message = `The job ${keyOf(incident.subjectId ?? '')} has no retries left; update its retries first.`;

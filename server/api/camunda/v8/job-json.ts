@@ -37,7 +37,7 @@ export function jobJson(task: LockedTask, wording: JobWording): string {
     processDefinitionId: definition.processDefinitionId,
     processDefinitionVersion: definition.processDefinitionVersion,
     elementId: task.elementId,
-    // An element's run has no id of its own here; the job is the one thing of it that can be named.
+    // An element instance has no id in this engine, so the job's key is used for it.
     elementInstanceKey: jobKey,
     customHeaders: task.headers,
     worker,
@@ -58,7 +58,7 @@ function variablesJson(
   { contentType, body, bodyValues }: Pick<LockedTask, 'contentType' | 'body' | 'bodyValues'>,
   { fetchVariables }: JobWording,
 ): string {
-  // A body with a large variable in it is an object that the engine wrote.
+  // A body that refers to a large variable is a JSON object that the engine wrote, so it needs no parsing.
   if (fetchVariables === null && bodyValues?.[0]?.path[0] !== undefined)
     return new TextDecoder().decode(body);
   const { variables, json } = storedVariables(contentType, body);
@@ -69,7 +69,7 @@ function variablesJson(
 
 interface StoredVariables {
   readonly variables: Readonly<Record<string, unknown>>;
-  /** Their text, when that is what is stored. */
+  /** The variables as JSON text, or null if the stored body is not a JSON object. */
   readonly json: string | null;
 }
 

@@ -23,7 +23,7 @@ export function keyOf(uuid: string): string {
   return BigInt(`0x${uuid.replaceAll('-', '')}`).toString();
 }
 
-/** The UUID in lower case; null: no UUID has that key. */
+/** Converts a key to its lower-case UUID. Returns null if no UUID has that key. */
 export function idOf(key: string): string | null {
   if (!DIGITS.test(key)) return null;
   const bits = BigInt(key);
@@ -47,7 +47,7 @@ export function innerIdOf(key: string): string | null {
   );
 }
 
-/** `index` 0: of the deployment itself. */
+/** A deployment and a definition's position in it, from 1. Index 0 stands for the deployment itself. */
 export interface DefinitionPlace {
   readonly deploymentId: string;
   readonly index: number;

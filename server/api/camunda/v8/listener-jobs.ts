@@ -18,7 +18,7 @@ import type { RequestBody } from './request-body.ts';
 const EVENT_HEADER = `${LISTENER_HEADER}listenerEventType`;
 const ID_HEADER = `${LISTENER_HEADER}userTaskId`;
 
-/** The fields in which the job of a listener differs from others. Null: it is another. */
+/** Returns the extra fields of a task listener's job, or null if the job does not belong to a task listener. */
 export function listenerFields(headers: Readonly<Record<string, string>>): object | null {
   if (!isUuid(headers[ID_HEADER] ?? '')) return null;
   const { [EVENT_HEADER]: event = '', [ID_HEADER]: id = '', ...others } = headers;
@@ -46,7 +46,7 @@ export function listenerFields(headers: Readonly<Record<string, string>>): objec
   };
 }
 
-/** Some clients send a result of defaults with every completion. Of a job that has gone, it may be a listener's repetition. */
+/** Whether a completion has a listener's `result`. Some clients always send an empty one, which can count only if the job is gone. */
 function hasResult(body: RequestBody, isJobKnown: boolean): boolean {
   if (!body.has('result')) return false;
   const { type: _, corrections, ...others } = body.variables('result');

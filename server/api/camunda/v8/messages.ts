@@ -33,7 +33,7 @@ import { tenantIdOf, tenantOfRequest } from './tenants.ts';
 
 const NOT_CORRELATED = 'SUTRA.INBOUND.NOT_CORRELATED';
 
-/** Nobody takes the message: no such channel, no start and no wait on it, or no instance with that key. */
+/** These errors mean that a message has no receiver: no such channel, no start event or wait on it, or no instance with that key. */
 const UNCLAIMED: ReadonlySet<string> = new Set([
   'SUTRA.INBOUND.CHANNEL_UNKNOWN',
   'SUTRA.INBOUND.NO_SUBSCRIBER',
@@ -68,7 +68,7 @@ async function publish(services: Services, call: CamundaCall<RequestBody>): Prom
   const message = messageOf(call, messageId);
   requireWholeTenant(call.scope, message.tenant, message.channel);
   const { maxDurationMs } = services.settings.buffer;
-  // Too long a time is no reason to refuse a message that an instance can take now.
+  // A `timeToLive` over the limit is refused only if no instance can receive the message now.
   const isTooLong = timeToLiveMs > maxDurationMs;
   const outcomes = await deliver(services, message, isTooLong ? 0 : timeToLiveMs, 'deliverOrBuffer');
   if (outcomes.length === 0 && isTooLong) {
@@ -79,7 +79,7 @@ async function publish(services: Services, call: CamundaCall<RequestBody>): Prom
     });
   }
   if (outcomes.length === 0 && timeToLiveMs > 0) throw unclaimed(message, 'and its channel has no buffer');
-  // A repetition after some modules had taken it is news for the others.
+  // A message is a duplicate only if every module has seen it, since an earlier attempt may have reached only some.
   const isKnown = outcomes.length > 0 && outcomes.every(({ isDuplicate }) => isDuplicate);
   if (isKnown) throw published(message, messageId);
   if (isTooLong)
@@ -104,7 +104,7 @@ function messageOf({ body, headers }: CamundaCall<RequestBody>, messageId: strin
     correlationKey,
     tenant: tenantOfRequest(body.optionalText('tenantId')),
     headers: {
-      // Models without Zeebe's subscription find theirs by a business key.
+      // Models without a Zeebe subscription correlate by business key, so the key is sent under both names.
       ...(correlationKey === '' ? {} : { 'correlation-key': correlationKey, 'business-key': correlationKey }),
       ...(messageId === '' ? {} : { 'idempotency-key': messageId }),
       ...traceOf(headers),
@@ -116,7 +116,7 @@ function messageOf({ body, headers }: CamundaCall<RequestBody>, messageId: strin
 
 type Outcome = InboundOutcome | BufferedOutcome;
 
-/** The outcomes of those that took the message or kept it. @param toChannel how to deliver to a module that is not Camunda 8's */
+/** Returns the outcome for each receiver that took or buffered the message. @param toChannel the method for non-Camunda 8 modules */
 async function deliver(
   services: Services,
   { tenant, channel, headers, body, requestHeaders }: Message,
@@ -133,7 +133,7 @@ async function deliver(
     results.push(
       await afterCommit(orUnclaimed(services.inbound[toChannel]({ module, ...delivery })), isTaken()),
     );
-  // A message whose name no model uses is kept for one that is deployed later.
+  // A message whose name no model uses is buffered, because a model for it may be deployed later.
   const isUnknown = results.every((result) => typeof result === 'string' && result !== NOT_CORRELATED);
   if (isCaught || (keepMs > 0 && isUnknown && isPossible(tenant, channel))) {
     results.push(
@@ -157,7 +157,10 @@ async function orUnclaimed(outcome: Promise<Outcome>): Promise<Outcome | string>
   }
 }
 
-/** Whether a Camunda 8 model catches the message, all modules that have its channel, and the other ones among them. */
+/**
+ * Finds the modules that have the message's channel, whether a Camunda 8 model catches it, and which modules follow channel
+ * rules.
+ */
 async function receiversOf(
   services: Services,
   tenant: string,
@@ -198,7 +201,7 @@ function published({ name }: Message, messageId: string): EngineError {
   );
 }
 
-/** The key of a message names nothing that could be asked for. */
+/** Builds the response. Its `messageKey` is newly generated, and cannot be used to look the message up. */
 function answer({ tenant }: Message, more: object): Answer {
   return jsonAnswer(200, { messageKey: keyOf(newId()), tenantId: tenantIdOf(tenant), ...more });
 }

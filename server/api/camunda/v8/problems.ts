@@ -16,7 +16,7 @@ const SAFE_TO_REPEAT: ReadonlySet<string> = new Set([
   'SUTRA.PERSISTENCE_UNAVAILABLE',
 ]);
 
-/** Jobs and instances that have ended are unknown there. */
+/** These errors are reported as "not found", because Camunda 8 forgets jobs and instances that have ended. */
 const GONE: ReadonlySet<string> = new Set(['SUTRA.EXTERNAL_TASK.WITHDRAWN', 'SUTRA.CORE.INSTANCE_ENDED']);
 
 const TITLES: Readonly<Record<number, string>> = {
@@ -34,10 +34,10 @@ const TITLES: Readonly<Record<number, string>> = {
   504: 'DEADLINE_EXCEEDED',
 };
 
-/** Faults of uploaded models that are told one by one; the rest is counted. */
+/** A response lists at most this many errors of uploaded models, and only counts the rest. */
 const MAX_FAULTS = 20;
 
-/** `code` is ours, beside the members that there are. */
+/** Builds Camunda 8's error response, with our own error code in the additional member `code`. */
 export function problemAnswer(problem: Problem, path: string): Answer {
   const status = statusOf(problem);
   const body = {
@@ -64,7 +64,7 @@ function titleOf({ code, title, attributes }: Problem, status: number): string {
   return isUndone ? 'RESOURCE_EXHAUSTED' : 'UNAVAILABLE';
 }
 
-/** The faults of a model all together: the clients show the detail and nothing else. */
+/** Puts the errors of an invalid model into `detail`, because clients show no other field. */
 function detailOf({ code, detail, attributes }: Problem): string {
   const { findings } = attributes;
   if (code !== 'SUTRA.DEPLOYMENT.INVALID' || !Array.isArray(findings)) return detail;

@@ -31,7 +31,7 @@ import { invalidRequest, optionalBody, requiredBody, type RequestBody } from './
 /** A job has one report for each outcome, so a constant id is enough to recognise a repetition. */
 const COMPLETION_ID = 'camunda8';
 
-/** Optional in Camunda 8, but an incident without a message tells nothing. */
+/** The default for `errorMessage`, which is optional in Camunda 8. An incident without a message would explain nothing. */
 const NO_MESSAGE = 'The worker gave no errorMessage.';
 
 const PATH = 'jobs/{jobKey}';
@@ -51,7 +51,7 @@ export const reportJobsRoutes = [
 async function completeJob(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const { params, body } = call;
   const { lock, holder } = await heldTask(services, taskIdOf(params), body);
-  // Always a result: without one the request's own variables would be written back over newer ones.
+  // A result is always sent. Without one, the job's input variables would be written back over newer values.
   return tasksFor(services, call).complete({
     completionId: COMPLETION_ID,
     result: jsonResult(await completionPayload(services, holder, body)),
@@ -83,7 +83,10 @@ async function throwError(services: Services, call: CamundaCall<RequestBody>): P
   });
 }
 
-/** In the other APIs only an operator sets a task's retries or priority. A timeout alone extends a lock. */
+/**
+ * Whether a job update changes retries or priority, which only an operator may do in the other APIs. A timeout only extends a
+ * lock.
+ */
 function changesTerms({ body }: CamundaCall<RequestBody>): boolean {
   const changeset = body.raw('changeset');
   return isJsonObject(changeset) && (changeset['retries'] ?? changeset['priority'] ?? null) !== null;
@@ -115,7 +118,7 @@ async function updateJob(services: Services, call: CamundaCall<RequestBody>): Pr
       await services.workers.identify(workerId, callerOf(call));
     else if (workerId !== null && principalId !== (caller.principal?.id ?? null))
       throw taskRefusal('LOCK_HELD', id);
-    // If it turns terminal just now, the change came first.
+    // If the task becomes terminal after this check, the update counts as having come first.
     if (retries !== null && isTerminal) await authorizeRepair(database, caller, id);
   }
   if (retries !== null) checkField('retries', countViolation(retries, tasks.limits.retries));

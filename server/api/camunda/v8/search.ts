@@ -20,12 +20,12 @@ import { idOf } from './keys.ts';
 import { optionalBody, RequestBody } from './request-body.ts';
 import { tenantOf } from './tenants.ts';
 
-/** Camunda stops counting there too. */
+/** A search stops counting its matches at this number, as Camunda's does. */
 export const MAX_COUNTED = 10_000;
 export const MAX_PAGE_ITEMS = 1_000;
 const MAX_SORTS = 5;
 
-/** Called only for a field that the request has set. */
+/** Converts a filter field to criteria. It is called only if the request sets the field. */
 export type Filter<Row> = (
   filter: RequestBody,
   name: string,
@@ -52,7 +52,7 @@ function operatorsOf(filter: RequestBody, name: string, known: readonly string[]
   return new RequestBody(isJsonObject(given) ? given : { $eq: given }, known, `filter.${name}`);
 }
 
-/** Gives the values of the field that a client's text stands for. */
+/** Converts a client's filter string to the stored values that it matches. */
 type CellsOf = (text: string, refuse: (why: string) => Error) => readonly Cell[];
 
 function equalities<Field extends string>(
@@ -82,7 +82,7 @@ export function is<Field extends string>(
   return (filter, name) => equalities(operatorsOf(filter, name, known), field, cellsOf);
 }
 
-/** @param read null: the text is no key */
+/** Creates a filter on a Camunda key. @param read converts a key to our id, or returns null if no id has that key */
 export function key<Field extends string>(field: Field, read = idOf): FieldFilter<Field> {
   return is(field, (text, refuse) => {
     if (!/^-?\d+$/.test(text)) throw refuse('is not a key');
@@ -90,7 +90,7 @@ export function key<Field extends string>(field: Field, read = idOf): FieldFilte
   });
 }
 
-/** @param cells by the name of each value of the enumeration */
+/** Creates a filter on an enumeration. @param cells the stored values that each of Camunda's names matches */
 export function oneOf<Field extends string>(
   field: Field,
   cells: Readonly<Record<string, readonly Cell[]>>,
@@ -119,7 +119,7 @@ export function time<Field extends string>(field: Field): FieldFilter<Field> {
   };
 }
 
-/** Makes a test for a text that the database cannot compare. It also takes `$like`. */
+/** Creates an in-memory test for a string that the database cannot compare. It also supports `$like`. */
 export function textTest(filter: RequestBody, name: string): (text: string | null) => boolean {
   const operators = operatorsOf(filter, name, [...EQUALITY, '$like']);
   const conditions = equalities(operators, name, (text) => [text]);
@@ -188,7 +188,7 @@ export async function search<Row extends FoundInstance>(
   });
 }
 
-/** An empty part stands for null. The name of a field says what it holds. */
+/** Decodes a cursor to a sort key. An empty part stands for null, and a field's name determines the type of its part. */
 function keyOfCursor(
   list: string,
   cursor: string,
@@ -225,12 +225,12 @@ export function readPage(body: RequestBody): { offset: number; limit: number; cu
   };
 }
 
-/** Camunda's schema asks for padded base64, and ours are base64url. */
+/** Converts our base64url cursor to the padded base64 that Camunda's schema requires. */
 export function shownCursor(cursor: string): string {
   return Buffer.from(cursor, 'base64url').toString('base64');
 }
 
-/** @param fields ours, by Camunda's names */
+/** Reads the sort order of a search. @param fields maps Camunda's field names to ours */
 export function readSort<Field extends string>(
   body: RequestBody,
   fields: Readonly<Record<string, Field>>,

@@ -54,7 +54,7 @@ interface Wanted {
 interface Begun {
   readonly instanceId: string;
   readonly definition: Definition;
-  /** It is null if the caller does not wait for the instance's end. */
+  /** How long the caller waits for the instance's end, or null if it does not wait. */
   readonly waitMs: number | null;
   readonly fetchVariables: readonly string[];
 }
@@ -74,7 +74,10 @@ async function start(services: Services, call: CamundaCall<RequestBody>): Promis
   return started(instanceId, definition, await afterCommit(resultOf(services, instanceId, fetchVariables)));
 }
 
-/** A function of its own, so that a request that waits for the end does not keep its variables in the heap. */
+/**
+ * Starts the instance. This is a separate function so that a request that waits for the end does not keep its variables in
+ * memory.
+ */
 async function begin(services: Services, call: CamundaCall<RequestBody>): Promise<Begun> {
   const { body, caller, headers } = call;
   const { scope, ...placed } = startingAt(call, elementsOf(body));
@@ -131,7 +134,7 @@ async function byId(services: Services, body: RequestBody, scope: Scope): Promis
   const wanted = { processId, tenant, module: null, scope };
   if (version === LATEST) return wanted;
   const latest = await latestOf(services, wanted);
-  // Without one the engine says what there is.
+  // If the process has no active definition, the start itself reports the error.
   if (latest === undefined) return wanted;
   if (version === latest.versionNumber) return { ...wanted, module: latest.model.identity.module };
   throw notLatest('processDefinitionVersion', `version ${version}`, latest.versionNumber);
@@ -191,7 +194,7 @@ function notLatest(field: string, asked: string, latest: number | null): EngineE
   );
 }
 
-/** That of the instance itself; of the wanted when it has ended and gone already. */
+/** Returns the started instance's definition, or the requested one if the instance has already ended and been deleted. */
 async function definitionStarted(
   services: Services,
   wanted: Wanted,
@@ -204,7 +207,7 @@ async function definitionStarted(
   return definitionOf(services, { deploymentId, processId: wanted.processId });
 }
 
-/** The variables of the ended process. @throws SUTRA.COMPAT.NOT_COMPLETED when they have gone with it */
+/** Returns the variables of an ended instance. @throws SUTRA.COMPAT.NOT_COMPLETED if they are no longer available */
 async function resultOf(
   services: Services,
   instanceId: string,

@@ -220,7 +220,7 @@ function tightest(choose: (...times: number[]) => number, ...bounds: readonly (D
   return times.length === 0 ? null : new Date(choose(...times));
 }
 
-/** Due dates are whole milliseconds, so a bound that includes its time is one further. */
+/** Reads a bound on the due date. Due dates are whole milliseconds, so `shiftMs` turns an inclusive bound into an exclusive one. */
 function boundOf(due: RequestBody, operator: string, shiftMs: number): Date | null {
   const text = due.optionalText(operator);
   if (text === null) return null;

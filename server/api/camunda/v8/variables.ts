@@ -9,7 +9,7 @@ import { route } from './protocol.ts';
 import { byTenant, key, search, searchBody, textTest, type Filter, type Resource } from './search.ts';
 import { tenantIdOf } from './tenants.ts';
 
-/** Such a key names its instance too, so that only this one is read. */
+/** Filters by the key of a variable or scope. The key contains its instance's id, so only that instance is read. */
 function byInnerKey(field: 'id' | 'scopeId'): Filter<FoundVariable> {
   return (filter, name) =>
     key(field, innerIdOf)(filter, name).flatMap((condition): Criterion<FoundVariable>[] =>

@@ -18,7 +18,7 @@ import { moveFields } from '../routes/move.ts';
 
 export const ACTIONS = ['retry', 'cancel', 'migrate', 'move'] as const;
 
-/** Enough to share a commit well, and few enough that live turns in it hardly wait. Guesses. */
+/** Both concurrency values are guesses: high enough to share a commit, and low enough that live turns in it hardly wait. */
 const DEFAULT_CONCURRENCY = 50;
 const MAX_CONCURRENCY = 200;
 
@@ -29,7 +29,7 @@ const OWN_FIELDS = {
   variables: 'move',
 } as const;
 
-/** A query has only strings, but in JSON people write `4711` and `true` without quotes. */
+/** Converts a JSON filter's numbers and booleans to strings, because the filter's schema expects query parameters. */
 function asQuery(given: unknown): unknown {
   if (!isJsonObject(given)) return given;
   const isScalar = (value: unknown): boolean => typeof value === 'boolean' || isFeelNumber(value);
@@ -79,7 +79,7 @@ const schema = fields.transform((given, context) => {
   return refuse(context, { reason: `is required for the action ${given.action}` }, command);
 });
 
-/** A string names the field that is missing. */
+/** Builds the operation's command. If a required field is missing, it returns that field's name instead. */
 function commandOf(given: z.output<typeof fields>): CommandStimulus | string {
   const { action: kind, deploymentId, elements = {}, moves, variables = {} } = given;
   if (kind === 'migrate')
@@ -105,7 +105,7 @@ export function storedRequest(json: string): OperationRequest {
   return { ...body.parse(requireJson(parseExactJsonText(json))), json };
 }
 
-/** That of the route for one instance. */
+/** Returns the grant that a bulk action needs, which is the same as for that action on one instance. */
 export function grantOf(action: string): Grant {
   return action === 'cancel' ? 'instances:write' : 'operate';
 }

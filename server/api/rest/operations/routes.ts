@@ -35,7 +35,7 @@ import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../res
 import { grantOf, operationBody, shownRequest, stopWhenFailing, type OperationRequest } from './request.ts';
 import { FROM_START, selectInstances } from './selection.ts';
 
-/** A dry run counts for so long. Well within the time after which proxies and clients give up. */
+/** A dry run stops counting after this time, well before proxies and clients give up. */
 const MAX_COUNT_MS = 15_000;
 
 const ofOne = {
@@ -46,7 +46,7 @@ const ofOne = {
   codes: ['SUTRA.OPERATION.NOT_FOUND'],
 } as const;
 
-/** The route's grant is that of a cancellation. The handler asks for that of the operation's action. */
+/** These routes need only the grant for cancelling. The handler then checks the grant for the operation's action. */
 const changing = { method: 'POST', grant: 'instances:write', isAudited: true } as const;
 const steering = { ...ofOne, ...changing, codes: [...ofOne.codes, 'SUTRA.OPERATION.ENDED', ...ADMIN_CODES] };
 
@@ -193,7 +193,7 @@ async function start(
   return answerWith(services, 202, await find(services, null, id));
 }
 
-/** The caller's scope, narrowed by the filter, so that the operators of one tenant see what is done to it alone. */
+/** Narrows the caller's scope by the filter, so that a tenant's operators can see an operation that affects only their tenant. */
 function reachOf(scope: Scope, { filter: { tenant, module } }: OperationRequest): readonly ScopeEntry[] {
   const entries = scope ?? [{ tenant: null, module: null, channels: null }];
   const fits = (own: string | null, asked: string | null): boolean =>

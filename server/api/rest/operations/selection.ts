@@ -18,7 +18,7 @@ export interface SelectionStart {
 
 export const FROM_START: SelectionStart = { nextCursor: null, matched: 0 };
 
-/** The next part of the set. */
+/** Selects the next batch of instances that match the operation's filter. */
 export async function selectInstances(
   services: Services,
   scope: Scope,

@@ -79,7 +79,7 @@ const drainRoute = defineRoute({
 
 const deliveryCodes = ['SUTRA.DELIVERY.NOT_FOUND', 'SUTRA.DELIVERY.NOT_POISONED'];
 
-/** Says why a delivery was not changed: it is not there, or the relay has not given it up. */
+/** Throws the reason why a delivery was not changed: it does not exist, or it is not poisoned. */
 async function refuse(database: Services['database'], id: string): Promise<never> {
   const more = { attributes: { deliveryId: id } };
   if ((await readDeliveryState(database, id)) === null)

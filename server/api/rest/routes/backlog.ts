@@ -31,7 +31,7 @@ export const backlogRoute = defineRoute({
     const queues = (await backlog.read()).filter(
       (queue) => isAsked(queue) && (names?.includes(queue.channel) ?? true),
     );
-    // A zero for a misspelt name would scale the workers away.
+    // An unknown channel is refused, because a backlog of zero for a misspelt name would make an autoscaler stop the workers.
     const unknown = names?.find(
       (channel) =>
         !queues.some((queue) => queue.channel === channel) &&

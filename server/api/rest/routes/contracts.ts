@@ -69,7 +69,7 @@ export const contractRoutes: readonly RestRoute[] = [
     auditDetail: ({ body }) => ({ action: body.action, isDryRun: body.dryRun }),
     handle: (call, { instances }) => {
       const { params, body } = call;
-      // The body was read as exact JSON, which yields only values.
+      // The cast is safe, because the exact JSON reader returns only plain values.
       const undo = body.action === 'undo' ? { result: body.result as Value } : null;
       return answerCommand(
         instances,
@@ -125,7 +125,7 @@ export const contractRoutes: readonly RestRoute[] = [
       } catch (error) {
         const code = error instanceof EngineError ? error.code : null;
         if (code !== 'SUTRA.CORE.INSTANCE_ENDED' && code !== 'SUTRA.CORE.BLOCKED') throw error;
-        // No turn can change an instance that has ended, but its receipts and the tasks that it sent remain.
+        // An ended instance takes no turns, but its receipts and sent tasks remain, so it is blocked directly.
         await database.transaction((transaction) =>
           blockInstance(transaction, { instanceId, reason: body.reason, actor }),
         );

@@ -31,7 +31,7 @@ const tenantParameter = {
 const storeParams = { store: nameOf('a data store', MAX_ALIAS_LENGTH) };
 const recordParams = { ...storeParams, key: nameOf('the key of a record', MAX_ALIAS_LENGTH) };
 
-/** Exact JSON is a plain value. */
+/** The schema needs no deeper check, because the exact JSON reader returns only plain values. */
 const recordValue = z
   .custom<Value>(
     (value) => value !== undefined && value !== null,

@@ -158,12 +158,12 @@ export const deadLetterRoutes: readonly RestRoute[] = [
   }),
 ];
 
-/** A refused message may have any shape, so no name can tell which parts of it are sensitive. */
+/** Shows a dead letter without its headers and body. It may have any shape, so its sensitive parts cannot be found by name. */
 function withheldLetterView({ trigger: _trigger, ...letter }: DeadLetterRow): Record<string, unknown> {
   return { ...letter, headers: {}, body: { withheld: '*' } };
 }
 
-/** The body as a JSON value, a text, or base64; of a signal the payload. Without the index of the trigger, which is ours. */
+/** Shows a dead letter with its body as JSON, a string or base64. The trigger's index is internal and is left out. */
 function letterView({ body, trigger: _trigger, ...letter }: DeadLetterRow): Record<string, unknown> {
   if (letter.kind === 'signal') return { ...letter, body: parseWithValues(body.toString('utf8')) };
   if (letter.kind === 'timer') return letter;

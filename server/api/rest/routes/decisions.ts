@@ -38,7 +38,7 @@ export const decisionsRoute = defineRoute({
   },
   codes: ['SUTRA.INSTANCE.NOT_FOUND'],
   handle: async ({ params: { id }, query: { cursor }, scope }, { database, deployments }) => {
-    // The turn before the next one to read, and how many decisions of that next one were given already.
+    // The cursor has the last turn that was fully listed, and how many decisions of the next turn were already returned.
     const [afterTurn = 0, skipped = 0] =
       cursor === null ? [] : decodeCursor(LIST, cursor, [PART, PART]).map(Number);
     const turns = await readHistory(database, id, afterTurn, PAGE_TURNS);

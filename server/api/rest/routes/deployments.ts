@@ -130,7 +130,7 @@ export async function requireDeployment(
   });
 }
 
-/** Nulls when this replica cannot read the package any more. */
+/** Describes a package's edition, channels and processes. All three are null if this replica cannot read the package. */
 function modelView(model: PackageModel | null): {
   edition: number | null;
   channels: unknown;

@@ -10,7 +10,7 @@ import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
-/** An orchestrator asks every few seconds and gives up soon; a database that takes longer is not ready. */
+/** A database that takes longer than this counts as not ready, because an orchestrator's probe soon times out. */
 const PROBE_LIMIT_MS = 2_000;
 
 const connectionsRoute = defineRoute({
@@ -65,7 +65,8 @@ export function healthRoutes(deps: Deps): readonly RestRoute[] {
       handle: async () => {
         const reports = siblings ? await siblings.ask('readiness') : [await readinessOf(deps, probe)];
         const degraded = new Set<string>();
-        // A process that is down gets no connections, so the others can still take work. One that is not ready does get some.
+        // A sibling process that is down gets no connections and only degrades the engine. An unready one gets some, so it fails
+        // the probe.
         for (const report of reports) {
           if (report?.isReady === false) throw notReady(report.reason, report.message);
           for (const name of report?.degraded ?? ['processes']) degraded.add(name);
@@ -118,7 +119,7 @@ class DatabaseProbe {
     this.#running ??= probeDatabase(this.#database)
       .then(
         () => null,
-        // A coded error names no host and no role, and this route is public.
+        // This route is public, so only an `EngineError` is quoted: its message names no host or database role.
         (error: unknown) => (error instanceof EngineError ? error.message : 'the database refused the probe'),
       )
       .finally(() => {

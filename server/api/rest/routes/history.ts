@@ -23,7 +23,7 @@ import { defineRoute, jsonDoc } from '../rest-route.ts';
 
 const ORDERS = ['oldest', 'newest'] as const;
 
-/** The last turn of the page before, and when it was. */
+/** A history cursor: the number and time of the last turn on the previous page. */
 interface Position {
   readonly turn: number;
   readonly atMs: number;
@@ -90,7 +90,7 @@ async function readTurns(
   const { isBack, from, limit } = page;
   const read = isBack ? readHistoryBack : readHistory;
   const turns: HistoryTurnRow[] = [];
-  // One statement reads a bounded text. The page takes several, while their entries fit into the heap.
+  // Each query returns a limited number of bytes, so a page may take several, for as long as the entries fit in memory.
   for (let size = 0; size < heapLimits.spareBytes;) {
     const after = turns.at(-1)?.turn ?? from?.turn ?? (isBack ? AFTER_ALL_TURNS : 0);
     const found = await read(database, id, after, limit + 1 - turns.length);

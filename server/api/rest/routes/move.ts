@@ -6,7 +6,7 @@ import { dryRun, list, object, reason, text, tokenId, variables } from '../reque
 import { defineRoute, jsonBody, jsonDoc } from '../rest-route.ts';
 import { answerCommand, COMMAND_CODES } from './instances.ts';
 
-/** Moves of one command: a guess at more than anybody writes by hand. */
+/** One command may have this many moves. It is a guess at more than anybody writes by hand. */
 const MAX_MOVES = 100;
 
 const move = object({

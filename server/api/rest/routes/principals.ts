@@ -55,7 +55,7 @@ const ID_CODES = ['SUTRA.PRINCIPAL.NOT_FOUND'];
 
 const collection = { ...common, path: '/admin/principals' };
 const member = { ...common, path: '/admin/principals/{id}', params, codes: ID_CODES };
-// zod leaves an absent field out, which its types do not say.
+// The cast is safe: zod omits an absent field, although its types allow `undefined`.
 const changes = object(fields).partial() as z.ZodType<Partial<PrincipalFields>>;
 const keys = { ...common, path: '/admin/principals/{id}/keys', params, codes: ID_CODES };
 const expiresAt = q.instant('When the key stops working. Default: never.');

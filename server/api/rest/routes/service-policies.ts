@@ -28,7 +28,7 @@ type Deps = Pick<Services, 'policies' | 'settings'>;
 
 const upTo = (max: number, min = 1): Limit => ({ min, max, maxKey: null });
 
-/** Null is taken too, because a policy is read with nulls. */
+/** An optional field that also accepts null, so that a client can send back a policy as it has read it. */
 function optional<Value>(schema: z.ZodType<Value>): z.ZodType<Value | null> {
   return schema.nullish().transform((value) => value ?? null);
 }

@@ -8,7 +8,7 @@ import * as about from '../concerns.ts';
 import { openApiDocument } from '../openapi.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
-/** `allRoutes` is read at the first request: the description describes itself too. */
+/** `allRoutes` is called lazily, at the first request, because the OpenAPI document also describes these routes. */
 export function serviceRoutes(
   deps: Pick<Services, 'metrics' | 'settings' | 'backlog' | 'siblings'>,
   allRoutes: () => readonly RestRoute[],

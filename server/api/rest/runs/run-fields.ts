@@ -37,7 +37,7 @@ interface Module {
   readonly module: string;
 }
 
-/** Fills in what a request has left out. @throws EngineError SUTRA.TENANT.AMBIGUOUS */
+/** Fills in a request's missing tenant or module from the caller's scope. @throws EngineError SUTRA.TENANT.AMBIGUOUS */
 export function moduleOf(given: Readonly<Record<keyof Module, string | null>>, scope: Scope): Module {
   const tenant = given.tenant ?? theOnly('tenant', scope?.map((entry) => entry.tenant) ?? []);
   const ofTenant = scope?.filter((entry) => (entry.tenant ?? tenant) === tenant) ?? [];
@@ -52,7 +52,7 @@ export function moduleOf(given: Readonly<Record<keyof Module, string | null>>, s
   };
 }
 
-/** @param granted null: any */
+/** Returns the only tenant or module that is granted, and throws if there are several. A null (any) counts as `default`. */
 function theOnly(field: keyof Module, granted: readonly (string | null)[]): string {
   const names = new Set(granted.map((name) => name ?? 'default'));
   const [first = 'default'] = names;

@@ -79,7 +79,7 @@ const createRoute = defineRoute({
   handle: async ({ body, headers, scope }, { runs, rate }) => {
     const place = moduleOf(body, scope);
     requirePlace(withoutChannels(scope), place);
-    // Its steps are counted. A job over the limit is refused here already, and leaves no empty run.
+    // Only steps use up the rate limit. Checking it here too keeps a refused job from leaving an empty run.
     rate?.check(place.tenant);
     const headerKey = headerKeyOf(headers, (key) => runKeyViolation(body.name, key));
     const { run, isDuplicate } = await runs.create({ ...body, ...place, headerKey });
@@ -137,7 +137,7 @@ const readRoutes: readonly RestRoute[] = [
     codes: RUN_CODES,
     handle: async ({ params: { id }, query, scope }, services) => {
       const channels = channelsIn(scope, await runIn(services, scope, id));
-      // The run first: one that is shown as ended then has no step that is shown as open.
+      // The run is read before its steps, so that an ended run is never shown with an open step.
       const run = await services.runs.read(id);
       const { rows, nextCursor } = await listSteps(services.database, id, channels, query);
       const executions = await listExecutions(

@@ -16,10 +16,10 @@ import { jsonBody, type RestBody } from '../rest-route.ts';
 import { count, duration, name } from '../tasks/task-requests.ts';
 import { anyValue, attemptCount, attemptTimeout } from './run-fields.ts';
 
-/** Ten years. */
+/** A job can be delayed by at most ten years. */
 export const MAX_DELAY_MS = 3_660 * 86_400_000;
 
-/** Without `maxWait`, a key that never comes to rest still gets its job after this many delays. */
+/** The default `maxWait` of a debounce, as a multiple of its delay, so that a job whose key keeps recurring still runs. */
 const DELAYS_PER_MAX_WAIT = 10;
 
 const wait = duration({ min: 0, max: MAX_DELAY_MS, maxKey: null });
@@ -81,7 +81,7 @@ function retry({ retries }: TaskLimits): z.ZodType<RetrySettings> {
   });
 }
 
-/** The fields that say what a job is, whenever it runs. */
+/** The fields that describe a job, apart from the time at which it runs. */
 export function jobFields(limits: TaskLimits) {
   return {
     channel: name,

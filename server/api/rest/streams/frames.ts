@@ -16,7 +16,7 @@ export const PROTOCOL_VERSION = 1;
 export const MAX_FRAME_BODY_BYTES = 1024 * 1024;
 export const MAX_HEAD_BYTES = 1_024;
 export const MAX_QUERIES = 100;
-/** Twice the most slots that an operator can allow: a task keeps its lock while its result is reported. */
+/** A worker may hold this many locks: twice the most slots allowed, as a task keeps its lock while its result is reported. */
 const MAX_HELD = 20_000;
 
 export const TASK_CALLS = [

@@ -21,7 +21,7 @@ export class SentValues {
   readonly #kept: SizedCache<{ readonly length: number; readonly storedId: string }>;
   readonly #leastBytes: number;
 
-  /** @param maxBytes of JSON that the worker will keep */
+  /** @param maxBytes how many bytes of JSON the worker is willing to cache */
   constructor(maxBytes: number) {
     this.#kept = new SizedCache(maxBytes);
     this.#leastBytes = maxBytes / MAX_VALUES;
@@ -49,7 +49,7 @@ export class SentValues {
     sendFrame(isPlain ? head : { ...head, values, forget }, encodeFetchAnswer(tasks.map(withoutValues)));
   }
 
-  /** The engine drops a value's bytes when its instance ends. So a worker holds about what is in use, not all that it may. */
+  /** Evicts the values that the engine has dropped, as it does when an instance ends, so the worker caches only those in use. */
   #dropFinished(): string[] {
     const dropped: string[] = [];
     for (const [id, { storedId }] of this.#kept.entries()) {
@@ -61,7 +61,7 @@ export class SentValues {
   }
 }
 
-/** `null` stands in the place of each value, which keeps the order of the keys. */
+/** Replaces each large value in the task's body with `null`, which keeps the order of the keys. */
 function withoutValues(task: LockedTask): LockedTask {
   const { body, bodyValues } = task;
   if (bodyValues === undefined) return task;

@@ -25,7 +25,7 @@ import { StreamSocket } from './stream-socket.ts';
 
 const ws = onFirstUse<typeof Ws>('ws');
 
-/** @param taskRoutes those of a worker's calls, which a stream also runs */
+/** @param taskRoutes the workers' HTTP routes, through which a stream runs its calls */
 export function streamRoute(deps: StreamDeps, taskRoutes: readonly ServedRoute[]): RestRoute {
   const routes = new Map(
     taskRoutes
@@ -109,7 +109,7 @@ export function queryRoute(deps: StreamDeps & SensitiveDeps): RestRoute {
   });
 }
 
-/** A function of its own, so that a query that waits for its worker keeps only text in the heap. */
+/** Builds a query. This is a separate function so that only strings stay in memory while the query waits for its worker. */
 async function queryOf(
   deps: StreamDeps & SensitiveDeps,
   params: { readonly id: string; readonly name: string },

@@ -30,11 +30,11 @@ export const REGISTER_WITHIN_MS = 10_000;
 /** A worker that is asked to leave a stream has this long to finish its calls and queries. */
 const CLOSE_GRACE_MS = 5_000;
 const MISSED_PINGS = 2;
-/** Above the largest answer to a fetch. A worker that calls and does not read is cut off here. */
+/** A worker that leaves this much unread is disconnected. The limit is above the largest response to a fetch. */
 const MAX_UNSENT_BYTES = 128 * 1024 * 1024;
-/** A slot may have a result, a lock extension and a note under way, and its next task's too. */
+/** The limit on open calls for each slot: enough for a result, a lock extension and a progress note, for two tasks. */
 export const CALLS_PER_SLOT = 8;
-/** Source: RFC 6455, 7.4.1. */
+/** The WebSocket close code for a policy violation. Source: RFC 6455, 7.4.1. */
 const POLICY_VIOLATION = 1008;
 
 export class StreamSocket implements Movable {
@@ -49,13 +49,13 @@ export class StreamSocket implements Movable {
   readonly #closed: Promise<void>;
   #stream: Stream | null = null;
   #calls: StreamCalls | null = null;
-  /** It is null if the worker keeps no values. */
+  /** Tracks the large values that the worker has cached. It is null if the worker has no cache. */
   #values: SentValues | null = null;
   #fetching: Promise<void> = Promise.resolve();
   #deadline: NodeJS.Timeout;
   #isRegistering = false;
   #isMoving = false;
-  /** The credential has ended, or the stream was rejected. */
+  /** Whether calls are refused, because the credential has ended or the stream was rejected. */
   #isRefusing = false;
   #isCorked = false;
 
@@ -91,12 +91,12 @@ export class StreamSocket implements Movable {
     this.#isMoving = true;
     this.#cutOffLater();
     if (this.#stream !== null) this.#track(this.#deps.streams.drain(this.#stream));
-    // The frame follows the last tasks, so that the worker names them on its next stream.
+    // `reconnect` is sent after the last tasks, so that the worker lists their locks when it opens its next stream.
     void this.#fetching.then(() => this.#send({ type: 'reconnect' }));
     return this.#closed;
   }
 
-  /** The signal also aborts when the connection closes. */
+  /** Closes the stream when its credential ends. It is also called when the connection closes, and then does nothing. */
   #credentialEnded(): void {
     if (this.#socket.destroyed) return;
     this.#isRefusing = true;
@@ -151,7 +151,7 @@ export class StreamSocket implements Movable {
       case 'room':
         return stream.allow(head.total);
       case 'call':
-        // First, so that the slot waits when the call's batch is written.
+        // The slot is freed before the call runs, so that the call's commit can hand it the next task.
         if (head.total !== undefined) stream.allow(head.total);
         return this.#track(this.#reply(head.id, body, () => calls.call(head, body), false));
       case 'end-fetch':

@@ -33,7 +33,7 @@ export const ceilingsRoute = defineRoute({
   handle: async ({ query, scope }, { ceilingUse, settings, lastReload }) => {
     const reading = await ceilingUse.read(scope, query.hours);
     const ceilings = ceilingKeys.map((key) => ceilingView(key, ceilingOf(settings, key), reading));
-    // The file belongs to the installation, and its errors quote it.
+    // Only a caller without a scope sees the last reload, because its errors quote the installation's settings file.
     return jsonAnswer(200, { ceilings, lastReload: scope === null ? reloadView(lastReload()) : null });
   },
 });

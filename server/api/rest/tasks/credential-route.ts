@@ -1,4 +1,4 @@
-/** The holder of a lock leases the secret of a slot. See docs/reference/task-options.md. */
+/** The route by which the holder of a task's lock leases a credential. See docs/reference/task-options.md. */
 import { tasksFor } from '../../caller-tasks.ts';
 import { jsonAnswer, NO_STORE } from '../../http/answer.ts';
 import { object } from '../request-fields.ts';

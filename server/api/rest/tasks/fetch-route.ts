@@ -84,7 +84,7 @@ export function demandOf(body: FetchBody, limits: TaskLimits): Omit<FetchDemand,
   return { workerId: body.workerId, waitMs: body.asyncResponseTimeout ?? limits.wait.max, ...wanted };
 }
 
-/** A plain name may come twice. An object must be the only entry of its name, because two could ask for different things. */
+/** Reads a fetch's channels and their terms. A name may repeat, unless one of its entries is an object with its own terms. */
 function withTerms(
   entries: readonly Entry[],
   forAll: FetchTerms,

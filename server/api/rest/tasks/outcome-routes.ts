@@ -222,7 +222,7 @@ function bpmnErrorRoute(deps: Deps): RestRoute {
     lockToken,
     completionId: orNull(name),
     errorCode: name,
-    // An empty one is a message too: the event that catches the error may keep it in a variable.
+    // An empty `errorMessage` is allowed, because the event that catches the error may store it in a variable.
     errorMessage: orNull(z.string().meta({ maxLength: MAX_MESSAGE_LENGTH })),
     variables: orNull(variables).describe('Written before the error is thrown.'),
   });

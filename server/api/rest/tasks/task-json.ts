@@ -12,7 +12,7 @@ const COMMA = Buffer.from(',');
 const TASK_END = Buffer.from('}');
 const TAIL = Buffer.from(']}');
 
-/** `{"tasks":[…]}` in UTF-8. */
+/** Serialises the tasks as `{"tasks":[…]}` in UTF-8. */
 export function encodeFetchAnswer(tasks: readonly LockedTask[]): Buffer {
   const parts: Buffer[] = [HEAD];
   for (const task of tasks) {
@@ -27,7 +27,7 @@ export function encodeTask(task: LockedTask): string {
   return Buffer.concat(partsOf(task)).toString();
 }
 
-/** The body stays bytes: to make a string of a large one, and bytes again, takes longer than all the rest. */
+/** Serialises one task. Its body stays a buffer, because converting a large one to a string and back would dominate the cost. */
 function partsOf(task: LockedTask): readonly Buffer[] {
   const before = JSON.stringify({
     id: task.id,
@@ -48,7 +48,7 @@ function partsOf(task: LockedTask): readonly Buffer[] {
     lockToken: task.lockToken,
     lockExpiresAt: instantText(task.lockExpiresAt),
     createdAt: instantText(task.createdAt),
-    // Left out of the JSON where it is undefined.
+    // `JSON.stringify` omits the following fields when they are undefined.
     deadline: task.deadline?.toISOString(),
     undoable: task.policy.isUndoable,
     effect: task.terms === null ? undefined : (task.terms.effect ?? 'unknown'),

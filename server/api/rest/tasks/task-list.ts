@@ -22,7 +22,7 @@ export interface TaskList {
   readonly tasks: readonly unknown[];
 }
 
-/** `entry` is only documented here: `answerEach` parses the entries one by one. */
+/** Defines a body with a list of tasks. `entry` serves only OpenAPI, because `answerEach` parses the entries one by one. */
 export function taskListBody(
   name: string,
   entry: z.ZodType,
@@ -59,12 +59,12 @@ function idOf(entry: unknown): string | null {
 
 export interface ListCall<Entry, Request, Done> {
   readonly entry: z.ZodType<Entry>;
-  /** @throws EngineError for this task alone */
+  /** Converts one entry to a request. An `EngineError` that it throws fails only that task. */
   readonly requestOf: (entry: Entry) => Request;
-  /** Gets all valid requests at once, and answers in their order. */
+  /** Runs all valid requests together, and returns their results in the same order. */
   readonly act: (requests: readonly Request[]) => Promise<readonly PromiseSettledResult<Done>[]>;
   readonly viewOf: (done: Done) => unknown;
-  /** Gets the error of each invalid entry. */
+  /** Called with the error of each invalid entry. */
   readonly refused?: (error: unknown) => void;
 }
 

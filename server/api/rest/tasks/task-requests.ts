@@ -24,7 +24,7 @@ export function taskBody<Body>(
   return jsonBody(name, schema, { ...options, refuse: (error) => taskRefusal(error, 'body') });
 }
 
-/** @param subject the name of the value as a whole */
+/** Creates the error for an invalid field. @param subject the name to use if the whole value is invalid */
 export function taskRefusal(
   { field, reason, isUnknown, attributes }: FieldError,
   subject: string,
@@ -53,7 +53,7 @@ export const name = z.string().check(rule(nameViolation)).meta(nameBounds);
 export const workerId = z.string().trim().check(rule(nameViolation)).meta(nameBounds);
 export const lockToken = orNull(name);
 
-/** OpenAPI does not show the ceiling: it is one operator's, not the API's. */
+/** The schema of an integer within a limit. OpenAPI omits the limit, because each operator configures their own. */
 export function count(limit: Limit): z.ZodType<number> {
   return z
     .number()
@@ -67,7 +67,7 @@ export function count(limit: Limit): z.ZodType<number> {
     .meta({ type: 'integer', minimum: limit.min });
 }
 
-/** ISO 8601 in, milliseconds out. */
+/** The schema of an ISO 8601 duration within a limit. It yields milliseconds. */
 export function duration(limit: Limit): z.ZodType<number> {
   return z
     .string()

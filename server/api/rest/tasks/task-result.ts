@@ -42,10 +42,10 @@ export function resultOf({ contentType, result, resultBase64 }: ResultFields): T
 
 function decoded(text: string, contentType: string): TaskCompletion['result'] {
   const body = Buffer.from(text, 'base64');
-  // The alphabet alone does not show stray bits in the last character.
+  // Encoding the bytes again detects stray bits in the last character, which a check of the alphabet misses.
   if (body.toString('base64') !== text)
     throw invalidField('resultBase64', 'must be base64 in its standard, padded form');
-  // Whether the bytes are valid JSON is the codec's question.
+  // Only the encoding is checked here. The codec later checks that the bytes are valid JSON.
   if (bodyFormOf(contentType) !== 'bytes' && !isUtf8(body)) {
     throw invalidField('resultBase64', 'does not hold UTF-8, as its contentType says');
   }

@@ -44,7 +44,7 @@ export interface Listing<Row> {
 
 export interface Counted {
   readonly count: number;
-  /** There may be more. */
+  /** Whether counting stopped early, so that more rows may match. */
   readonly isCut: boolean;
 }
 
@@ -56,9 +56,9 @@ export function exists<Field extends string>(field: Field, value: boolean): Cond
   return { field, operator: 'exists', value };
 }
 
-/** Instances that one search reads whole. A guess: some megabytes, and about a second. */
+/** One search reads at most this many whole instances. The number is a guess at a few megabytes and about a second. */
 export const MAX_READ_INSTANCES = 500;
-/** Scopes and history entries that one search reads. The widest loop fits. */
+/** One search reads at most this many scopes and history entries, which is enough for the largest loop. */
 const MAX_READ_ITEMS = 3 * MAX_RUNS;
 
 /** Reads instances for one search, and counts how much that search has read. */
@@ -89,7 +89,7 @@ export class Reader {
   }
 }
 
-/** L2. @param rowsOf in the order of their ids, if the list has cursors */
+/** Creates a list whose rows are read from inside instances (L2). @param rowsOf must sort by id if the list has cursors */
 export function insideInstances<Row extends FoundInstance>(
   rowsOf: (instance: FoundInstance, reader: Reader) => Promise<readonly Row[]>,
 ): Listing<Row> {
@@ -131,7 +131,7 @@ export function insideInstances<Row extends FoundInstance>(
         return rows.push(row) >= offset + limit && orders.length === 0;
       });
       if (isCut) throw tooManyInstances();
-      // Stable, so that rows stay in their own order where the orders see no difference.
+      // The sort is stable, so rows with equal sort keys keep their original order.
       const key = (row: Row): readonly Cell[] => keyOfRow(orders, row).slice(0, -1);
       return rows.sort((one, other) => compare(key(one), key(other))).slice(offset, offset + limit);
     },
@@ -158,7 +158,7 @@ function conditionsOf<Row>(criteria: readonly Criterion<Row>[]): readonly Condit
   return criteria.filter((each) => 'field' in each);
 }
 
-/** Its values for the orders, then its id. */
+/** Returns a row's sort key: its value for each sort field, followed by its id. */
 export function keyOfRow(orders: RowSearch['orders'], row: FoundInstance): readonly Cell[] {
   return [...orders.map(({ field }) => Reflect.get(row, field) as Cell), row.id];
 }

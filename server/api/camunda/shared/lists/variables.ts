@@ -12,9 +12,9 @@ import { insideInstances } from './listing.ts';
 export interface FoundVariable extends FoundInstance {
   readonly name: string;
   readonly value: Value;
-  /** The type that a client of Camunda 7 gave it. */
+  /** The Camunda 7 type that a client gave the variable, as a type note (see v7/typed-values.ts). */
   readonly note: Value | undefined;
-  /** The id of the instance for the process's own scope. Else as `id`: that and 16 hex digits after a colon. */
+  /** For the process's own scope this is the instance's id. An inner scope adds a colon and 16 hex digits. */
   readonly scopeId: string;
   readonly activityInstanceId: string;
 }

@@ -35,7 +35,7 @@ const EVENTS: ReadonlySet<string> = new Set([
   ...['migrated', 'elementMigrated', 'userTaskAssigned'],
 ]);
 
-/** The entries of the root that a search has read last, by call. Its called instances follow each other. */
+/** Caches the history of the root that a search read last, grouped by call, because a root's called instances are read in a row. */
 const lastRead = new WeakMap<Reader, { rootId: string; byCall: ReadonlyMap<unknown, TimelineEntry[]> }>();
 
 export const activities = insideInstances(activitiesOf);
@@ -67,7 +67,7 @@ async function readEntries(reader: Reader, rootId: string): Promise<Map<unknown,
     const turns = await readHistory(reader.services.database, rootId, after, TURNS_PER_READ);
     const entries = turns.flatMap(entriesOf);
     reader.spend(entries.length);
-    // Without the payloads of audited elements.
+    // Only these fields are kept, so that the payloads of audited elements do not stay in memory.
     for (const { at, turn, event, elementId, detail } of entries)
       if (EVENTS.has(event))
         getOrAdd(byCall, detail['callId'] ?? 0, () => []).push({ at, turn, event, elementId, detail });
@@ -76,7 +76,7 @@ async function readEntries(reader: Reader, rootId: string): Promise<Map<unknown,
   return byCall;
 }
 
-/** The calls of an element began in the order of its visits. */
+/** Gives each visit of a call activity the id of its called instance. The instances began in the order of the visits. */
 async function nameCalled(reader: Reader, { id }: FoundInstance, visits: readonly Visit[]): Promise<void> {
   const calls = visits.filter(({ activityType }) => activityType === 'callActivity');
   if (calls.length === 0) return;
@@ -95,18 +95,18 @@ function end(visit: Visit, at: Date, isCanceled: boolean): void {
   if (visit.leftAt !== null) return;
   visit.leftAt = at;
   visit.visitMs = at.getTime() - visit.enteredAt.getTime();
-  // An error or terminate end event interrupts its scope, and has done its work by that.
+  // An error or terminate end event interrupts its own scope, but counts as completed and not as cancelled.
   visit.isCanceled = isCanceled && !visit.activityType.endsWith('EndEvent');
 }
 
 class Visits {
   readonly all: Visit[] = [];
   readonly #instanceId: string;
-  /** The present one, then those that the instance was migrated from. */
+  /** The instance's current process definition, followed by those that it was migrated from. */
   readonly #processes: readonly (ProcessDefinition | undefined)[];
   /** The open visits by element, and then by the counter of their run. The visit of a whole element has no counter. */
   readonly #open = new Map<string, Map<unknown, Visit[]>>();
-  /** Failed elements that this turn runs again. Those that are entered again go on with their visit. */
+  /** The failed elements that this turn retries. If one is entered again, its open visit continues. */
   #retried: TimelineEntry[] = [];
   readonly #latest = new Map<string, Visit>();
   #previous: TimelineEntry | undefined;
@@ -177,7 +177,7 @@ class Visits {
       end(visit, at, isCanceled);
     }
     if (loopCounter !== undefined || open.length > 0) return;
-    // Runs that their loop has cut short have no entry.
+    // Iterations that their loop cancelled have no history entry of their own, so they are ended here.
     for (const run of [...(this.#open.get(elementId)?.values() ?? [])].flat()) end(run, at, true);
     this.#open.delete(elementId);
   }

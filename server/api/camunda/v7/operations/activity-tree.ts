@@ -29,7 +29,7 @@ export const activityTreeRoute = route(
     const { id } = instance;
     const { process } = reading;
     const { processDefinitionId } = await placeOf(services, instance);
-    // A task's or a delivery's by its key, a failure by its element. What no element takes stays with the process.
+    // An incident is matched to an element by its idempotency key, or else by element id. Unmatched incidents go to the process.
     const left = new Map<string | null, FoundIncident[]>();
     for (const incident of await openIncidentsOf(reader, id))
       getOrAdd(left, incident.idempotencyKey ?? incident.elementId, () => []).push(incident);

@@ -49,7 +49,7 @@ const EVENT_TYPES: Readonly<Record<string, Readonly<Record<string, string>>>> = 
   subProcess: { adHoc: 'adHocSubProcess', transaction: 'transaction' },
 };
 
-/** Camunda has an activity for a loop as a whole, whose id is that of the looping activity and this. */
+/** Camunda represents a whole loop as an activity, whose id is the looping activity's id plus this suffix. */
 export const LOOP_SUFFIX = '#multiInstanceBody';
 
 export interface ActivityFacts {

@@ -1,4 +1,4 @@
-/** `deployment`: uploads, and what is deployed. */
+/** The `deployment` routes: upload models and list deployments. */
 import { decodeField, type FormPart } from '../../../../../base/http/multipart.ts';
 import type { Scope } from '../../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../../engine/store/driver/connection-errors.ts';
@@ -89,7 +89,7 @@ async function createdView(
   };
 }
 
-/** The name that a client gave is not kept: a deployment is what it holds. */
+/** Shows the module as the deployment's name, because the name that the client gave is not stored. */
 function deploymentView({ id, module, deployedAt, tenant }: DeploymentRow): Record<string, unknown> {
   return {
     id,

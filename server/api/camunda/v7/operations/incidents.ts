@@ -54,7 +54,7 @@ const open: Query<FoundIncident> = {
     causeIncidentId: is('id'),
     rootCauseIncidentId: is('id'),
     incidentType: (fields, name) => [isIn('kind', ...(KINDS.get(fields.text(name) ?? '') ?? []))],
-    // Camunda repeats an incident in each caller. Here it is listed once, and found by its callers too.
+    // Camunda repeats an incident in each calling instance. We list it once, and this filter also finds it by its callers' ids.
     processInstanceId: is('within'),
     executionId: is('instanceId'),
     processDefinitionId: byDefinition,

@@ -26,7 +26,7 @@ import {
 import { route } from '../protocol.ts';
 import { readConditions } from '../variable-conditions.ts';
 
-/** Called only for a field that the request has set. */
+/** Converts a filter field to criteria. It is called only if the request sets the field. */
 export type Filter<Row> = (fields: CamundaFields, name: string) => readonly Criterion<Row>[];
 
 type FieldFilter<Field extends string> = (fields: CamundaFields, name: string) => readonly Condition<Field>[];
@@ -41,7 +41,7 @@ export interface Query<Row> {
   readonly orders: Readonly<Record<string, FieldOf<Row>>>;
   /** Finds the row of `GET path/{id}`, if Camunda has that route. */
   readonly byId?: (id: string) => readonly Criterion<Row>[];
-  /** Camunda has no POST for it. */
+  /** Set if Camunda offers this query only by GET, and not by POST. */
   readonly isGetOnly?: true;
   /** Flags of the query string that `view` reads. */
   readonly options?: readonly string[];
@@ -66,7 +66,7 @@ export function time<Field extends string>(
   return (fields, name) => [{ field, operator, value: dateOf(fields, name) ?? new Date(0) }];
 }
 
-/** As in Camunda, `false` asks for nothing. */
+/** Creates a boolean filter. As in Camunda, `false` filters nothing out. */
 export function flag<Row>(...criteria: readonly Criterion<Row>[]): Filter<Row> {
   return (fields, name) => (fields.flag(name) === true ? criteria : []);
 }

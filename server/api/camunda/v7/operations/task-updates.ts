@@ -13,7 +13,7 @@ import { deleted, modified, put } from '../engine-variables.ts';
 import { command } from '../protocol.ts';
 import { userTaskIdOf, variablesToStore } from '../user-tasks.ts';
 
-/** Clients send back the whole task that they have read. Camunda passes over these too. */
+/** These fields of an update are ignored, as in Camunda, because clients send back the whole task that they have read. */
 const READ_ONLY = [
   ...[
     'id',
@@ -68,8 +68,8 @@ function change<Body>(
 }
 
 /**
- * As in Camunda, what the request leaves out is cleared. A description is not, because lists do not show it. A text that
- * comes back as it was shown stays as it is, because a sensitive value in it was masked.
+ * Updates a user task. As in Camunda, an omitted field is cleared, except the description, which lists do not show. A string that
+ * comes back as it was shown is left unchanged, because it may contain a masked value.
  */
 async function update(
   tasks: UserTasks,
