@@ -111,7 +111,7 @@ function reportOf(search: ValueSearch, foundCount: number, noun: string) {
   const { variable, value, indexedPaths, isHidden, scannedCount, reachedAt, isComplete } = search;
   const backTo = isComplete || reachedAt === null ? '' : `, as far as ${formatInstant(reachedAt)}`;
   const sentences = [
-    `Looked for “${value}” in ${variable ?? 'business keys, aliases and all variables'}.`,
+    `Looked for “${value}” in ${variable ?? 'business keys, correlation keys and all variables'}.`,
     indexedPaths.length > 0 && `Used the index of ${indexedPaths.join(', ')}.`,
     scannedCount > 0 && `Read ${plural(scannedCount, noun)} one by one${backTo}.`,
     isHidden &&

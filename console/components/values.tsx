@@ -13,6 +13,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   completed: 'good',
   active: 'good',
   failed: 'bad',
+  terminal: 'bad',
   poisoned: 'bad',
   error: 'bad',
   exhausted: 'bad',
@@ -27,6 +28,13 @@ const TONES: Readonly<Record<string, Tone>> = {
   paused: 'warn',
 };
 
+/** The API has several names for one state. The console shows the manual's term. */
+const LABELS: Readonly<Record<string, string>> = {
+  terminal: 'out of attempts',
+  exhausted: 'out of attempts',
+  poisoned: 'out of attempts',
+};
+
 export function Status({
   value,
   tone = TONES[value] ?? 'neutral',
@@ -34,7 +42,7 @@ export function Status({
   value: string;
   tone?: Tone | undefined;
 }) {
-  return <span class={`status ${tone}`}>{value}</span>;
+  return <span class={`status ${tone}`}>{LABELS[value] ?? value}</span>;
 }
 
 export function Time({ at }: { at: string | null | undefined }) {

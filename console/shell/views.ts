@@ -39,7 +39,7 @@ export const views: readonly View[] = [
   { group: 'Monitor', segment: '', label: 'Overview', icon: 'overview', needs: ['read'], List: Overview },
   { group: 'Monitor', segment: 'processes', label: 'Processes', icon: 'process', needs: ['read'], List: Processes, Detail: ProcessPage },
   { group: 'Monitor', segment: 'instances', label: 'Instances', icon: 'list', needs: ['read'], List: Instances, Detail: InstancePage },
-  { group: 'Monitor', segment: 'runs', label: 'Runs', icon: 'run', needs: ['read'], List: Runs, Detail: RunPage },
+  { group: 'Monitor', segment: 'runs', label: 'Jobs', icon: 'run', needs: ['read'], List: Runs, Detail: RunPage },
   { group: 'Monitor', segment: 'schedules', label: 'Schedules', icon: 'calendar', needs: ['read'], List: Schedules },
   { group: 'Monitor', segment: 'incidents', label: 'Incidents', icon: 'alert', needs: ['read'], List: Incidents },
   { group: 'Monitor', segment: 'operations', label: 'Operations', icon: 'repeat', needs: ['read'], List: Operations, Detail: OperationPage },

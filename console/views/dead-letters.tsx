@@ -25,7 +25,7 @@ export function DeadLetters() {
   return (
     <Page
       title="Dead letters"
-      summary="Messages, jobs, signals and timers that the engine refused, kept so that you can replay them."
+      summary="Messages, jobs, signals and timers that the engine refused, kept so that you can retry them."
     >
       <Card>
         <FilteredTable<DeadLetter>
@@ -106,7 +106,7 @@ function Actions({ letter }: { letter: DeadLetter & Payload }) {
       correction,
     );
     navigate(path`/console/${letter.kind === 'job' ? 'runs' : 'instances'}/${instanceId}`);
-    return duplicate ? `This ${letter.kind} had already been accepted.` : 'Replayed.';
+    return duplicate ? `This ${letter.kind} had already been accepted.` : 'Retried.';
   };
   const discard = async (): Promise<string> => {
     await request('DELETE', url);
@@ -118,7 +118,7 @@ function Actions({ letter }: { letter: DeadLetter & Payload }) {
       <Action label="Discard" title="Discard this dead letter" isDanger run={discard}>
         <p>It is deleted permanently.</p>
       </Action>
-      <Action label="Replay" title="Replay this dead letter" look="primary" run={replay}>
+      <Action label="Retry" title="Retry this dead letter" look="primary" run={replay}>
         <p>The engine treats it as if it had just arrived.</p>
         {original !== undefined && (
           <TextArea label="Body" name="body" initial={original} hint="You can correct it first." />

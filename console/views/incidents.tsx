@@ -20,8 +20,8 @@ import { OwnerLink } from './task.tsx';
 
 const KINDS: Readonly<Record<IncidentCause['kind'], string>> = {
   'instance-failed': 'Instance failed',
-  'task-terminal': 'Task failed',
-  'delivery-poisoned': 'Delivery given up',
+  'task-terminal': 'Task out of attempts',
+  'delivery-poisoned': 'Delivery out of attempts',
   'outcome-unknown': 'Outcome unknown',
   'dead-letter': 'Dead letter',
 };

@@ -169,7 +169,7 @@ function Controls({ operation: { action, state, pausedBy }, url }: { operation: 
         isDanger
         run={send('cancel', 'Operation cancelled.')}
       >
-        <p>The instances that it has not come to stay as they are. What it has done stays done.</p>
+        <p>The remaining instances stay as they are. The changes made so far are not undone.</p>
       </Action>
       {pausedBy?.code === 'SUTRA.OPERATION.MOSTLY_FAILING' && (
         <CommandForm

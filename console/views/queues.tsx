@@ -126,7 +126,7 @@ export function QueueTable({
         ],
         ['Locked', ({ locked }) => <Count value={locked} />, 'number'],
         ['Delayed', ({ delayed, held }) => <Count value={delayed + held} />, 'number'],
-        ['Failed', ({ failed }) => <Count value={failed} isBad />, 'number'],
+        ['Out of attempts', ({ failed }) => <Count value={failed} isBad />, 'number'],
       ]}
     />
   );
@@ -135,7 +135,7 @@ export function QueueTable({
 const SHOWN = [
   ['', 'All'],
   ['locked', 'Locked'],
-  ['failed', 'Failed'],
+  ['failed', 'Out of attempts'],
 ] as const;
 
 export function QueuePage({ id: channel }: { id: string }) {

@@ -15,7 +15,7 @@ const DUPLICATE_RISK =
 export function Replay({ id, channel }: { id: string; channel: string }) {
   if (!useCan('operate')) return null;
   return (
-    <DialogButton label="Replay" title={`Replay the task on ${channel}`}>
+    <DialogButton label="Retry task" title={`Retry the task on ${channel}`}>
       {(close) => <ReplayForm url={path`/admin/external-tasks/${id}/replay`} onClose={close} />}
     </DialogButton>
   );
@@ -24,6 +24,7 @@ export function Replay({ id, channel }: { id: string; channel: string }) {
 function ReplayForm({ url, onClose }: { url: string; onClose: () => void }) {
   const resource = useApi<ReplayPreview>(url, 'never');
   const preview = resource.data;
+  const canReplay = preview?.isReplayable === true;
   const upgrades = preview?.upgrades.filter(({ isSelectable }) => isSelectable) ?? [];
   const replay = async ({ maxAttempts, version }: FormValues): Promise<string> => {
     const upgrade = version
@@ -37,7 +38,7 @@ function ReplayForm({ url, onClose }: { url: string; onClose: () => void }) {
     return 'Workers can fetch the task again.';
   };
   return (
-    <CommandForm submit="Replay" isDisabled={preview?.isReplayable !== true} run={replay} onClose={onClose}>
+    <CommandForm submit="Retry task" isDisabled={!canReplay} run={replay} onClose={onClose}>
       <Loaded of={resource}>
         {({ isReplayable, reason, effect, lastError, executions, handlerVersion }) => (
           <>

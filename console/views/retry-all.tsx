@@ -29,7 +29,7 @@ type OtherGroup = IncidentGroup & { kind: OtherKind };
 const RETRIES: Readonly<Record<OtherKind, readonly [effect: string, urlOf: (incident: Incident) => string]>> =
   {
     'task-terminal': [
-      'Each task gets new retries, and workers run it again. If an earlier attempt had its effect, that may happen twice.',
+      'Each task gets new attempts, and workers run it again. If an earlier attempt had its effect, that may happen twice.',
       ({ subjectId }) => path`/admin/external-tasks/${subjectId ?? ''}/retries`,
     ],
     'delivery-poisoned': [
@@ -37,7 +37,7 @@ const RETRIES: Readonly<Record<OtherKind, readonly [effect: string, urlOf: (inci
       ({ subjectId }) => path`/admin/deliveries/${subjectId ?? ''}/requeue`,
     ],
     'dead-letter': [
-      'Each dead letter is replayed as if it had just arrived.',
+      'Each dead letter is processed as if it had just arrived.',
       ({ subjectId }) => path`/admin/dead-letters/${subjectId ?? ''}/replay`,
     ],
   };

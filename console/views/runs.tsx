@@ -29,8 +29,8 @@ function State({ status }: { status: string }) {
 export function Runs() {
   return (
     <Page
-      title="Runs"
-      summary="Work that a program enqueues step by step, without a model."
+      title="Jobs"
+      summary="A job is a task without a process. Each row is a run, which groups one or more jobs."
       actions={<Tabs name="status" label="State" tabs={STATES} />}
     >
       <Card>
@@ -54,7 +54,7 @@ export function Runs() {
             ['Module', ownerOf],
             ['State', (row) => <State {...row} />],
             ['Started', ({ createdAt }) => <Time at={createdAt} />],
-            ['Steps', ({ stepCount }) => stepCount, 'number'],
+            ['Jobs', ({ stepCount }) => stepCount, 'number'],
           ]}
         />
       </Card>
@@ -70,7 +70,7 @@ export function RunPage({ id }: { id: string }) {
       {(run) => (
         <Page
           title={run.name}
-          parent={['Runs', '/console/runs']}
+          parent={['Jobs', '/console/runs']}
           badge={<State {...run} />}
           actions={
             <>
@@ -82,7 +82,7 @@ export function RunPage({ id }: { id: string }) {
                   isDanger
                   run={() => post(`${url}/cancel`).then(() => 'Cancelled.')}
                 >
-                  <p>Every step that has not ended is cancelled.</p>
+                  <p>Every job that has not ended is cancelled.</p>
                 </Action>
               )}
             </>
@@ -95,11 +95,11 @@ export function RunPage({ id }: { id: string }) {
                 Module: ownerOf(run),
                 Started: <Time at={run.createdAt} />,
                 Ended: run.endedAt && <Time at={run.endedAt} />,
-                'Takes more steps': run.isFinished ? 'no' : 'yes',
+                'Takes more jobs': run.isFinished ? 'no' : 'yes',
               }}
             />
           </Card>
-          <Card title="Steps">
+          <Card title="Jobs">
             <Steps url={url} />
           </Card>
           {run.stepCount === 1 && <Attempts attempts={run.steps[0]?.executions ?? []} />}
@@ -112,7 +112,7 @@ export function RunPage({ id }: { id: string }) {
 function StepActions(step: Step) {
   return (
     <div class="row end">
-      <DetailsButton title={`Step on ${step.channel}`}>
+      <DetailsButton title={`Job on ${step.channel}`}>
         <Facts
           facts={{
             Id: <code>{step.id}</code>,
@@ -135,10 +135,10 @@ function Steps({ url }: { url: string }) {
     <PagedTable<Step>
       url={url}
       field="steps"
-      empty="It has no step yet."
+      empty="It has no job yet."
       columns={[
         [
-          'Step',
+          'Job',
           (row) => (
             <>
               <TwoLines below={shortId(row.id)}>

@@ -41,7 +41,7 @@ export function Services() {
   return (
     <Page
       title="Services"
-      summary="The systems that your workers call. A policy protects one from too much work."
+      summary="The systems that your workers call. Limit or pause a service to protect its system."
     >
       <Card>
         <Loaded of={useServices()}>

@@ -12,7 +12,7 @@ export function Settings() {
   return (
     <Page
       title="Settings"
-      summary="Those of the replica that answered. To change one, edit its source and restart. For a ceiling, SIGHUP is enough."
+      summary="These are the settings of the replica that answered. To change one, edit its source and restart. For a ceiling, SIGHUP is enough."
       actions={
         <Tabs
           name="show"

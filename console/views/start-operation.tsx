@@ -18,9 +18,9 @@ import { useVersions, versionOption } from './versions.ts';
 const EFFECTS: Readonly<Record<ActionName, string>> = {
   retry: 'Each failed instance runs its failed elements again. Remove the cause first.',
   cancel:
-    'Each instance ends where it is, and its tasks, timers and deliveries are withdrawn. This cannot be undone.',
+    'Each instance ends where it is, and its tasks, timers and deliveries are removed. This cannot be undone.',
   migrate: 'Each instance goes on with the other version. One that does not fit it stays as it is.',
-  move: 'The token leaves its element, whose work is withdrawn, and begins at the other.',
+  move: 'The token leaves its element, whose work is removed, and begins at the other.',
 };
 
 interface FormProps {

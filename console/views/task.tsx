@@ -13,7 +13,7 @@ import { Attempts, useAttempts } from './attempts.tsx';
 import { Replay } from './replay.tsx';
 
 function phaseOf(task: Task): readonly [phase: string, note: string | null] {
-  if (task.state !== 'open') return [task.state, task.lastError];
+  if (task.state !== 'open') return [task.state === 'failed' ? 'terminal' : task.state, task.lastError];
   if (task.lockOwner !== null)
     return ['locked', `by ${task.lockOwner}, expires ${formatRelative(task.visibleAt)}`];
   if (task.isHeld) return ['held', 'until its instance is repaired'];

@@ -159,7 +159,7 @@ function Trend({
   timings: Timings;
   timing: Timing | null | undefined;
 }) {
-  if (!timing) return <Empty icon="inbox">Nothing of this ended in the period.</Empty>;
+  if (!timing) return <Empty icon="inbox">Nothing ended here in this period.</Empty>;
   const [unit, size] = unitOf(Math.max(...timing.trend.map(({ p95Ms }) => p95Ms)));
   const valuesOf = (field: 'p50Ms' | 'p95Ms'): number[] =>
     Array.from(
@@ -192,7 +192,7 @@ function ElementTable(props: { elements: readonly ElementTiming[]; measure: Meas
     <Table
       rows={elements.toSorted((one, other) => (other[measure]?.p95Ms ?? -1) - (one[measure]?.p95Ms ?? -1))}
       keyOf={({ elementId }) => elementId}
-      empty="No element was left in this period."
+      empty="No element ended in this period."
       columns={[
         [
           'Element',

@@ -84,7 +84,9 @@ function Locks() {
     <Card
       title="Locked tasks"
       actions={
-        locked.data?.nextCursor && <span class="muted">The 20 oldest. Each queue lists all of its own.</span>
+        locked.data?.nextCursor && (
+          <span class="muted">These are the 20 oldest. Open a queue to see all its tasks.</span>
+        )
       }
     >
       <Loaded of={locked}>

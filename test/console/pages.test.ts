@@ -160,9 +160,9 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await admin.post('/channels/parcel-delivered', { orderId: 'D1' });
       await go('dead-letters');
       await page.getByRole('link', { name: 'Message on parcel-delivered' }).click();
-      await button('Replay').click();
+      await button('Retry').click();
       await page.getByRole('dialog').getByLabel('Body').fill('{"orderId":"D-1"}');
-      await confirm('Replay');
+      await confirm('Retry');
       await see('Instance completed');
     });
 
@@ -259,7 +259,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       for (const channel of ['reserve-stock', 'charge-card']) await work(admin, channel);
     });
 
-    it('shows a run with its steps, and replays one after a warning', async (test) => {
+    it('shows a run with its jobs, and retries one after a warning', async (test) => {
       runId = (await admin.post('/sutra/runs', { name: 'refund 17', tenant: 'acme', module: 'shop' })).body
         .id;
       await admin.post(`/sutra/runs/${runId}/steps`, { channel: 'book-parcel', input: {}, maxAttempts: 1 });
@@ -272,9 +272,10 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const { page, button, confirm, see } = await tabOf(test, ADMIN_KEY, 'runs');
       await page.getByRole('link', { name: 'refund 17' }).click();
       await see('no label');
-      await button('Replay').click();
+      await see('out of attempts');
+      await button('Retry task').click();
       await see('An earlier attempt may have had its effect.');
-      await confirm('Replay');
+      await confirm('Retry task');
       await work(admin, 'book-parcel');
       await see('succeeded');
     });

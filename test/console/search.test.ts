@@ -46,7 +46,9 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         await page.keyboard.type(`${text}\n`);
       };
       await search('<img src=x>');
-      await see('1 instance found. Looked for “<img src=x>” in business keys, aliases and all variables.');
+      await see(
+        '1 instance found. Looked for “<img src=x>” in business keys, correlation keys and all variables.',
+      );
       assert.equal(await page.locator('img').count(), 0);
       await search('order.orderId=4711');
       await see('1 instance found. Looked for “4711” in order.orderId. Used the index of order.orderId.');

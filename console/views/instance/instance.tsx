@@ -142,7 +142,7 @@ function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameO
             Version: deployment && `${deployment.version} (${deployment.state})`,
             Started: formatInstant(instance.createdAt),
             Duration: durationOf(instance),
-            Aliases:
+            'Correlation keys':
               aliases.length > 0 &&
               aliases
                 .slice(0, 10)

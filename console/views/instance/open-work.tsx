@@ -97,7 +97,7 @@ function DeliveryItem({ delivery, name }: { delivery: Delivery; name: string }) 
         </TwoLines>
       </div>
       {canRequeue && (
-        <Action label="Send again" title={`Send the delivery to ${delivery.channel} again`} run={requeue}>
+        <Action label="Retry delivery" title={`Send the delivery to ${delivery.channel} again`} run={requeue}>
           <p>It is sent at once, with the same idempotency key.</p>
         </Action>
       )}

@@ -37,7 +37,7 @@ export function Repairs(props: RepairProps) {
               onClose={close}
             >
               <p>
-                The instance ends where it is, and its tasks, timers and deliveries are withdrawn. This cannot
+                The instance ends where it is, and its tasks, timers and deliveries are removed. This cannot
                 be undone.
               </p>
             </PreviewedCommand>
