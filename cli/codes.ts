@@ -1,4 +1,4 @@
-/** The codes of faults that only the command line meets. */
+/** These error codes occur only in the `sutra` command. */
 import type { CodeTable } from '../base/engine-error.ts';
 
 export const cliCodes = {

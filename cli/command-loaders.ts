@@ -1,7 +1,4 @@
-/**
- * The sub-commands, each loaded only when it is asked for: to load all of them takes a second, which whoever runs one of
- * them in a loop would wait for every time.
- */
+/** Loads each sub-command on demand. Loading all of them takes a second, which a script would pay on every call. */
 import type { Command } from 'commander';
 
 const loaders: ReadonlyMap<string, () => Promise<Command>> = new Map([
@@ -30,7 +27,7 @@ export async function listedCommands(): Promise<readonly Command[]> {
   return [...(await Promise.all([...loaders.values()].map((load) => load()))), ...groupedCommands()];
 }
 
-/** Every spelling that works, the former ones too. */
+/** Returns the commands under every spelling that works, including the former names. */
 export async function everyCommand(): Promise<readonly Command[]> {
   return [...(await listedCommands()), ...(await import('./operate/commands.ts')).formerCommands()];
 }
@@ -41,7 +38,7 @@ export interface CommandLine {
   readonly words: readonly string[];
 }
 
-/** @param words those after `sutra` */
+/** @param words the arguments after `sutra` */
 export async function readCommandLine(words: readonly string[]): Promise<CommandLine> {
   const [name = '', ...rest] = words;
   if (['--version', '-V', '--help', '-h'].includes(name)) return { commands: [], words };

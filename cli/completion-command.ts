@@ -4,11 +4,11 @@
  */
 import { Argument, Command, type Option } from 'commander';
 
-/** A place in the tree, and what may be typed there. */
+/** A place is one command in the tree of commands, with the words and options that may follow it. */
 interface Place {
-  /** Such as `sutra/task/list`. */
+  /** The path names the command, such as `sutra/task/list`. */
   readonly path: string;
-  /** The commands below it, or the fixed values of its argument. With none, the shell completes file names. */
+  /** The words are the sub-commands, or the fixed values of the argument. With none, the shell completes file names. */
   readonly words: readonly string[];
   readonly options: readonly Option[];
 }
@@ -48,7 +48,7 @@ function flagsOf({ short, long }: Option): readonly string[] {
   return [short, long].filter((flag) => flag !== undefined);
 }
 
-/** The part that bash and zsh share. From `typed`, `previous` and `current` it sets `offer`. */
+/** Returns the shell code that bash and zsh share. It sets the variable `offer` from `typed`, `previous` and `current`. */
 function offerOf(places: readonly Place[]): string {
   const rules = places.flatMap(({ path, words, options }) => {
     const patterns = (some: readonly Option[]): string =>

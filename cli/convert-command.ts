@@ -20,7 +20,7 @@ interface Output {
 }
 
 const FLOW = /\.ya?ml$/i;
-/** Also as other engines name them: order.bpmn20.xml. */
+/** This matches the extension of a BPMN file, including that of other engines, as in order.bpmn20.xml. */
 const MODEL = /\.bpmn$|(?:\.bpmn(?:20)?)?\.xml$/i;
 
 export function convertCommand(): Command {
@@ -48,7 +48,7 @@ async function convert(file: string, options: ConvertOptions): Promise<void> {
     process.exitCode = 1;
     return;
   }
-  // All or none: a second one may be there already.
+  // All paths are checked first, so that nothing is written if one of the files exists.
   if (options.force !== true) outputs.forEach(({ path }) => refuseExisting(path));
   for (const output of outputs) await write(output);
 }

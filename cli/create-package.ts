@@ -1,8 +1,8 @@
 /**
- * A package folder from the templates in `cli/templates`, which are a package of their own called `my-package`.
+ * Creates a package folder from `cli/templates`, whose files form a package called `my-package`.
  *
- * C1 Nothing that is there is changed: the folder is new, or empty.
- * C2 All files are made and checked before the first one is written; what is written has no finding.
+ * C1 No existing file is changed: the folder must be new or empty.
+ * C2 All files are generated and checked before the first is written, and the package has no finding.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
@@ -17,15 +17,15 @@ import type { CliCode } from './codes.ts';
 
 export interface CreateOptions {
   readonly tenant: string;
-  /** The process as a YAML flow, or as a BPMN model with a diagram. */
+  /** The process is written as a YAML flow, or as a BPMN model with a diagram. */
   readonly notation: Notation;
-  /** A TypeScript project, with the package in its folder `workflow`. Default: false. */
+  /** If this is true, the package goes into the folder `workflow` of a new TypeScript project. Default: false. */
   readonly isProject?: boolean;
 }
 
 export type Notation = keyof typeof notations;
 
-/** The folder of templates, and where in it the model is. */
+/** Each notation has a folder of templates, and the path of its model in that folder. */
 const notations = {
   flow: { folder: 'flow', model: 'flows/my-package.yaml' },
   bpmn: { folder: 'bpmn', model: 'bpmn/my-package.bpmn' },
@@ -34,7 +34,7 @@ const notations = {
 const NAME_RULE =
   'a lower case letter, then lower case letters, digits and single "-", 50 characters at most';
 
-/** Texts by their paths in the package, sorted. */
+/** This maps each path in the package to the file's content, sorted by path. */
 type Texts = ReadonlyMap<string, string>;
 type Files = ReadonlyMap<string, string | Uint8Array>;
 
@@ -43,7 +43,7 @@ const FLOW_SCHEMA_LINE =
   '# yaml-language-server: $schema=../../node_modules/sutra-engine/docs/flow.schema.json\n';
 
 /**
- * Writes a package whose name is that of the folder. Answers the paths of its files.
+ * Writes a package that is named after its folder, and returns the paths of its files.
  * @throws EngineError SUTRA.CLI.NAME_INVALID, .FOLDER_NOT_EMPTY, .FOLDER_UNWRITABLE, .PACK_FAILED
  */
 export async function createPackage(folder: string, options: CreateOptions): Promise<readonly string[]> {
@@ -108,7 +108,7 @@ async function packageTexts(name: string, { tenant, notation, isProject }: Creat
   return new Map([...templates].map(([path, text]) => [named(path), named(text)] as const).sort(byPath));
 }
 
-/** Only the name can be wrong: a process and an element of it cannot have one id. */
+/** Compiles the new package. That fails only if its name, which is the process's id, is also the id of an element. */
 function compile(name: string, texts: Texts): PackageModel {
   const encoder = new TextEncoder();
   const files = [...texts].map(([path, text]) => ({ path, content: encoder.encode(text) }));
@@ -118,7 +118,7 @@ function compile(name: string, texts: Texts): PackageModel {
   throw fault('SUTRA.CLI.NAME_INVALID', message);
 }
 
-/** C1 */
+/** Throws unless the folder is missing or empty. */
 async function refuseContent(folder: string): Promise<void> {
   const names = await readdir(folder).catch((cause: unknown) => {
     if (reasonOf(cause) === 'ENOENT') return [];

@@ -60,7 +60,7 @@ function subcommand(name: string): Command {
 
 async function run(options: DbOptions, migration: Migration | null): Promise<void> {
   const settings = settingsOf(options);
-  // Only here: the help need not wait for the database drivers to load.
+  // The import is lazy, so that the help does not wait for the database drivers to load.
   const { administerDatabase } = await import('../server/database-admin.ts');
   const report = await administerDatabase(settings, migration);
   process.stdout.write(`${options.json === true ? JSON.stringify(report, null, 2) : format(report)}\n`);
@@ -96,7 +96,7 @@ function settingsOf({ config }: DbOptions): Settings {
   return loadSettings(config === undefined ? {} : { configFile: config }).settings;
 }
 
-/** A line on standard error for each table, and every two seconds. */
+/** Returns a function that prints progress on standard error, for each new table and otherwise every two seconds. */
 function progressPrinter(): (progress: RekeyProgress) => void {
   let last = { table: '', at: 0 };
   return ({ table, doneCount, totalCount }) => {

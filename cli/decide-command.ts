@@ -17,7 +17,6 @@ interface DecideOptions {
   readonly json?: true;
 }
 
-/** A decision and what it gives. */
 interface Outcome {
   readonly decision: Decision;
   readonly value: FeelValue;

@@ -1,4 +1,4 @@
-/** A decision model on disk, with the models beside it that it imports. */
+/** Reads a DMN file from disk, with the models in its folder that it imports. */
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { EngineError } from '../base/engine-error.ts';
@@ -10,8 +10,8 @@ import { standardFileName } from '../definitions/package/standard-names.ts';
 import type { CliCode } from './codes.ts';
 
 /**
- * The file and, after it, those of its folder that it imports, also through each other. A file that cannot be read as a
- * decision model is imported by nobody.
+ * Returns the file, followed by the files of its folder that it imports, directly or indirectly. Other files that cannot be read
+ * as decision models are ignored.
  * @throws EngineError SUTRA.CLI.FILE_UNREADABLE
  */
 export async function readDecisionFiles(path: string): Promise<readonly PackageFile[]> {

@@ -7,7 +7,7 @@ import { isContext, type Context, type Value } from '../definitions/data/values/
 import type { Decision } from '../definitions/dmn/decisions.ts';
 import type { CliCode } from './codes.ts';
 
-/** Names that a message lists. */
+/** An error message lists at most this many names. */
 const MAX_LISTED = 10;
 
 /** @throws EngineError SUTRA.CLI.INPUT_INVALID */
@@ -32,7 +32,7 @@ export function refuseUnknownInputs(inputs: Context, decisions: readonly Decisio
 }
 
 /**
- * A decision, a decision service or a knowledge model, by its id or else by its name.
+ * Finds a decision, a decision service or a knowledge model by its id, or else by its name.
  * @throws EngineError SUTRA.CLI.DECISION_UNKNOWN
  */
 export function findDecision(reference: string, decisions: readonly Decision[]): Decision {
@@ -47,7 +47,7 @@ export function findDecision(reference: string, decisions: readonly Decision[]):
   throw new EngineError(code, message);
 }
 
-/** The nearest name, or what there is when none is near. */
+/** Returns the end of an error message, which suggests the nearest known name or else lists the known names. */
 function suggestion(name: string, known: Iterable<string>): string {
   const near = nearestName(name, known);
   if (near !== null) return `; did you mean ${quoteText(near)}?`;

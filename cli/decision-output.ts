@@ -9,7 +9,7 @@ import { FeelFunction, FeelRange, type FeelValue } from '../definitions/feel/run
 import { isFeelContext, isList } from '../definitions/feel/value-kind.ts';
 
 /**
- * The value as one that JSON has a form for: ranges and functions are strings, their FEEL text.
+ * Converts a FEEL value into one that JSON can hold. Ranges and functions become strings with their FEEL text.
  * @throws EngineError SUTRA.CODEC.TOO_DEEP
  */
 export function toJsonValue(value: FeelValue, depth = 0): Value {
@@ -23,15 +23,15 @@ export function toJsonValue(value: FeelValue, depth = 0): Value {
   return Object.fromEntries(entries);
 }
 
-/** Plain data with values in it as JSON text on several lines, numbers with all their digits. */
+/** Formats data as indented JSON, and keeps all digits of its numbers. */
 export function formatJson(data: unknown): string {
   return indent(toPlainJson(data));
 }
 
-/** Strings, an empty list or object, and what begins, divides or ends the others. */
+/** This matches one token of compact JSON. An empty list or object counts as one token. */
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\[\]|\{\}|[[{,:}\]]|[^"[\]{},:]+/g;
 
-/** The same JSON with a line for each element: on the text, since a JS number would not have all digits. */
+/** Indents JSON without parsing it, because a JavaScript number would lose digits. */
 function indent(json: string): string {
   let depth = 0;
   const newLine = (): string => `\n${'  '.repeat(depth)}`;

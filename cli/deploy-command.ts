@@ -8,7 +8,7 @@ import { clientOf, withEngineOptions, type EngineOptions } from './client/engine
 import { textOf, type Row } from './client/row.ts';
 import { upload } from './client/upload.ts';
 
-/** A save is deployed at the second look that sees it. */
+/** A saved file is deployed at the second poll that sees it. */
 const LOOK_MS = 200;
 
 export function deployCommand(): Command {
@@ -26,7 +26,7 @@ export function deployCommand(): Command {
 
 /** Runs until the process is ended. */
 async function watch(folder: string, options: EngineOptions): Promise<void> {
-  // Only here, because lint takes long to load.
+  // The import is lazy, because lint takes long to load.
   const { PackageWatch, requirePackages, say } = await import('./dev/package-watch.ts');
   await requirePackages(folder);
   const packages = new PackageWatch({ folder, client: clientOf(options), lint: {}, typesFile: null });

@@ -1,8 +1,8 @@
 import { EngineError } from '../base/engine-error.ts';
 
 /**
- * Says what went wrong on standard error and sets the exit code: 2 for what the user can correct (a coded
- * error), 70 (EX_SOFTWARE) for a bug of ours, then with its stack.
+ * Prints an error on standard error and sets the exit code. A coded error, which the user can correct, gives 2. A bug gives 70
+ * (EX_SOFTWARE), and is printed with its stack.
  */
 export function reportFailure(error: unknown): void {
   if (error instanceof EngineError) {

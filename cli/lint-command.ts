@@ -61,7 +61,7 @@ function wholeNumber(text: string): number {
   throw new InvalidArgumentError('It must be a whole number.');
 }
 
-/** Not for a file or a pipe; NO_COLOR and TERM are respected. */
+/** Output has colours only in a terminal, and only if NO_COLOR and TERM allow them. */
 function hasColours(): boolean {
   return process.stdout.isTTY && process.stdout.hasColors();
 }

@@ -1,9 +1,8 @@
 /**
  * `sutra lint` takes package folders and files, and checks each of them separately.
  *
- * G1 One that cannot be read is a finding, and the others are checked all the same.
- * G2 A finding names its file as one finds it from where the command was started; what is about a package as a whole
- *    names its folder.
+ * G1 A target that cannot be read gives a finding, and the other targets are still checked.
+ * G2 A finding's path is relative to the working directory. A finding about a whole package names the package's folder.
  */
 import { stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
@@ -15,7 +14,7 @@ import { standardFileName } from '../definitions/package/standard-names.ts';
 import type { CliCode } from './codes.ts';
 import { readDecisionFiles, readInputFile } from './decision-files.ts';
 
-/** In the order of the targets. One that is named twice is checked once. */
+/** Returns the findings in the order of the targets. A target that is named twice is checked once. */
 export async function lintTargets(
   targets: readonly string[],
   options: LintOptions = {},
@@ -50,7 +49,7 @@ function withSlashes(path: string): string {
   return normal.length > 1 && normal.endsWith('/') ? normal.slice(0, -1) : normal;
 }
 
-/** G2 */
+/** Returns a function that puts the package's folder before the path of a finding. */
 export function inFolder(folder: string): (finding: Finding) => Finding {
   return (finding) => {
     const { file } = finding.place;

@@ -1,9 +1,8 @@
-/** The engine's modules, loaded only by the command that needs them. */
 import type { startEngine } from '../server/engine.ts';
 
 /**
- * `pg` asks `navigator` whether it runs on Cloudflare. Before Node 21 there is none, and it makes a `Response` to find out,
- * which loads all of `fetch`: a twentieth of a start-up. So there is one meanwhile, as later versions have it.
+ * Imports the engine on demand. `pg` reads `navigator` to detect Cloudflare. Node 20 has none, so `pg` creates a `Response`,
+ * which loads all of `fetch` and costs a twentieth of the start-up. A temporary `navigator` prevents that.
  */
 export async function loadEngine(): Promise<{ readonly startEngine: typeof startEngine }> {
   const isLent = !('navigator' in globalThis);

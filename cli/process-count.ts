@@ -1,9 +1,9 @@
-/** The value of `sutra serve --processes`. */
+/** Parses the value of `sutra serve --processes`. */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { InvalidArgumentError } from 'commander';
 
-/** Far more than a database has connections for. */
+/** This limit is far more processes than a database has connections for. */
 const MAX_PROCESSES = 256;
 
 export function processCount(text: string): number {
@@ -12,7 +12,7 @@ export function processCount(text: string): number {
   throw new InvalidArgumentError(`It must be auto, or a whole number from 1 to ${MAX_PROCESSES}.`);
 }
 
-/** A container's limit in cores (cgroup v2). Node 20 counts all cores of the machine instead. */
+/** Returns the container's CPU limit in cores (cgroup v2), because Node 20 counts all cores of the machine. */
 function coreQuota(): number {
   try {
     const [quota, period] = readFileSync('/sys/fs/cgroup/cpu.max', 'utf8').split(' ');

@@ -1,9 +1,6 @@
 /**
- * Results of scenarios for people and for programs.
- *
- * O1 A scenario is one line; what a name or a value holds cannot begin another one.
- * O2 A failed one says for each mismatch where it is expected, what was expected and what was found, and the path
- *    that was taken.
+ * Formats the results of scenarios as text or JSON. A scenario takes one line, and no name or value can start another. A failed
+ * scenario also shows the path taken, and each mismatch with its place and its expected and actual values.
  */
 import type { Finding } from '../base/engine-error.ts';
 import type { Mismatch, ScenarioResult } from '../server/simulator/run-scenarios.ts';
@@ -43,7 +40,7 @@ export function formatSummary(results: readonly ScenarioResult[], findings: read
   return parts.join(', ');
 }
 
-/** The shape is in docs/reference/testing.md. `findings`: of scenario files that cannot be run. */
+/** docs/reference/testing.md describes this JSON. `findings` are the errors of scenario files that cannot be run. */
 export function formatResultsJson(results: readonly ScenarioResult[], findings: readonly Finding[]): string {
   const failedCount = results.filter(({ isPassed }) => !isPassed).length;
   return JSON.stringify(

@@ -44,7 +44,7 @@ SIGHUP reads the ceilings of the file again.
 }
 
 async function serve({ config, processes, supervised }: ServeOptions): Promise<void> {
-  // Only here: the other commands, and the help, need not wait for these to load.
+  // These imports are lazy, so that the other commands and the help do not wait for them.
   if (supervised === true) return (await import('../server/processes/supervised.ts')).joinSupervisor(start);
   const load = (): LoadedSettings => loadSettings(config === undefined ? {} : { configFile: config });
   const loaded = load();

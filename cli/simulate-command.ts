@@ -52,7 +52,7 @@ async function simulate(
   const reading = readScenarios(chosen, model);
   const results: ScenarioResult[] = [];
   if (reading.scenarios.length > 0) {
-    // Only here: a faulty file need not wait for a whole engine to load.
+    // The import is lazy, so that an invalid file is reported without loading the engine.
     const { runScenarios } = await import('../server/simulator/run-scenarios.ts');
     for await (const result of runScenarios({
       scenarios: reading.scenarios,
@@ -81,7 +81,10 @@ function report(
   if (findings.length > 0 || results.some(({ isPassed }) => !isPassed)) process.exitCode = 1;
 }
 
-/** All, or those that are named: by their path in the package, from here, or by their file's name. @throws EngineError SUTRA.SCENARIO.NONE_FOUND */
+/**
+ * Returns the named scenarios, or all. A name is a file's name, or its path from the package or the working directory.
+ * @throws EngineError SUTRA.SCENARIO.NONE_FOUND
+ */
 function chooseScenarios(
   files: readonly PackageFile[],
   folder: string,

@@ -1,22 +1,23 @@
 /**
- * V8's defaults are those of a browser's tab. These are for a process that is the engine's alone; `docs/reference/performance.md` has what each gave.
- * Only on the version on which they were measured: others lack some of them, and would complain. Node's command line has the last word.
+ * Tunes V8, whose defaults suit a browser tab, for a process that runs only the engine; see `docs/reference/performance.md`. The
+ * flags are set only on the version on which they were measured, because other versions lack some and would complain. A flag on
+ * Node's command line takes precedence.
  */
 import { setFlagsFromString } from 'node:v8';
 
-/** Before the engine is loaded. */
+/** Call this before the engine is loaded. */
 export function tuneV8(): void {
   // Left to itself, V8 collects all of a small heap after every 8 MB or so.
   setUnlessGiven('--heap-growing-percent=150');
-  // With many models deployed, turns cost less so. A guess why: code that made long-lived objects for them also makes those of turns.
+  // This makes turns cheaper when many models are deployed. A guess is that models and turns share allocation sites.
   setUnlessGiven('--no-allocation-site-pretenuring');
-  // The embedded database is WebAssembly. With the usual 1,800,000, V8 spends seconds on optimising what only its start runs.
+  // The embedded database is WebAssembly. With the default of 1,800,000, V8 spends seconds optimising its start-up code.
   setUnlessGiven('--wasm-tiering-budget=50000000');
 }
 
 /**
- * After the start-up, whose code runs once. V8 optimises a function once it has run a budget of bytecode, usually 67,584 bytes. What runs
- * once for each turn or batch is short, and would need thousands of orders.
+ * Makes V8 optimise functions sooner. By default it waits for 67,584 bytes of executed bytecode, which the short functions of a
+ * turn reach only after thousands of orders. Call this after the start-up, whose code runs only once.
  */
 export function compileSooner(): void {
   setUnlessGiven('--interrupt-budget=10000');

@@ -1,4 +1,3 @@
-/** The BPMN and DMN files in a project's folder. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { EngineError } from '../../base/engine-error.ts';
@@ -12,7 +11,7 @@ export function isDecisionFile(path: string): boolean {
 }
 
 /**
- * Paths below the folder, sorted. Links are not followed, and what a build has copied is left out.
+ * Returns the sorted paths of the BPMN and DMN files below a folder. It skips links and a build's output.
  * @throws EngineError SUTRA.CLI.FILE_UNREADABLE
  */
 export async function modelPaths(folder: string, below = ''): Promise<readonly string[]> {

@@ -1,4 +1,4 @@
-/** An assessment as text or as a web page. Both show one outline, in which whatever a model says is only text. */
+/** Formats an assessment as text or as a web page. Both show the same outline, and treat a model's strings as plain text. */
 import type { AssessedModel, Assessment, Handler, Note, Use } from './assessment.ts';
 
 interface Item {
@@ -74,7 +74,7 @@ function noteLines({ code, message, remedy, line }: Note): readonly string[] {
   ];
 }
 
-/** Where a handler is used, and what it must do there. */
+/** Returns lines that say where a handler is used, and what it must do there. */
 export function useLines({ file, line, element, name, work, operands }: Use): readonly string[] {
   const code =
     work.script ??
@@ -100,7 +100,7 @@ export function useLines({ file, line, element, name, work, operands }: Use): re
   ];
 }
 
-/** Nothing in a model may control a terminal, end a line or turn the direction of the text. */
+/** Replaces the characters with which a model could control a terminal, end a line or change the direction of the text. */
 export function oneLine(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, ' ');
 }

@@ -1,4 +1,4 @@
-/** The TypeScript of one worker for all code of a project, with a file of handlers for each class, bean or process. */
+/** Generates one TypeScript worker for all code of a project, with a file of handlers for each class, bean or process. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { CODE_HEADER } from '../../definitions/model/vendor-model.ts';
 import { CODE_CHANNEL, type Handler } from './assessment.ts';
@@ -46,7 +46,7 @@ export type Variables = Record<string, unknown>;
 export type Handlers = Record<string, (task: Task<Variables>, work: Work) => Promise<Variables>>;
 `;
 
-/** By their paths. */
+/** Returns the source of each file of the worker, by its path. */
 export function workerFiles(handlers: readonly Handler[]): ReadonlyMap<string, string> {
   const byOwner = new Map<string, Handler[]>();
   for (const handler of handlers) getOrAdd(byOwner, handler.owner, () => []).push(handler);

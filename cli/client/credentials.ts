@@ -1,4 +1,4 @@
-/** `--header 'Authorization: Bearer env:NAME'`: what the engine, or a proxy before it, wants to see of each call. */
+/** Reads options such as `--header 'Authorization: Bearer env:NAME'`, which add a header to each request to the engine. */
 import { InvalidArgumentError } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import type { SecretSource } from '../../config/secrets.ts';
@@ -6,9 +6,9 @@ import type { CliCode } from '../codes.ts';
 
 export interface HeaderOption {
   readonly name: string;
-  /** Before the secret, as `Bearer `; the whole value when there is none. */
+  /** This text precedes the secret, such as `Bearer `. Without a secret, it is the header's whole value. */
   readonly text: string;
-  /** `env:NAME` or `secret:NAME`; null: the value is the text. */
+  /** The reference is `env:NAME` or `secret:NAME`, or null if the header has no secret. */
   readonly reference: string | null;
 }
 
@@ -20,7 +20,7 @@ const secretHeaders: ReadonlySet<string> = new Set([
   'cookie',
   'x-api-key',
 ]);
-/** The client's own. */
+/** The client sets these headers itself, so `--header` refuses them. */
 const ownHeaders: ReadonlySet<string> = new Set([
   'content-type',
   'content-length',
@@ -29,11 +29,11 @@ const ownHeaders: ReadonlySet<string> = new Set([
   'host',
 ]);
 
-/** For each `--header`. */
+/** Parses one `--header` option, and appends it to the earlier ones. */
 export function readHeader(text: string, before: readonly HeaderOption[] = []): readonly HeaderOption[] {
   const [, name = '', value = ''] = SHAPE.exec(text) ?? [];
   const lowerName = name.toLowerCase();
-  // The value is in no message: it may be what should have been a reference.
+  // No error message quotes the value, because it may be a secret.
   if (name === '') throw new InvalidArgumentError("It must be 'Name: value'.");
   if (ownHeaders.has(lowerName)) throw new InvalidArgumentError(`${name} is set by the client itself.`);
   if (before.some((header) => header.name === lowerName))
@@ -47,7 +47,10 @@ export function readHeader(text: string, before: readonly HeaderOption[] = []): 
   return [...before, { name: lowerName, text: reference === null ? value : prefix, reference }];
 }
 
-/** Reads the secrets anew each time: they rotate. @throws EngineError SUTRA.CLI.CREDENTIAL_MISSING */
+/**
+ * Resolves the headers' secrets on each call, because secrets can be rotated.
+ * @throws EngineError SUTRA.CLI.CREDENTIAL_MISSING
+ */
 export function resolveHeaders(
   headers: readonly HeaderOption[],
   secrets: SecretSource,
@@ -63,7 +66,7 @@ export function resolveHeaders(
   );
 }
 
-/** The variables that hold secrets of this process. */
+/** Returns the names of the environment variables from which the headers take secrets. */
 export function credentialVariables(headers: readonly HeaderOption[]): readonly string[] {
   return headers.flatMap(({ reference }) =>
     reference?.startsWith('env:') === true ? [reference.slice('env:'.length)] : [],

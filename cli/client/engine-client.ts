@@ -1,12 +1,10 @@
 /**
- * Speaks to a running engine over HTTP.
+ * The commands call a running engine through this HTTP client.
  *
- * C1 Every request has the key, because the audit log would record a try without it as a refusal. No credential is in a message.
- * C2 Each answer is one of: a JSON object; a `Refusal` with the engine's own code and detail; or an error that says that
- *    no engine answered. Nothing else leaves here.
- * C3 Only a request that the engine has certainly not taken is sent again by itself: one it had no capacity for, or
- *    refused for a wrong admin key.
- * C4 No redirect is followed: it would carry the command, and the key, to an address that nobody named.
+ * C1 Every request has the key, because the audit log would record a try without it as a refusal. No message has a credential.
+ * C2 A call returns a JSON object, throws a `Refusal` with the engine's code and detail, or throws because no engine answered.
+ * C3 A request is repeated only if the engine has certainly not carried it out, as when it had no capacity or refused the key.
+ * C4 No redirect is followed, because it would carry the command and the key to an address that the user did not name.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
@@ -19,16 +17,16 @@ import { isRow, rowOf, textOf, type Row } from './row.ts';
 export type Query = Readonly<Record<string, string | undefined>>;
 
 export interface EngineClientOptions {
-  /** Its path is a prefix: the engine may stand behind a proxy. */
+  /** The URL's path is a prefix of every route, because the engine may be behind a proxy. */
   readonly url: URL;
-  /** Undefined: the engine is expected to need none. */
+  /** The key is undefined if the engine is expected to need none. */
   readonly key: string | ClientCredentials | undefined;
-  /** Sent instead if the engine has no principals and refuses `key`, which is then meant for something else. */
+  /** The admin key is sent if the engine has no principals and refuses `key`, which then belongs to another program. */
   readonly adminKey?: string | undefined;
   /** These headers are sent with every call. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly fetch: typeof fetch;
-  /** Waits that long before a request is sent again. */
+  /** The client calls this function to wait before it repeats a request. */
   readonly sleep?: (ms: number) => Promise<void>;
 }
 
@@ -39,7 +37,7 @@ interface Request {
   readonly timeoutMs?: number | undefined;
 }
 
-/** The engine said no. */
+/** The client throws this error when the engine responds with an error status. */
 export class Refusal extends EngineError {
   readonly status: number;
 
@@ -48,15 +46,15 @@ export class Refusal extends EngineError {
     this.status = status;
   }
 
-  /** No other request of the same kind would fare better: the key is wrong, or the routes are closed. */
+  /** This is true if every similar request would be refused too, because the key is wrong or the routes are disabled. */
   get isOfTheCaller(): boolean {
     return this.status === 401 || this.status === 403 || this.code === 'SUTRA.ADMIN.DISABLED';
   }
 }
 
-/** Longer than any route takes that does not wait on purpose; a guess. */
+/** The timeout is longer than any route takes, unless the route waits on purpose. The value is a guess. */
 const TIMEOUT_MS = 60_000;
-/** Sent so often in all when the engine is at capacity; a queue drains within a second. */
+/** A request is sent at most this many times while the engine is at capacity. Its queue usually drains within a second. */
 const MAX_SENDS = 6;
 const MAX_WAIT_MS = 10_000;
 /** An answer wraps values, which may be 200 levels deep themselves. */
@@ -82,7 +80,7 @@ export class EngineClient {
     this.#sleep = sleep;
   }
 
-  /** By the engine's clock, when it answered last: ages do not depend on the clock here. */
+  /** Returns the engine's time at its last response, so that ages do not depend on this machine's clock. */
   get nowMs(): number {
     return this.#nowMs;
   }
@@ -128,14 +126,14 @@ export class EngineClient {
     }
   }
 
-  /** A URL such as `…/engine-rest` names no proxy: the engine itself gets the path, and has no such route. */
+  /** Detects a URL such as `…/engine-rest`, whose path is not a proxy's prefix: the engine got it, and has no such route. */
   async #isPrefixUnknown(response: Response): Promise<boolean> {
     if (response.status !== 404 || this.#prefix === '') return false;
     const text = await response
       .clone()
       .text()
       .catch(() => '');
-    // The engine's own words, in each of its APIs. A proxy's 404 must not send the command elsewhere.
+    // This matches only the engine's own 404 messages. A proxy's 404 must not send the command elsewhere.
     const path = /(?:there is no (?:route \\")?|is not served below )(\/[^\s"]*)/i.exec(text)?.[1];
     return path !== undefined && `${path}/`.startsWith(`${this.#prefix}/`);
   }

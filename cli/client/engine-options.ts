@@ -1,4 +1,4 @@
-/** How every command that speaks to a running engine finds it: the same flags, variables, credentials and proxy. */
+/** All commands that call a running engine share these flags, environment variables, credentials and proxy settings. */
 import { readFileSync } from 'node:fs';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
@@ -30,7 +30,7 @@ export function withEngineOptions(command: Command): Command {
       (text: string, before: readonly string[] | undefined) => [...(before ?? []), text],
     )
     .hook('preAction', () => {
-      // Not in the option's own parser: commander shows what that refuses, and this may be a credential.
+      // The option's own parser cannot check this, because commander prints a refused value, which may be a credential.
       try {
         headersOf(command.opts());
       } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * Reads fields of an engine's answer. Total: what is not there, or not of the kind, is null or empty, so that a command
- * shows what an older or newer engine gives and does not fail over what it does not know.
+ * A row is a JSON object from the engine. Its readers return null or an empty value for a missing or mistyped field, so that
+ * commands also work with an older or newer engine.
  */
 export type Row = Readonly<Record<string, unknown>>;
 
@@ -28,7 +28,7 @@ export function rowsOf(row: Row, name: string): readonly Row[] {
   return Array.isArray(value) ? value.filter(isRow) : [];
 }
 
-/** The text, number or flag as it is shown; empty for all else. */
+/** Formats a string, number or boolean field for display. Any other field gives an empty string. */
 export function shown(row: Row, name: string): string {
   const value = row[name];
   return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'

@@ -1,4 +1,4 @@
-/** How a command proves who it is: with a key, or with OAuth client credentials. Secrets come only from the environment. */
+/** A command authenticates with a key or with OAuth client credentials. Secrets come only from the environment. */
 import { Option, type Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import type { SecretSource } from '../../config/secrets.ts';
@@ -38,8 +38,8 @@ export function withSignInOptions(command: Command, parseUrl: (text: string) => 
 }
 
 /**
- * A key that the command line names comes first, then client credentials, then the key in the usual variable.
- * Undefined: there is none, which is enough while the engine's authentication is off.
+ * Chooses the key that the command line names, else client credentials, else the key in the default variable. It returns
+ * undefined if there is none, which is enough while the engine's authentication is off.
  * @throws EngineError SUTRA.CLI.CREDENTIAL_MISSING
  */
 export function credentialOf(
@@ -56,7 +56,10 @@ export function credentialOf(
   return found.ok ? found.secret : undefined;
 }
 
-/** The usual variables may be unset; one that the command line names may not. @throws EngineError SUTRA.CLI.KEY_MISSING */
+/**
+ * Checks that the variable which `--api-key-env` names is set. ADMIN_API_KEY may be unset.
+ * @throws EngineError SUTRA.CLI.KEY_MISSING
+ */
 export function checkNamedKey(
   { apiKeyEnv = ADMIN_KEY_VARIABLE }: SignInOptions,
   secrets: SecretSource,
@@ -67,7 +70,7 @@ export function checkNamedKey(
   throw new EngineError(code, `the key is missing: ${found.message}`);
 }
 
-/** For the commands of operators, unless they name another variable. A worker never falls back on it. */
+/** Returns the key from ADMIN_API_KEY, or from the variable that the options name. `sutra work` never falls back on it. */
 export function adminKey(
   { apiKeyEnv = ADMIN_KEY_VARIABLE }: SignInOptions,
   secrets: SecretSource,

@@ -24,12 +24,12 @@ interface DevOptions {
   readonly config?: string;
 }
 
-/** A save is deployed at the second look that sees it. Polling works with every editor and file system. */
+/** A saved file is deployed at the second poll that sees it. Polling works with every editor and file system. */
 const LOOK_MS = 100;
 const INCIDENT_LOOK_MS = 1_000;
 const WORKER_GRACE_MS = 5_000;
 
-/** Only what needs a person. The embedded database is no news here. */
+/** This logger prints only warnings and errors, apart from the warning that the database is embedded. */
 const log: NonNullable<EngineOptions['log']> = { info: () => {}, warn: logLine, error: logLine };
 
 export function devCommand(): Command {
@@ -59,7 +59,7 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
   for (const warning of loaded.warnings ?? []) say(`warning: ${warning}`);
   const settings = forDevelopment(loaded);
   const engine = await (await loadEngine()).startEngine({ settings, secrets: loaded.secrets, log });
-  // Without the environment's proxy.
+  // The engine is local, so this client ignores the proxy that the environment names.
   const client = new EngineClient({
     url: new URL(engine.url),
     key: undefined,
@@ -80,7 +80,7 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
   ];
   const lifecycle = new Lifecycle({ steps, log });
   shutdownOnSignals(lifecycle, (code) => process.exit(code));
-  // The worker has a group of its own, so a closed terminal does not reach it.
+  // The worker has its own process group, so a closed terminal does not signal it. Exiting kills that group.
   process.once('SIGHUP', () => process.exit(1));
   await packages.look(true);
   if (lifecycle.isStopping) return;
@@ -115,7 +115,7 @@ function forDevelopment({ settings, entries }: LoadedSettings): Settings {
   };
 }
 
-/** The engine goes on if the command ends: its instances and its console are still of use. */
+/** Starts the `--exec` command. The engine keeps running if it ends, because the instances and the console are still useful. */
 function startWorker(command: string, url: string, lifecycle: Lifecycle): ProcessGroup | null {
   const child = spawn(command, {
     shell: true,

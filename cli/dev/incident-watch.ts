@@ -5,7 +5,7 @@ import { rowsOf, shown, type Row } from '../client/row.ts';
 import { inFolder } from '../lint-targets.ts';
 import { say, sayFindings, type DeployedPackage } from './package-watch.ts';
 
-/** The list has the oldest first. An author with more open incidents than this has seen their cause. */
+/** Only this many of the oldest open incidents are read. An author who has more has already seen their cause. */
 const MAX_OPEN = '200';
 
 export class IncidentWatch {
@@ -16,7 +16,7 @@ export class IncidentWatch {
     this.#client = client;
   }
 
-  /** Never rejects: if the engine fails, its log says so. */
+  /** Prints the incidents that are new since the last call. It never rejects, because the engine logs its own failures. */
   async look(packages: readonly DeployedPackage[]): Promise<void> {
     const answer = await this.#client.get('/sutra/incidents', { limit: MAX_OPEN }).catch(() => null);
     if (answer === null) return;

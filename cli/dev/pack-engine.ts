@@ -27,7 +27,7 @@ export async function packEngine(root: string): Promise<Uint8Array> {
     for (const path of new Set(['README.md', ...shipped])) {
       await cp(join(root, path), join(copy, path), { recursive: true, dereference: true, filter });
     }
-    // A copy without scripts, because npm 10 runs `prepare` despite --ignore-scripts.
+    // The copy has no scripts, because npm 10 runs `prepare` despite --ignore-scripts.
     await writeFile(join(copy, 'package.json'), JSON.stringify({ ...manifest, scripts: {} }, null, 2));
     const { stdout } = await promisify(exec)('npm pack --offline --loglevel error --no-json', { cwd: copy });
     return await readFile(join(copy, stdout.trim()));

@@ -1,4 +1,4 @@
-/** The text of the file that `sutra types` writes. Its `Types` has the shape of `PackageTypes` in the SDK. */
+/** Generates the file that `sutra types` writes. Its `Types` has the shape of `PackageTypes` in the SDK. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
@@ -49,7 +49,7 @@ export function packageTypes(model: PackageModel): string {
   return [TYPES_HEADER, text, 'export interface Types {', ...indented(members), '}', ''].join('\n');
 }
 
-/** Tasks of several processes may have the same id. */
+/** Declares the completion type of each user task. Tasks of different processes may share an id, and then get a union. */
 function userTaskLines(nodes: readonly FlowNode[], declarations: VariableDeclarations): string[] {
   const completions = new Map<string, Set<string>>();
   for (const node of nodes) {
@@ -77,7 +77,7 @@ function typeAsJson(names: SchemaDeclarations['names'], { codec, schemaName }: C
   return codec === null || codec === 'json' || codec === 'yaml' ? typeOfFolder(names, schemaName) : UNKNOWN;
 }
 
-/** A folder has a schema for each message type. */
+/** Returns the union of the types in a schema folder, which has one schema for each message type. */
 function typeOfFolder(names: SchemaDeclarations['names'], folder: string | null): string {
   const members = folder === null ? [] : [...(names.get(folder)?.values() ?? [])];
   return members.length === 0 ? UNKNOWN : members.join(' | ');

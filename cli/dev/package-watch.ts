@@ -1,11 +1,11 @@
 /**
  * Deploys packages whenever their files change, and tells their author what is wrong.
  *
- * P1 What is on the disk becomes the active deployment, also if it was deployed before. The engine's own watched folder
- *    never goes back to an earlier version, which is right in production and wrong after `git checkout`.
- * P2 Files are left alone until two looks in a row see them the same: an editor saves in several steps.
- * P3 Nothing ends the watch. After an error the deployment before it stays active.
- * P4 If the engine is away, the same files are sent again until it answers.
+ * The files on disk become the active deployment, even if they were deployed before. The engine's own watched folder never goes
+ * back to an earlier version, which is right in production and wrong after `git checkout`.
+ * Files are deployed only when two polls in a row find them unchanged, because an editor saves in several steps.
+ * No error ends the watch, and the previous deployment stays active.
+ * While the engine is unavailable, the same files are sent again until it answers.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -44,10 +44,10 @@ const codes = Object.fromEntries(codeRegistry);
 
 export class PackageWatch {
   readonly #options: PackageWatchOptions;
-  /** By folder: the signature at the last look, and the one that was last acted on. */
+  /** Each folder has its files' signature at the last poll, and the signature that was last handled. */
   readonly #seen = new Map<string, { readonly signature: string; readonly handled: string | null }>();
   readonly #deployed = new Map<string, DeployedPackage>();
-  /** The engine was away: when to try again. */
+  /** This is the time of the next try while the engine is unavailable, and otherwise null. */
   #retryAt: number | null = null;
 
   constructor(options: PackageWatchOptions) {
@@ -59,7 +59,7 @@ export class PackageWatch {
     return [...this.#deployed.values()];
   }
 
-  /** Never rejects. @param isFirst nothing is being saved, so P2 does not apply */
+  /** Deploys the changed packages, and never rejects. With `isFirst`, it does not wait for a second poll to confirm the files. */
   async look(isFirst = false): Promise<void> {
     if (performance.now() < (this.#retryAt ?? 0)) return;
     for (const folder of await packageFolders(this.#options.folder)) {
@@ -100,7 +100,7 @@ export class PackageWatch {
     }
   }
 
-  /** @returns why the engine refused it, which lint cannot always know */
+  /** Uploads a package, and returns the findings if the engine refuses it. Lint cannot foresee every refusal. */
   async #deploy(
     folder: string,
     files: readonly PackageFile[],
@@ -118,7 +118,7 @@ export class PackageWatch {
   }
 }
 
-/** The failure says nothing about the package. */
+/** Returns true if the engine was unreachable or overloaded, so that the error says nothing about the package. */
 function isAway(error: unknown): boolean {
   const unreachable: CliCode = 'SUTRA.CLI.ENGINE_UNREACHABLE';
   if (error instanceof Refusal) return error.status === 429 || error.status === 503;
@@ -136,7 +136,7 @@ export async function requirePackages(folder: string): Promise<readonly string[]
   );
 }
 
-/** The folder if it is a package, else those directly in it that are. */
+/** Returns the folder itself if it is a package, and otherwise the packages directly inside it. */
 async function packageFolders(folder: string): Promise<readonly string[]> {
   const namesIn = (path: string): Promise<string[]> => readdir(path).catch(() => []);
   const isPackage = (names: readonly string[]): boolean =>

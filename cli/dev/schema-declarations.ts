@@ -1,8 +1,8 @@
 /**
- * TypeScript declarations for the JSON Schemas of a package (library: @fumari/json-schema-ts).
+ * Generates TypeScript declarations for the JSON Schemas of a package, with @fumari/json-schema-ts.
  *
- * S1 All schemas go through the library as one document, so that no two declarations get one name.
- * S2 The library never sees prose. It finds unions by counting quotes and brackets, and a description would miscount them.
+ * All schemas go through the library as one document, so that no two declarations get the same name.
+ * The library never sees prose. It finds unions by counting quotes and brackets, and a description would confuse that count.
  */
 import { generate } from '@fumari/json-schema-ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
@@ -11,13 +11,13 @@ import { onOneLine } from '../operate/table.ts';
 
 export interface SchemaDeclarations {
   readonly text: string;
-  /** By folder, then by file: the name of its type. */
+  /** This has the name of each schema's type, by folder and then by file. */
   readonly names: ReadonlyMap<string, ReadonlyMap<string, string>>;
 }
 
 /** The generated file uses these names itself. They are declared first, so that nothing else gets them, and then cut off. */
 const RESERVED = ['Record', 'Types'] as const;
-/** Keywords whose keys are names of the author's. */
+/** Under these JSON Schema keywords, the keys are names that the author chose, and not further keywords. */
 const MAPS = new Set(['properties', 'patternProperties', '$defs', 'definitions', 'dependentSchemas']);
 const PROSE = new Set(['title', 'description', 'default', 'examples']);
 const OPTIONS = { name: RESERVED[0], readOnly: true, writeOnly: true };
@@ -29,7 +29,7 @@ export function declareSchemas(schemas: PackageModel['schemas']): SchemaDeclarat
   const declare = (words: string, schema: unknown): string => {
     const name = freeName(words, (taken) => taken === RESERVED[0] || Object.hasOwn($defs, taken));
     const plain = withoutProse(schema, comments);
-    // Each file is a resource of its own, at which its references begin.
+    // Each file gets its own `$id`, so that its references resolve within that file.
     const $id = isRow(plain) && !ids.has(plain['$id']) ? plain['$id'] : `${name}.json`;
     ids.add($id);
     $defs[name] = isRow(plain) ? ifReadable({ ...plain, $id }) : plain;
@@ -75,14 +75,14 @@ function ifReadable(schema: Row): Row {
   }
 }
 
-/** S2: a description becomes its index in `comments`. */
+/** Removes the prose from a schema. Each description is moved to `comments`, and replaced by its index there. */
 function withoutProse(schema: unknown, comments: string[]): unknown {
   if (Array.isArray(schema)) return schema.map((item) => withoutProse(item, comments));
   if (!isRow(schema)) return schema;
   const entries = Object.entries(schema).flatMap(([keyword, value]): [string, unknown][] => {
     if (PROSE.has(keyword)) return [];
     if (keyword === 'const' || keyword === 'enum') return [[keyword, value]];
-    // OpenAPI's keyword, which the validator obeys.
+    // `nullable` comes from OpenAPI, and the engine's validator obeys it.
     if (keyword === 'type' && schema['nullable'] === true) return [[keyword, [value, 'null'].flat()]];
     if (!MAPS.has(keyword) || !isRow(value)) return [[keyword, withoutProse(value, comments)]];
     const members = Object.entries(value).map(
@@ -93,7 +93,7 @@ function withoutProse(schema: unknown, comments: string[]): unknown {
   const prose = schema['description'] ?? schema['title'];
   if (typeof prose === 'string') {
     entries.push(['description', String(comments.length)]);
-    // Neither the end of the comment, nor a directive to the compiler.
+    // The description must not end the generated comment, nor become a directive to the compiler.
     comments.push(onOneLine(prose).replaceAll('*/', '*\\/').replaceAll('@', '\\@'));
   }
   return Object.fromEntries(entries);

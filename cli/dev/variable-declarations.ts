@@ -1,4 +1,4 @@
-/** TypeScript declarations for the variables of a process, from the types that lint follows through it. */
+/** Generates TypeScript declarations for the variables of a process, from the types that lint infers. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { variablesOf } from '../../definitions/checks/expressions/process-variables.ts';
 import { fieldsOfTask } from '../../definitions/checks/types/form-types.ts';
@@ -19,7 +19,7 @@ export class VariableDeclarations {
   /** These maps have the name under which the schema of each channel is declared. */
   readonly #byChannel = new Map<string, string>();
   readonly #byType = new Map<StaticType, string>();
-  /** Lint follows no types through a package in the original format. */
+  /** This is false for a package in the original format, in which lint infers no types. */
   readonly #isFollowed: boolean;
   #objectCount = 0;
 

@@ -16,7 +16,7 @@ import {
 import { onOneLine } from '../operate/table.ts';
 import { invalid, linesOf, requestOf, type ImportLine, type ImportRequest } from './import-lines.ts';
 
-/** Requests at once. They share commits, and leave the engine room for its other work. A guess. */
+/** This many requests run at once, so that they share commits but leave the engine room for other work. It is a guess. */
 const CONCURRENCY = 16;
 
 interface ImportOptions extends OperateOptions {
@@ -57,7 +57,7 @@ export function importCommand(): Command {
 class ImportRun {
   readonly #client: EngineClient;
   readonly #isDry: boolean;
-  /** The first line of each process and id. */
+  /** This has the number of the first line for each process and import id, to detect duplicates. */
   readonly #seen = new Map<string, number>();
 
   constructor(client: EngineClient, isDry: boolean) {
@@ -65,7 +65,7 @@ class ImportRun {
     this.#isDry = isDry;
   }
 
-  /** @throws EngineError when no later line would fare better */
+  /** Imports one line. @throws EngineError if every later line would fail in the same way */
   async take({ line, text }: ImportLine): Promise<Outcome> {
     let request: ImportRequest;
     try {
@@ -87,7 +87,7 @@ class ImportRun {
     }
   }
 
-  /** The engine would take the later line for a repetition, and that instance would be lost in silence. */
+  /** Refuses an id that an earlier line has. The engine would treat the line as a repetition, and silently start nothing. */
   #claim({ path, importId, body }: ImportRequest, line: number): void {
     if ('dryRun' in body) throw invalid('dryRun is not a field of a line: use --dry-run');
     const key = `${path} ${importId}`;

@@ -6,19 +6,19 @@ import { readVariables } from '../../server/api/camunda/v7/variables.ts';
 import { isRow, rowOf, type Row } from '../client/row.ts';
 
 export interface ImportLine {
-  /** From 1. */
+  /** Line numbers start at 1. */
   readonly line: number;
   readonly text: string;
 }
 
 export interface ImportRequest {
-  /** With its query. */
+  /** The path includes the query string. */
   readonly path: string;
   readonly importId: string;
   readonly body: Row;
 }
 
-/** Without the blank ones. @throws EngineError SUTRA.CLI.IMPORT_INVALID */
+/** Splits the file into numbered lines, and drops the blank ones. @throws EngineError SUTRA.CLI.IMPORT_INVALID */
 export function linesOf(content: Uint8Array): readonly ImportLine[] {
   const text = decodeFileText(content);
   if (text === null) throw invalid('the file is neither UTF-8 nor UTF-16, or is larger than 500 MB');
@@ -42,7 +42,7 @@ export function requestOf(text: string): ImportRequest {
   for (const [name, value] of Object.entries({ tenant, module }))
     if (value !== undefined) query.set(name, requireText(name, value));
   const process = requireText('processId', processId);
-  // A URL would drop such a segment.
+  // A URL would drop the path segments `.` and `..`.
   if (/^\.\.?$/.test(process)) throw invalid('processId is not the id of a process');
   const field = 'importId' in body ? 'importId' : 'businessKey';
   if (!(field in body))
@@ -52,7 +52,7 @@ export function requestOf(text: string): ImportRequest {
   return { path, importId, body: { ...body, importId } };
 }
 
-/** Exports write null for what is absent, and Camunda 7 gives each value with its type. */
+/** Converts an exported line to the API's fields. It drops nulls, which mean "absent", and unwraps Camunda 7's typed values. */
 function nativeFields(given: Row): Row {
   const present = Object.entries(given).filter(([, value]) => value !== null);
   const { typedVariables, ...fields } = Object.fromEntries(present);

@@ -26,7 +26,7 @@ const FAULT_TEXTS: Readonly<Record<string, string>> = {
     'the anchor is not in the chain: the chain was rewritten or cut short, or the anchor is older than the retention',
 };
 
-/** The check ends after so many. */
+/** The verification stops after this many problems. */
 const MAX_FAULTS = 1_000;
 
 export function auditCommands(): readonly Command[] {
@@ -57,7 +57,7 @@ async function exportEntries(client: EngineClient, options: Options): Promise<vo
 }
 
 async function verify(client: EngineClient, { anchor, json }: Options): Promise<void> {
-  // An entry has up to two links, and each reports it.
+  // The map removes duplicates, because an entry has up to two links in the chain and each link reports it.
   const faults = new Map<string, Row>();
   let [entryCount, unchainedCount] = [0, 0];
   let page: Row = {};

@@ -1,4 +1,3 @@
-/** `sutra worker ceilings`. */
 import type { Command } from 'commander';
 import { rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import { count, operateCommand, runAndShow, terminalWidth, type OperateOptions } from './command.ts';

@@ -1,4 +1,4 @@
-/** Retrying, requeueing, replaying, cancelling and discarding: of what is named by its ids, or of all that a filter finds. */
+/** These commands retry, cancel or discard items that are named by their ids or selected by a filter. */
 import { Argument, InvalidArgumentError, type Command } from 'commander';
 import * as lists from '../../base/operate/list-filters.ts';
 import {
@@ -28,7 +28,7 @@ import {
 
 const MAX_CONCURRENCY = 64;
 
-/** The instances that have not ended. Only failed ones have a code and an element of their failure. */
+/** Selects the instances that have not ended. A filter on the failure's code or element selects only failed ones. */
 export const openInstances: Found = {
   route: instanceList,
   state: ({ status, code, element }) => {
@@ -66,7 +66,7 @@ const retryTask: ChangeCommand = {
   found: {
     route: taskList,
     state: { state: 'failed' },
-    // Its effect may have happened, and a filter that was meant for an outage would repeat it.
+    // A task with `effect: once` may have had its effect, and a bulk retry after an outage would repeat it.
     isMeant: (task, options) => effectOf(task) !== 'once' || options['includeOnce'] === true,
     filters: filtersOf(lists.tasks, 'state', 'locked'),
     columns: taskColumns,
@@ -176,7 +176,7 @@ export function changeCommand(change: ChangeCommand): Command {
   );
 }
 
-/** The filters, and the options that go with them. */
+/** Adds a command's filters, and the options for changing many items, such as `--all` and `--dry-run`. */
 export function withSetOptions(command: Command, { found, preview, operation }: ChangeCommand): Command {
   if (found === undefined) return command;
   addFilters(command, found.filters)

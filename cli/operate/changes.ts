@@ -1,9 +1,9 @@
 /**
- * One change to many things of an engine, some at once.
+ * Sends one change for each of many ids, several at a time.
  *
- * B1 Each id is sent once, and each that may have been changed has exactly one result, refusals included.
- * B2 What would meet all others as well (no engine, a wrong key) ends it: no further id is sent. Those under way are
- *    waited for, and their results are kept.
+ * B1 Each id is sent once. Each id that may have been changed has exactly one result, and so has each refused one.
+ * B2 After an error that would affect all ids, such as an unreachable engine or a wrong key, no further id is sent. The requests
+ * under way are awaited, and their results are kept.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { Refusal } from '../client/engine-client.ts';
@@ -11,21 +11,21 @@ import { rowsOf, textOf, type Row } from '../client/row.ts';
 import { cliCodes } from '../codes.ts';
 import { onOneLine } from './table.ts';
 
-/** `answer`: the engine's own; null: there is an error instead. */
+/** The result for one id has either the engine's response as `answer`, or an `error`. */
 export interface ChangeResult {
   readonly id: string;
   readonly answer: Row | null;
-  /** `reasons`: all that is in the way, where the engine says so. */
+  /** The error has `reasons` if the engine lists the obstacles to the change. */
   readonly error: {
     readonly code: string;
     readonly detail: string;
     readonly reasons?: readonly Row[];
   } | null;
-  /** This word names the change. It is given if an instance that is failed afterwards did not fail because of the change. */
+  /** This word names a successful change. If it is set, an instance that is still failed afterwards counts as changed. */
   readonly done?: string;
 }
 
-/** Sends the ids, at most `concurrency` at once. @throws what ended it (B2), after all results were taken. */
+/** Sends the ids, at most `concurrency` at once. An error that affects all ids is thrown after all results are reported. */
 export async function changeEach(
   ids: readonly string[],
   concurrency: number,
@@ -43,7 +43,7 @@ export async function changeEach(
         if (!(error instanceof EngineError)) throw error;
         const isOfTheCaller = error instanceof Refusal && error.isOfTheCaller;
         if (isOfTheCaller || !(error instanceof Refusal)) ends.push(error);
-        // A wrong key is said once, not for each id.
+        // A wrong key is reported once, and not for each id.
         if (!isOfTheCaller) take({ id, answer: null, error: refusalOf(error) });
       }
     }
@@ -60,12 +60,12 @@ function refusalOf(error: EngineError): NonNullable<ChangeResult['error']> {
   return { code: error.code, detail: error.message, ...(reasons.length === 0 ? {} : { reasons }) };
 }
 
-/** An instance that was run again and has failed again was not helped. */
+/** Returns true if the change succeeded. A retried instance that has failed again does not count. */
 export function isDone({ answer, done }: ChangeResult): boolean {
   return answer !== null && (done !== undefined || textOf(answer, 'status') !== 'failed');
 }
 
-/** One line: the id, and what became of it. */
+/** Formats the id and its outcome as one line. */
 export function resultLine(result: ChangeResult): string {
   const { id, answer, error } = result;
   if (error !== null) {
@@ -76,12 +76,12 @@ export function resultLine(result: ChangeResult): string {
   return `${id}  ${result.done === undefined ? '' : `${result.done}, `}${status}`;
 }
 
-/** The engine gave no answer: it may have done it. */
+/** Returns true if the engine did not answer, so that the change may or may not have happened. */
 export function isUnknown({ error }: ChangeResult): boolean {
   return error !== null && Object.hasOwn(cliCodes, error.code);
 }
 
-/** `3 instances: 2 done, 1 refused`. */
+/** Returns a summary such as `3 instances: 2 done, 1 refused`. */
 export function changeSummary(results: readonly ChangeResult[], noun: string): string {
   const done = results.filter(isDone).length;
   const unknown = results.filter(isUnknown).length;
@@ -100,7 +100,7 @@ export function inWords(number: number, noun: string): string {
   return `${String(number)} ${noun.endsWith('y') ? `${noun.slice(0, -1)}ies` : `${noun}s`}`;
 }
 
-/** `idField`: the name that the engine's answer has for the id; a refused one has it too. */
+/** Builds the `--json` output. `idField` is the name of the id in the engine's response, and is used for refusals too. */
 export function resultsJson(results: readonly ChangeResult[], idField: string): Row {
   return {
     isDryRun: false,

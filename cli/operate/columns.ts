@@ -1,4 +1,4 @@
-/** The columns of the lists that people see. Programs get what the routes give: `--json`. */
+/** Defines the columns of the tables that commands print. With `--json`, commands print the API's responses instead. */
 import { formatGrant, ROLES } from '../../config/roles.ts';
 import { numberOf, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import type { Column } from './table.ts';
@@ -124,13 +124,13 @@ export const contractColumns: Columns = () => [
   field('REPLAY', 'replaySafety'),
 ];
 
-/** In one word: can a worker fetch it, and if not, why. */
+/** Returns one word that says whether a worker can fetch the task, and if not, why. */
 export function taskState(task: Row, nowMs: number): string {
   if (textOf(task, 'state') === 'failed') return 'terminal';
   if (textOf(task, 'state') === 'blocked') return 'blocked';
   if (textOf(task, 'lockOwner') !== null) return 'locked';
   if (task['isHeld'] === true) return 'held';
-  // Engines before 0.3 do not say.
+  // Engines before 0.3.0 do not send `isDelayed`.
   return (task['isDelayed'] ?? isAhead(textOf(task, 'visibleAt'), nowMs)) === true ? 'waiting' : 'open';
 }
 
@@ -242,7 +242,7 @@ export const principalColumns: Columns = () => [
   field('SUBJECT', 'subject'),
 ];
 
-/** Each as `--grant` takes it. */
+/** Formats each grant of a principal in the syntax of `--grant`. */
 export function grantsOf(principal: Row): readonly string[] {
   return rowsOf(principal, 'grants').map((grant) => {
     const role = ROLES.find((known) => known === grant['role']);

@@ -1,9 +1,8 @@
 /**
- * All commands that talk to a running engine share these options and exit codes.
+ * All commands that talk to a running engine share these options and exit codes, which docs/reference/cli.md documents.
  *
- * X1 Exit codes: 0 done; 1 the engine refused something, or does not have it; 2 the command line is wrong; 3 no engine
- *    answered. docs/reference/cli.md has them for scripts.
- * X2 Standard output has the result alone, with `--json` exactly one JSON document; all else is on standard error.
+ * The exit code is 0 for success, 1 if the engine refused, 2 for a wrong command line, and 3 if no engine answered.
+ * Standard output has only the result, which with `--json` is exactly one JSON document. All else goes to standard error.
  */
 import { Command, InvalidArgumentError } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
@@ -29,10 +28,7 @@ const unreachable: ReadonlySet<string> = new Set<CliCode>([
   'SUTRA.CLI.ANSWER_UNEXPECTED',
 ]);
 
-/**
- * A command with the common options.
- * @param name its noun and verb as `nouns.ts` has them, such as `task show`, or a single word
- */
+/** Creates a command with the shared options. `name` is a single word, or a noun and verb from `nouns.ts` such as `task show`. */
 export function operateCommand(name: string): Command {
   return withEngineOptions(bareCommand(name)).option(
     '--json',
@@ -40,14 +36,14 @@ export function operateCommand(name: string): Command {
   );
 }
 
-/** A command that answers a wrong command line with exit code 2. */
+/** Creates a command that exits with code 2 if its command line is wrong. */
 export function bareCommand(name: string): Command {
   return new Command(name)
     .showHelpAfterError(`(see sutra ${name} --help)`)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE));
 }
 
-/** Runs the action of a command and turns what it throws into words and an exit code. */
+/** Runs the action of a command, and turns an error into a message and an exit code. */
 export async function runAgainstEngine(
   options: OperateOptions,
   run: (client: EngineClient) => Promise<void>,
@@ -77,14 +73,13 @@ export function runAndShow(
 
 /** Returns null for an unexpected error, which is a bug in this program. */
 export function exitCodeOf(error: unknown): number | null {
-  // The engine could not read what was asked: a value of the command line is wrong.
+  // Status 400 means that a value on the command line is wrong.
   if (error instanceof Refusal) return error.status === 400 ? EXIT_USAGE : EXIT_REFUSED;
   if (!(error instanceof EngineError)) return null;
   if (unreachable.has(error.code)) return EXIT_UNREACHABLE;
   return Object.hasOwn(cliCodes, error.code) ? EXIT_USAGE : EXIT_REFUSED;
 }
 
-/** For one id, and for each of several. */
 export function uuid(text: string): string {
   if (isUuid(text)) return text.toLowerCase();
   throw new InvalidArgumentError('It must be a UUID, as the lists show it.');
@@ -94,7 +89,7 @@ export function uuids(text: string, before: readonly string[] | undefined): read
   return [...new Set([...(before ?? []), uuid(text)])];
 }
 
-/** A whole number from 1. */
+/** Parses an argument that must be a positive whole number. */
 export function count(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('It must be a whole number from 1.');
@@ -113,7 +108,7 @@ export function printJson(data: unknown): void {
   print(formatJson(data));
 }
 
-/** Words beside the result. */
+/** Prints a line on standard error, so that it does not mix with the result. */
 export function note(text: string): void {
   process.stderr.write(`${text}\n`);
 }

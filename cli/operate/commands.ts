@@ -22,7 +22,7 @@ import { fireTimerCommand } from './timer-command.ts';
 import { timingsCommand } from './timings-command.ts';
 import { userTaskCommands } from './user-task-commands.ts';
 
-/** Each is named by its whole spelling, such as `task show`. Every call makes new ones. */
+/** Creates all commands for a running engine anew. Each has its full spelling as its name, such as `task show`. */
 export function operateCommands(): readonly Command[] {
   return [
     ...listCommands(),
@@ -48,7 +48,7 @@ export function operateCommands(): readonly Command[] {
   ];
 }
 
-/** A command for each noun, with its verbs below it, and the few commands that are a single word. */
+/** Returns a command for each noun, with its verbs as sub-commands, and the few commands that are a single word. */
 export function groupedCommands(): readonly Command[] {
   const commands = operateCommands();
   // A command has one name and one parent, so a synonym needs a copy.
@@ -63,7 +63,7 @@ export function groupedCommands(): readonly Command[] {
   return [...groups, ...commands.filter((command) => command.parent === null)];
 }
 
-/** The same commands under their former names. Some of those are nouns too, such as `instance`. */
+/** Returns the commands under their former names. Some of those names are nouns too, such as `instance`. */
 export function formerCommands(): readonly Command[] {
   const commands = operateCommands();
   return Object.entries(nouns).flatMap(([noun, { verbs }]) =>

@@ -1,4 +1,4 @@
-/** `sutra task resolve` and `sutra instance resolve|block|attempts`: what people do about work that must not run twice. */
+/** Defines `sutra task resolve` and `sutra instance resolve|block|attempts`, which deal with work that must not run twice. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { rowsOf, shown, textOf, type Row } from '../client/row.ts';
@@ -15,7 +15,7 @@ import {
 import { formatTable, onOneLine, type Column } from './table.ts';
 
 interface ResolveOptions extends OperateOptions {
-  /** Wrapped, because commander takes null for a missing value. */
+  /** The result is wrapped in an object, because commander treats null as a missing value. */
   readonly result?: { readonly result: unknown };
   readonly errorCode?: string;
   readonly errorMessage?: string;
@@ -90,7 +90,7 @@ function resolveCallCommand(): Command {
   });
 }
 
-/** With all digits of its numbers. */
+/** Parses a JSON argument, and keeps all digits of its numbers. */
 function resultOf(text: string): NonNullable<ResolveOptions['result']> {
   const parsed = parseExactJsonText(text);
   if (parsed.ok) return { result: parsed.value };

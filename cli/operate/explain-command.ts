@@ -1,4 +1,4 @@
-/** `sutra instance explain`: why each decision of an instance came out as it did. */
+/** `sutra instance explain` shows the inputs, matched rules and outputs of an instance's decisions. */
 import type { Command } from 'commander';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';

@@ -1,4 +1,4 @@
-/** Filters of lists as options of commands. */
+/** Turns the filters of the API's lists into command-line options. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import * as lists from '../../base/operate/list-filters.ts';
 import type { Query } from '../client/engine-client.ts';
@@ -12,7 +12,7 @@ export interface Filter {
 
 type Options = Readonly<Record<string, unknown>>;
 
-/** The options for the filters of a list. A command that sets a filter itself names it in `except`. */
+/** Returns an option for each filter of a list. A command that sets a filter itself names it in `except`. */
 export function filtersOf<List extends lists.ListFilters>(
   list: List,
   ...except: readonly (keyof List)[]
@@ -104,7 +104,7 @@ function alias(text: string): string {
   throw new InvalidArgumentError('It must be name=value, such as orderId=A-17.');
 }
 
-/** A value may have a = in it, a name has none. */
+/** Splits `name=value` at the first `=`, because only the value may contain one. */
 function splitAlias(text: string): readonly [name: string, value: string] {
   const at = text.indexOf('=');
   return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];

@@ -1,4 +1,4 @@
-/** The verb `list` of each noun, and `sutra audit`: what there is, as a table or as JSON. */
+/** Defines the verb `list` of each noun, and `sutra audit`. Each prints a table or JSON. */
 import { Option, type Command } from 'commander';
 import * as lists from '../../base/operate/list-filters.ts';
 import type { EngineClient } from '../client/engine-client.ts';

@@ -1,4 +1,4 @@
-/** `sutra instance migrate`: lets instances go on with another deployment, or says for each whether it can. */
+/** `sutra instance migrate` moves instances to another deployment. A dry run says for each whether that is possible. */
 import { InvalidArgumentError, type Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import type { EngineClient } from '../client/engine-client.ts';

@@ -1,4 +1,4 @@
-/** `sutra instance move`: puts a token of one instance or of many somewhere else, or says what that would do. */
+/** `sutra instance move` moves a token to another element, in one instance or in many. A dry run shows the effects. */
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { isRow, rowOf, textOf, type Row } from '../client/row.ts';
@@ -87,7 +87,7 @@ function report(id: string, answer: Row, { json, dryRun }: MoveOptions): void {
   else print(`${id}  ${textOf(answer, 'status') ?? 'moved'}`);
 }
 
-/** With all digits of its numbers. */
+/** Parses an argument that must be a JSON object, and keeps all digits of its numbers. */
 function variables(text: string): Row {
   const parsed = parseExactJson(new TextEncoder().encode(text));
   if (parsed.ok && isRow(parsed.value)) return parsed.value;

@@ -1,8 +1,8 @@
-/** Lists of the engine, read a page at a time. */
+/** Reads the engine's lists a page at a time. */
 import type { EngineClient, Query } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, textOf, type Row } from '../client/row.ts';
 
-/** A route that lists, and the field of its answer that has the rows. */
+/** This names the path of a list, and the field of its response that has the rows. */
 export interface ListRoute {
   readonly path: string;
   readonly field: string;
@@ -30,7 +30,7 @@ export interface ListPage {
   readonly search?: Row;
 }
 
-/** The most that the routes give at once. */
+/** The API returns at most this many rows in one page. */
 const MAX_PAGE_ROWS = 200;
 
 export async function readPage(
@@ -49,7 +49,7 @@ export async function readPage(
   };
 }
 
-/** All pages, each read when the one before has been dealt with. */
+/** Yields every page of a list. The next page is requested only when the caller has handled the previous one. */
 export async function* readPages(
   client: EngineClient,
   route: ListRoute,
@@ -67,7 +67,7 @@ export async function* readPages(
 const MAX_SEARCH_MS = 10_000;
 const MAX_SEARCH_AFTER_HIT_MS = 1_000;
 
-/** So many rows from the cursor on; a limit of null: all of them. */
+/** Reads up to `limit` rows, starting at the query's cursor. A limit of null reads all rows. */
 export async function readRows(
   client: EngineClient,
   route: ListRoute,

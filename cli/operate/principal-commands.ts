@@ -152,7 +152,7 @@ function keyCommands(): readonly Command[] {
   return [create, revoke];
 }
 
-/** `call` gets the path of the principal. */
+/** Looks the principal up by its name or id, passes its API path to `call`, and prints the response. */
 function runOn(
   who: string,
   options: OperateOptions,
@@ -194,7 +194,7 @@ function grants(text: string, before: readonly Row[] | undefined): readonly Row[
   return [...(before ?? []), Object.fromEntries(Object.entries(grant).filter(([, value]) => value !== null))];
 }
 
-/** The engine checks an instant. */
+/** Turns a duration into the instant that far from now. Any other string is left for the engine to check. */
 function expiry(text: string): string {
   if (!text.startsWith('P')) return text;
   const duration = parseDuration(text);

@@ -1,4 +1,4 @@
-/** The option `--retry`: a number of attempts, a preset, or settings such as `attempts=20,delay=PT1S`. */
+/** The option `--retry` takes a number of attempts, a preset, or settings such as `attempts=20,delay=PT1S`. */
 import { InvalidArgumentError, Option } from 'commander';
 import { formatDuration } from '../../base/iso8601.ts';
 import { parseRetry, RETRY_KEYS, type RetrySettings } from '../../definitions/model/retry.ts';

@@ -1,12 +1,10 @@
 /**
- * Runs a command that changes things.
+ * Runs a command that changes instances, tasks or other items.
  *
- * D1 Without an id and without a filter nothing is changed; all of them must be asked for with --all.
- * D2 A thing that a filter finds is changed once, even if it is in the same state again right after: pages are read in
- *    the order of ids, which a change does not move.
- * D3 A dry run sends no change.
- * D4 What was done is reported even when the rest could not be.
- * D5 Instances that a filter finds are changed by an operation in the engine. The command only follows it.
+ * Without an id or a filter nothing is changed, unless the user gives --all. A dry run changes nothing.
+ * An item that matches a filter is changed once, even if it matches again right afterwards, because pages are read in the order
+ * of ids. Completed changes are reported even if the rest fails.
+ * Instances that match a filter are changed by an operation in the engine, which the command only follows.
  */
 import type { EngineClient, Query } from '../client/engine-client.ts';
 import { shown, type Row } from '../client/row.ts';
@@ -49,13 +47,13 @@ export interface ChangeCommand {
   readonly name: string;
   readonly description: string;
   readonly noun: 'instance' | 'task' | 'delivery' | 'dead letter' | 'message' | 'release' | 'worker';
-  /** How the engine's answers call the id. */
+  /** This field of the engine's responses has the item's id. */
   readonly idField: 'instanceId' | 'taskId' | 'deliveryId' | 'deadLetterId' | 'messageId' | 'id';
   readonly send: Send;
   readonly found?: Found;
-  /** The action and its own fields, if the engine changes what a filter finds by itself. */
+  /** Returns the action and fields of the operation, for a command whose filtered changes run in the engine. */
   readonly operation?: (options: ChangeOptions) => Row;
-  /** A dry run asks the engine about each thing what the change would do, instead of saying only which they are. */
+  /** With a preview, a dry run asks the engine what would happen to each item. Without one, it only lists the items. */
   readonly preview?: Preview;
   /** Completes the options with facts from the engine, before anything is changed. */
   readonly prepare?: (
@@ -76,22 +74,22 @@ interface Preview {
   readonly verb: string;
 }
 
-/** How a filter finds what is to be changed. */
+/** This describes how a command selects the items to change from one of the engine's lists. */
 export interface Found {
   readonly route: ListRoute;
   /** This query is sent beside the filters. If there are several, their lists are read one after the other. */
   readonly state: Query | ((options: ChangeOptions) => readonly Query[]);
-  /** A filter that follows from the command's own options. */
+  /** Returns further filters that follow from the command's own options. */
   readonly fixed?: (options: ChangeOptions) => Query;
-  /** Is the row meant? Absent: all are. */
+  /** Returns false for a listed row that must not be changed. By default all rows are changed. */
   readonly isMeant?: (row: Row, options: ChangeOptions) => boolean;
   readonly filters: readonly Filter[];
   readonly columns: Columns;
 }
 
-/** Guess: enough to hide the way there and back, few enough to leave the engine its own work. */
+/** This many parallel requests hide the network's latency, and leave the engine time for its own work. It is a guess. */
 export const DEFAULT_CONCURRENCY = 8;
-/** `refuse`: says that the command line is wrong. */
+/** Changes the named or filtered items. It calls `refuse` with a message if the command line is wrong. */
 export async function runChange(
   change: ChangeCommand,
   ids: readonly string[],
@@ -142,7 +140,7 @@ async function changeNamed(
       (id) => sendOf(change, options)(client, id, options),
       (result) => {
         results.push(named(change, result));
-        // In the order in which they were given, whatever was answered first.
+        // Results are reported in the order of the ids, and not in the order of the responses.
         if (results.length === ids.length)
           results.sort((left, right) => positionOf(left) - positionOf(right));
       },
@@ -162,7 +160,7 @@ function statesOf({ state }: Found, options: ChangeOptions): readonly Query[] {
   return typeof state === 'function' ? state(options) : [state];
 }
 
-/** Several states are those of instances that have not ended, which `onlyApplicable` selects. */
+/** Builds an operation's filter. Several states mean "not ended", and are left out because `onlyApplicable` selects those. */
 function filterOf(found: Found, options: ChangeOptions): Query {
   const [state, ...others] = statesOf(found, options);
   return {
@@ -220,7 +218,7 @@ async function changeFound(
   });
 }
 
-/** `onlyNotDone`: of thousands those that need a look. */
+/** Runs the changes and prints their results. `onlyNotDone` leaves out the successful ones, which may be thousands. */
 async function withReport(
   change: ChangeCommand,
   options: ChangeOptions & { readonly onlyNotDone?: true },
@@ -293,7 +291,7 @@ async function* wantedRows(
 ): AsyncGenerator<readonly Row[]> {
   let left = options.limit ?? Number.POSITIVE_INFINITY;
   const states = statesOf(found, options);
-  // A thing that changes its state meanwhile is in two of the lists.
+  // An item whose state changes meanwhile can appear in two of the lists.
   const seen = new Set<string>();
   for (const state of states) {
     const query = { ...queryOf(found.filters, options), ...found.fixed?.(options), ...state };

@@ -283,7 +283,7 @@ function withInput(command: Command): Command {
   );
 }
 
-/** The variables are not given to commander, because `--run` would then conflict with them as it does with the flags. */
+/** Adds `--tenant` and `--module`. A hook reads their environment variables, or else `--run` would conflict with those too. */
 function withModule(command: Command): Command {
   for (const [label, variable] of Object.entries({ tenant: 'ENGINE_TENANT', module: 'ENGINE_MODULE' })) {
     command
@@ -379,7 +379,7 @@ function formatPreview(preview: Row, nowMs: number): string {
   ]);
 }
 
-/** @param names the row's field by the fact's name */
+/** @param names maps the label of each fact to the row's field that has its value */
 function factsOf(row: Row, names: Readonly<Record<string, string>>): Fact[] {
   return Object.entries(names).map(([name, field]) => [
     name,

@@ -150,7 +150,7 @@ function circuitOf(text: string): Row | typeof NONE {
   throw new InvalidArgumentError('It must be a number and a duration, such as 5,PT1M, or none.');
 }
 
-/** The fields of a request for a preset's name or `none`; else null. */
+/** Returns the request's fields for a preset's name or for `none`, and null for any other string. */
 function presetOf(text: string): Row | null {
   if (text === NONE) return { preset: null };
   return PRESET_NAMES.some((name) => name === text) ? { preset: text.toUpperCase() } : null;
@@ -200,7 +200,7 @@ function changesOf({
   return { ...Object.fromEntries(rules), ...backoff, ...retry };
 }
 
-/** The request that would leave the policy as it was read. */
+/** Builds a request that keeps the policy as it was read, apart from retry settings that the options replace. */
 function requestOf(read: Row, { backoff, retry }: PolicyOptions): Row {
   const { policyVersion, policyPreset, defaultTimeout, maxConcurrent, rateLimitPerMinute, circuit } = read;
   const kept =

@@ -1,4 +1,4 @@
-/** `sutra instance show`, `sutra task show`, `sutra dead-letter show`: one thing whole. */
+/** Defines `sutra instance show`, `sutra task show` and `sutra dead-letter show`, which print one item in full. */
 import { Option, type Command } from 'commander';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { rowsOf, textOf, type Row } from '../client/row.ts';
@@ -26,7 +26,7 @@ interface InstanceOptions extends OperateOptions {
 
 /** A person reads about this many entries at once. A long loop writes far more. */
 const DEFAULT_ENTRIES = 200;
-/** Turns; the most that the route gives at once. */
+/** The history's route returns at most this many turns in one page. */
 const PAGE_TURNS = '200';
 
 export function instanceCommand(): Command {
@@ -75,11 +75,11 @@ async function readInstance(client: EngineClient, id: string): Promise<Row | nul
 
 interface HistoryShown {
   readonly entries: readonly Row[];
-  /** How many came before them; null: some did. */
+  /** This counts the earlier entries that are not shown. It is null if there are some, but their number is unknown. */
   readonly earlierCount: number | null;
 }
 
-/** The latest entries, the last one first. */
+/** Reads the latest entries of the history, newest first. */
 async function readBack(client: EngineClient, id: string, limit: number | null): Promise<HistoryShown> {
   const entries: Row[] = [];
   let cursor: string | undefined;
@@ -93,7 +93,7 @@ async function readBack(client: EngineClient, id: string, limit: number | null):
   return { entries: shown, earlierCount: cursor === undefined ? entries.length - shown.length : null };
 }
 
-/** The latest entries. The route begins with the oldest, so all of it is read, and no more of it kept than is shown. */
+/** Reads the latest entries, oldest first. It pages through the whole history, and keeps only the entries to show. */
 async function readHistory(client: EngineClient, id: string, limit: number | null): Promise<HistoryShown> {
   const entries: Row[] = [];
   let earlierCount = 0;

@@ -34,7 +34,7 @@ export function findSpelling(name: string, words: readonly string[]): Spelling |
   return { command: former.showHelpAfterError(hint), words };
 }
 
-/** The words that are no flag and no flag's value. `hasOtherFlag`: one that the command does not define, or `--help`. */
+/** Finds the arguments that are neither flags nor their values. `hasOtherFlag` reports an unknown flag, or `--help`. */
 function scan(command: Command, words: readonly string[]) {
   const operands: { word: string; index: number }[] = [];
   let hasOtherFlag = false;

@@ -1,26 +1,25 @@
 /**
- * Rows as a table of text.
+ * Formats rows as a text table.
  *
- * T1 A row is one line; what a cell holds cannot begin another one, nor control a terminal.
- * T2 In a terminal no line is wider than it, as far as the columns that must stay whole allow: columns without a value
- *    are left out, and the widest of the others are cut first, with an ellipsis. Elsewhere nothing is cut or left out, so
- *    that a search finds it.
- * T3 The last column is not padded: no line ends in blanks.
+ * T1 A row is one line. A cell's content cannot start another line or control the terminal.
+ * T2 In a terminal, lines fit its width unless the uncuttable columns are wider. Empty columns are left out, and the widest
+ * columns are cut first, with an ellipsis. In a file or pipe nothing is cut or left out, so that a search finds it.
+ * T3 The last column is not padded, so no line ends in spaces.
  */
 export interface Column<Item> {
   readonly title: string;
   readonly value: (item: Item) => string;
-  /** Never cut: what is copied into the next command. */
+  /** The column is never cut, because users copy its values into the next command. */
   readonly isWhole?: true;
-  /** Cut at its beginning: the end tells more, as that of a code does. */
+  /** The column is cut at its beginning, because its end says more, as with an error code. */
   readonly keepsEnd?: true;
 }
 
 const GAP = '  ';
-/** Below this a cell says nothing. A guess. */
+/** No column is cut below this width, at which a cell stops being useful. The value is a guess. */
 const MIN_WIDTH = 8;
 
-/** `width`: of the terminal, in characters; null: not a terminal. */
+/** @param width the terminal's width in characters, or null if the output is not a terminal */
 export function formatTable<Item>(
   items: readonly Item[],
   columns: readonly Column<Item>[],
@@ -49,7 +48,7 @@ function pad(text: string, width: number): string {
   return text + ' '.repeat(Math.max(0, width - lengthOf(text)));
 }
 
-/** Takes from the widest column that may be cut until the line fits; from those that keep their end only then. */
+/** Narrows the widest cuttable column until the line fits. Columns with `keepsEnd` are narrowed last. */
 function fitted(
   natural: readonly number[],
   columns: ReadonlyArray<Pick<Column<never>, 'isWhole' | 'keepsEnd'>>,
@@ -74,19 +73,19 @@ function fitted(
   return widths;
 }
 
-/** At most `width` characters, the last of them an ellipsis when something is missing. */
+/** Shortens a string to `width` characters, and marks the cut with an ellipsis. */
 export function cut(text: string, width: number): string {
   const characters = charactersOf(text);
   return characters.length <= width ? text : `${characters.slice(0, Math.max(0, width - 1)).join('')}…`;
 }
 
-/** The same, of the end of the text. */
+/** Keeps the end of a string within `width` characters, and marks the cut with an ellipsis. */
 function cutStart(text: string, width: number): string {
   const characters = charactersOf(text);
   return characters.length <= width ? text : `…${characters.slice(characters.length - width + 1).join('')}`;
 }
 
-/** Control characters and line breaks are blanks; what turns the direction of writing is left out. */
+/** Replaces control characters and line breaks with spaces, and removes the characters that change the text's direction. */
 export function onOneLine(text: string): string {
   return text.replace(/\p{Bidi_Control}/gu, '').replace(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ');
 }
@@ -95,7 +94,7 @@ const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
 
 /** Splits a string into graphemes. One that a terminal shows twice as wide still counts once. */
 function charactersOf(text: string): readonly string[] {
-  // The usual text has one unit a character, and segmenting costs a hundred times as much.
+  // ASCII has one code unit for each character, and segmenting it would cost a hundred times as much.
   if (/^[\x20-\x7e]*$/.test(text)) return text.split('');
   return Array.from(graphemes.segment(text), ({ segment }) => segment);
 }
@@ -104,10 +103,10 @@ function lengthOf(text: string): number {
   return charactersOf(text).length;
 }
 
-/** One of the facts of a sheet: its name, and its lines. */
+/** A fact is one labelled value in the output of a `show` command. */
 export type Fact = readonly [name: string, lines: readonly string[]];
 
-/** One thing with its facts, a name before the first line of each. What has no lines is left out. */
+/** Formats facts in two columns, with each name before its first line. A fact without lines is left out. */
 export function formatSheet(facts: readonly Fact[], width: number | null): string {
   const there = facts.filter(([, lines]) => lines.length > 0);
   const nameWidth = Math.max(0, ...there.map(([name]) => lengthOf(name)));

@@ -1,6 +1,6 @@
 /**
- * Times for people. A list has ages, which are read at a glance; where one thing is looked into, instants are as the
- * engine gives them, RFC 3339 in UTC, to hold against a log.
+ * Formats times for people. Lists show ages, which are quick to read. A single item shows RFC 3339 instants in UTC, which can be
+ * compared with a log.
  */
 const UNITS = [
   ['d', 86_400_000],
@@ -9,12 +9,12 @@ const UNITS = [
   ['s', 1000],
 ] as const;
 
-/** The engine's time comes from the Date header, which has whole seconds: what just happened may seem to be ahead by less than one. */
+/** Returns true for an instant at least a second ahead. The engine's time comes from the Date header, which has whole seconds. */
 export function isAhead(instant: string | null, nowMs: number): boolean {
   return Date.parse(instant ?? '') - nowMs >= 1000;
 }
 
-/** `3 h`; with a look ahead `in 3 h`. Empty for what is no instant. */
+/** Returns an age such as `3 h`, or `in 3 h` for the future. An invalid instant gives an empty string. */
 export function ageOf(instant: string | null, nowMs: number): string {
   const atMs = Date.parse(instant ?? '');
   if (Number.isNaN(atMs)) return '';
@@ -22,20 +22,20 @@ export function ageOf(instant: string | null, nowMs: number): string {
   return isAhead(instant, nowMs) ? `in ${lengthOfTime(-passed)}` : lengthOfTime(Math.max(passed, 0));
 }
 
-/** `2026-03-01T10:00:00.000Z (3 h ago)`. */
+/** Returns a string such as `2026-03-01T10:00:00.000Z (3 h ago)`. */
 export function instantWithAge(instant: string | null, nowMs: number): string {
   const age = ageOf(instant, nowMs);
   if (instant === null || age === '') return '';
   return `${instant} (${age.startsWith('in ') ? age : `${age} ago`})`;
 }
 
-/** In the largest unit that it fills at least once, rounded down. */
+/** Formats a duration in the largest unit that fits into it, rounded down. */
 function lengthOfTime(ms: number): string {
   const [unit, size] = UNITS.find(([, each]) => ms >= each) ?? UNITS[3];
   return `${String(Math.floor(ms / size))} ${unit}`;
 }
 
-/** `850 ms`, `2.4 s`: in the largest unit that it fills. Empty for null. */
+/** Formats a duration with up to one decimal place, such as `850 ms` or `2.4 s`. Null gives an empty string. */
 export function measuredTime(ms: number | null): string {
   if (ms === null) return '';
   const [unit, size] = UNITS.find(([, each]) => ms >= each) ?? ['ms', 1];

@@ -28,7 +28,7 @@ export function fireTimerCommand(): Command {
     });
 }
 
-/** One answer has only some runs of a wide parallel loop, so the others are read too. */
+/** Reads all timers of an instance. That can take several requests, because a wide parallel loop is paged. */
 async function readTimers(client: EngineClient, path: string): Promise<readonly Row[]> {
   const timers = new Map<unknown, Row>();
   for (let after: number | null = 0; after !== null;) {

@@ -1,4 +1,4 @@
-/** The verbs of `sutra user-task`, but for `list`. */
+/** Defines the verbs of `sutra user-task`, except `list`. */
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
@@ -109,7 +109,7 @@ function show(id: string, options: OperateOptions): Promise<void> {
   });
 }
 
-/** A line for each field that can be edited. */
+/** Returns a line for each editable field of a form. */
 function fieldsOf(container: Row, prefix: string): readonly string[] {
   return rowsOf(container, 'components').flatMap((component) => {
     const [key, path] = [textOf(component, 'key'), textOf(component, 'path') ?? ''];

@@ -7,14 +7,14 @@ import { isErrorCode, isObject } from './report.ts';
 
 const BPMN_ERROR_HEADER = 'sutra-bpmn-error';
 /**
- * 4xx that say nothing against the task: the address or the credentials are wrong, which somebody will repair, or the
- * endpoint asks to be left alone for a while.
+ * These statuses are retried because the task is not their cause. Either the address or the credentials are wrong, which somebody
+ * will repair, or the endpoint asks for a later try.
  */
 const retryable4xx: ReadonlySet<number> = new Set([401, 403, 404, 405, 407, 408, 421, 425, 429]);
 const MAX_DETAILS_BYTES = 65_536;
 const MAX_REASON_LENGTH = 500;
 
-/** @param endpoint as messages call it. @param nowMs for a `Retry-After` that is a date. */
+/** `endpoint` names the endpoint in error messages. `nowMs` converts a `Retry-After` date into a delay. */
 export function outcomeOfAnswer(answer: EndpointAnswer, endpoint: string, nowMs: number): Outcome {
   const { status, headers, body } = answer;
   const isGood = status >= 200 && status < 300;
@@ -32,7 +32,7 @@ export function outcomeOfAnswer(answer: EndpointAnswer, endpoint: string, nowMs:
   };
 }
 
-/** A problem document has `detail` and `variables`; any other JSON object is the variables. */
+/** Builds a BPMN error from a response. A problem document gives `detail` and `variables`; any other object is the variables. */
 function raised(code: string, body: Uint8Array, isProblem: boolean, endpoint: string): Outcome {
   if (!isErrorCode(code)) return failed(`${endpoint} answered a ${BPMN_ERROR_HEADER} that is no code`);
   if (body.length === 0) return { kind: 'bpmn-error', code, message: null, variables: null };

@@ -1,6 +1,6 @@
 /**
- * A client reads a body as a value; a program is to get it as it was written, with all digits of its numbers. So of each
- * task that the engine hands out, the body is made the bytes that it is as the answer is parsed.
+ * The SDK parses a task's body, but a program must get it as it was written, with all digits of its numbers. So this parser of
+ * the engine's responses keeps each body as bytes.
  */
 import { itemSpans, memberSpans, type Span } from './json-spans.ts';
 import { isObject } from './report.ts';
@@ -24,7 +24,7 @@ function withBytes(task: unknown, text: string, span: Span | undefined): unknown
   return { ...rest, bodyBase64: bytes.toString('base64') };
 }
 
-/** This is the engine's own rule. The engine never gives such a content type to a body that is not JSON. */
+/** Recognises a JSON content type by the engine's own rule. The engine gives such a type only to a body that is JSON. */
 function isJson(contentType: unknown): boolean {
   const type = typeof contentType === 'string' ? (contentType.split(';')[0] ?? '').trim().toLowerCase() : '';
   return type === 'application/json' || type.endsWith('+json');

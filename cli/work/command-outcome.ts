@@ -4,7 +4,7 @@ import { failed, type Completed, type Failed, type Outcome, type TaskResult } fr
 import type { Report } from './report.ts';
 import type { RunEnd } from './run-command.ts';
 
-/** How standard output is read. `auto`: JSON if it is, else text, else bytes. */
+/** These are the ways to read standard output. `auto` tries JSON, then text, then bytes. */
 export const outputKinds = ['auto', 'json', 'text', 'bytes'] as const;
 export type OutputKind = (typeof outputKinds)[number];
 
@@ -23,9 +23,9 @@ export interface LastReports {
   readonly retryAfterMs: number | null;
 }
 
-/** sysexits.h: the input is wrong, and will be the next time. */
+/** In sysexits.h, this exit code means that the input is wrong, so a retry cannot help. */
 const EX_DATAERR = 65;
-/** sysexits.h: a failure that is expected to pass. */
+/** In sysexits.h, this exit code means a temporary failure. */
 const EX_TEMPFAIL = 75;
 const MAX_MESSAGE_LENGTH = 1_000;
 
@@ -40,7 +40,7 @@ export function outcomeOf(end: RunEnd, reports: LastReports, options: OutcomeOpt
   return resultOf(end, options, reports.retryAfterMs);
 }
 
-/** It was ended from here. */
+/** Returns the failure of a command that `sutra work` has stopped, or null if the command ended by itself. */
 function stopFault({ stopReason }: RunEnd, { maxOutputBytes, timeout }: OutcomeOptions): Failed | null {
   switch (stopReason) {
     case null:
@@ -73,7 +73,7 @@ function meaningOf(exitCode: number): string {
   return code;
 }
 
-/** The last line of standard error is the reason that people look for first. */
+/** Adds standard error to a failure. Its last line goes into the message, because it usually has the reason. */
 function withErrors(fault: Failed, { errorText }: RunEnd, retryAfterMs: number | null): Failed {
   const last = errorText
     .split('\n')
@@ -111,7 +111,7 @@ function completed(bytes: TaskResult['bytes'], contentType: string): Completed {
   return { kind: 'completed', result: { bytes, contentType } };
 }
 
-/** Without the end of the last line, which programs write for the terminal. Null: it is no UTF-8. */
+/** Removes the final line break, which programs write for the terminal. It returns null if the bytes are not UTF-8. */
 function textOf(bytes: Uint8Array): Uint8Array | null {
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(bytes);

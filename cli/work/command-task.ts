@@ -1,4 +1,4 @@
-/** `--exec`: a command for each task. */
+/** Implements `sutra work --exec`, which runs a command for each task. */
 import { execFile } from 'node:child_process';
 import { EngineError } from '../../base/engine-error.ts';
 import { formatDuration } from '../../base/iso8601.ts';
@@ -23,7 +23,7 @@ export interface CommandTaskOptions {
   readonly timeoutMs: number | null;
   readonly killGraceMs: number;
   readonly maxOutputBytes: number;
-  /** Lines for people, beside the result. */
+  /** Prints a diagnostic line for the user. */
   readonly note: (line: string) => void;
   /** This is called for each line that a command writes to standard error. */
   readonly onErrorLine: (line: string) => void;
@@ -74,7 +74,7 @@ async function runForTask(
     });
     const timeout = options.timeoutMs === null ? null : formatDuration(options.timeoutMs);
     const outcome = outcomeOf(end, reports, { ...options, timeout });
-    // A command that was killed or ended well may have gone further than its last report says.
+    // The reported outcome counts only if the command itself failed. Otherwise it may have done more after that report.
     const isOwnFailure = outcome.kind === 'failed' && end.stopReason === null && (end.exitCode ?? 0) !== 0;
     return isOwnFailure ? { ...outcome, ...known } : outcome;
   } catch (error) {
@@ -94,8 +94,8 @@ const CAN_RUN =
   'command -v -- "$1" >/dev/null || exit 1; case $1 in */*) [ -x "$1" ] && [ ! -d "$1" ];; esac';
 
 /**
- * A command that is not there would fail task after task until all have spent their retries; better not to begin. Looks only at a first word that stands
- * for itself: what a shell makes of others, only running it would tell.
+ * Checks that the command exists, because a missing one would use up the attempts of every task. Only a literal first word is
+ * checked, since anything else would have to be run by a shell.
  * @throws EngineError SUTRA.CLI.COMMAND_NOT_FOUND
  */
 export async function checkCommand(

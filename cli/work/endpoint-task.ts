@@ -1,4 +1,4 @@
-/** `--http`: a POST to an endpoint for each task. */
+/** Implements `sutra work --http`, which posts each task to an endpoint. */
 import { formatDuration } from '../../base/iso8601.ts';
 import { outcomeOfAnswer } from './answer-outcome.ts';
 import { failed, type Outcome } from './outcome.ts';

@@ -1,4 +1,4 @@
-/** The handler of every channel: the client's task in, the program's outcome out. */
+/** This handler serves every channel. It passes a task from the SDK to the program, and returns the program's outcome. */
 import { formatDuration } from '../../base/iso8601.ts';
 import {
   BpmnError,
@@ -41,7 +41,7 @@ export class HandledTasks {
     return handled;
   };
 
-  /** Resolves once nothing runs, even what nobody waits for any more. */
+  /** Resolves when all programs have ended, including those whose tasks the SDK has abandoned. */
   async allEnded(): Promise<void> {
     while (this.#running.size > 0) await Promise.all(this.#running);
   }
@@ -62,14 +62,14 @@ function inputOf({ body, ...task }: Task): TaskInput {
   return { ...task, body: bytesOf(body) };
 }
 
-/** The answer's parser has made bytes of every body that came as a value. */
+/** Returns a task's body as bytes. `parseWithBodyBytes` has usually converted it already. */
 function bytesOf(body: unknown): Uint8Array {
   return body instanceof Uint8Array
     ? body
     : Buffer.from(typeof body === 'string' ? body : JSON.stringify(body));
 }
 
-/** @throws what the client takes for a failure or a BPMN error. */
+/** Returns the result for the SDK, or throws the error that the SDK reports as a failure or a BPMN error. */
 function settled(outcome: Outcome, { effect }: Task): TaskResult | undefined {
   switch (outcome.kind) {
     case 'completed': {

@@ -1,11 +1,11 @@
 /**
- * Where the values in a JSON text are, so that one can be taken out as it was written: with its own spelling of numbers,
- * its white space, and keys that occur twice. The text must be valid JSON; nothing is checked here.
+ * Finds the positions of values in a JSON string, so that a value can be extracted with its own spelling of numbers, white space
+ * and duplicate keys. The string must be valid JSON, because nothing is checked here.
  */
 
 export interface Span {
   readonly start: number;
-  /** After its last character. */
+  /** This is the index after the value's last character. */
   readonly end: number;
 }
 
@@ -34,13 +34,13 @@ export function itemSpans(text: string, at: number): readonly Span[] {
   return items;
 }
 
-/** At the next member or item, or at the end of the object or list. */
+/** Returns the index of the next member or item, or of the closing bracket. */
 function afterSeparator(text: string, at: number): number {
   const next = skipSpace(text, at);
   return text[next] === ',' ? skipSpace(text, next + 1) : next;
 }
 
-/** Without recursion: how deep it nests does not matter. */
+/** Returns the index after the value that begins at `at`. It does not recurse, so any depth is safe. */
 function skipValue(text: string, at: number): number {
   let depth = 0;
   for (let next = at; next < text.length;) {
@@ -49,7 +49,7 @@ function skipValue(text: string, at: number): number {
     else {
       if (char === '{' || char === '[') depth += 1;
       else if (char === '}' || char === ']') {
-        // The end of what a number or a word is in.
+        // At depth 0, this bracket closes the container around a number or a literal such as `true`.
         if (depth === 0) return next;
         depth -= 1;
       } else if (depth === 0 && (char === ',' || isSpace(char))) return next;

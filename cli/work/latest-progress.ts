@@ -1,15 +1,12 @@
 /**
- * Sends the latest of many notes, one at a time and not too often: a command may write a thousand a second, and only the
- * last is ever shown.
- *
- * L1 At most one request is on its way, and between two there is at least the gap.
- * L2 After `stop` nothing is sent any more.
+ * Sends only the latest progress note, because a command may write a thousand a second and only the last is shown. At most one
+ * request is under way, with a gap between requests. Nothing is sent after `stop`.
  */
 const GAP_MS = 1_000;
 
 export interface LatestProgressOptions {
   readonly send: (value: unknown) => Promise<unknown>;
-  /** A note that was not taken; the work goes on. */
+  /** This is called if a note could not be sent. The task's work continues. */
   readonly onFault: (error: unknown) => void;
   readonly gapMs?: number;
 }

@@ -23,11 +23,11 @@ export interface BpmnErrorRaised {
 
 export interface Failed {
   readonly kind: 'failed';
-  /** One line for a list of incidents. */
+  /** The message is one line, which lists of incidents show. */
   readonly message: string;
   /** The details help to find the cause, and may be empty. */
   readonly details: string;
-  /** A retryable failure spends one retry. Any other makes the task terminal at once. */
+  /** A retryable failure uses one attempt. After any other failure, the task is out of attempts at once. */
   readonly isRetryable: boolean;
   /** If this is null, the channel's retry delay applies. */
   readonly retryAfterMs: number | null;

@@ -1,6 +1,6 @@
 /** Keeps a program's output within bounds, however much the program writes. */
 
-/** All that was written, up to a limit. */
+/** Collects chunks of bytes up to a limit. */
 export class CappedBytes {
   readonly #maxBytes: number;
   readonly #chunks: Uint8Array[] = [];
@@ -10,7 +10,7 @@ export class CappedBytes {
     this.#maxBytes = maxBytes;
   }
 
-  /** @returns false once it is over the limit; what came before is let go, too. */
+  /** Returns false once the total is over the limit, and then also drops the earlier chunks. */
   add(chunk: Uint8Array): boolean {
     this.#sizeBytes += chunk.length;
     if (this.#sizeBytes > this.#maxBytes) {
@@ -37,7 +37,7 @@ export class TextTail {
 
   add(text: string): void {
     this.#text += text;
-    // Not each time: a flood of short lines would copy the whole for each.
+    // Trimming after every addition would copy the whole text for each of many short lines.
     if (this.#text.length > 2 * this.#maxLength) this.#text = this.text;
   }
 
@@ -48,7 +48,7 @@ export class TextTail {
 
 const LINE_FEED = 0x0a;
 
-/** Cuts bytes into lines. Of a line that is too long its beginning is given, and it is said so. */
+/** Splits bytes into lines. A line that is too long is cut, and reported with `isCut`. */
 export class Lines {
   readonly #maxBytes: number;
   readonly #onLine: (line: string, isCut: boolean) => void;
@@ -71,7 +71,7 @@ export class Lines {
     this.#keep(chunk.subarray(from));
   }
 
-  /** The last line may lack its end. */
+  /** Emits the last line if it had no line break. */
   end(): void {
     if (this.#sizeBytes > 0) this.#finish();
   }

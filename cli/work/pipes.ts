@@ -1,10 +1,9 @@
 /**
- * Makes a command's input and outputs. A pipe of Node is really a socket, and a socket cannot be opened by a
- * path: a script's `echo … > /dev/stderr` or `jq . /dev/stdin` would fail, as it does nowhere else. So the outputs are
- * real pipes, and the input is a file. Pipes without a name are out of reach here: they have one, as the file does, in a
- * folder that nobody else may enter, and it is gone before the command runs.
+ * Creates a command's input and outputs. Node's pipes are really sockets, which cannot be opened by a path, so a script's `echo …
+ * > /dev/stderr` or `jq . /dev/stdin` would fail. The outputs are therefore real pipes. Node cannot create anonymous ones, so
+ * they are named pipes in a private folder, which is removed before the command runs.
  *
- * Not a pipe for the input as well: one that was written and closed cannot be opened by its path any more.
+ * The input is a file in that folder, because a pipe that was written and closed cannot be opened by its path again.
  */
 import { execFile } from 'node:child_process';
 import { close, constants, openSync } from 'node:fs';
@@ -17,17 +16,17 @@ import { promisify } from 'node:util';
 const runFile = promisify(execFile);
 
 export interface CommandPipes {
-  /** Our ends of standard output, standard error and descriptor 3. */
+  /** These three sockets read the command's standard output, standard error and descriptor 3. */
   readonly output: Socket;
   readonly errors: Socket;
   readonly reports: Socket;
-  /** The command's, by its descriptors. */
+  /** The command gets these file descriptors as its descriptors 0 to 3. */
   readonly childEnds: readonly [number, number, number, number];
-  /** Once the command has them: ours must be closed, or no end of the output would ever be seen. Once is enough. */
+  /** Closes this process's copies after the spawn, or else the outputs would never end. Further calls do nothing. */
   closeChildEnds(): void;
 }
 
-/** @throws Error when the system has no room for them. */
+/** @throws Error if the operating system cannot create the pipes or the file */
 export async function openPipes(input: Uint8Array): Promise<CommandPipes> {
   const folder = await mkdtemp(join(tmpdir(), 'sutra-work-'));
   try {
@@ -50,7 +49,7 @@ function open(input: string, outputs: readonly [string, string, string]): Comman
   };
   try {
     const inputFd = openOne(input, constants.O_RDONLY);
-    // Ours first and without waiting; then the command's, which finds it and so does not wait either.
+    // The reading ends open first, without blocking. The writing ends then find a reader, and do not block either.
     const ours = outputs.map((path) => openOne(path, constants.O_RDONLY | constants.O_NONBLOCK));
     const theirs = outputs.map((path) => openOne(path, constants.O_WRONLY));
     return new OpenPipes(ours as Three, [inputFd, ...(theirs as Three)]);
@@ -77,7 +76,7 @@ class OpenPipes implements CommandPipes {
   }
 
   closeChildEnds(): void {
-    // A number may be another file's by the second time.
+    // Closing twice is unsafe, because the descriptors' numbers may have been reused.
     if (!this.#areClosed) this.childEnds.forEach(closeQuietly);
     this.#areClosed = true;
   }

@@ -1,10 +1,8 @@
 /**
- * A task as one POST to an endpoint of the user's, and its answer.
+ * Posts a task to the user's endpoint, and reads the response up to a limit.
  *
- * P1 One connection a task, closed after it: one that was kept might be closed by the other side just as it is used, and
- *    the task would have failed for nothing.
- * P2 No redirect is followed: the task would go to an address that nobody named.
- * P3 No more of an answer is read than the limit.
+ * Each task has its own connection, because the endpoint might close a kept one just as it is reused, and fail the task.
+ * No redirect is followed, because the task would go to an address that the user did not name.
  */
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
@@ -14,13 +12,13 @@ import { traceHeaders, type TaskInput } from './task-input.ts';
 export interface PostOptions {
   readonly url: URL;
   readonly maxOutputBytes: number;
-  /** Aborted: the answer is not waited for any longer. */
+  /** Aborting this signal ends the wait for the response. */
   readonly signal: AbortSignal;
 }
 
 export interface EndpointAnswer {
   readonly status: number;
-  /** Lower case names; of a header that came twice the first. */
+  /** The names are in lower case. A repeated header has its first value. */
   readonly headers: Readonly<Record<string, string>>;
   /** The body is null if it was longer than the limit. */
   readonly body: Uint8Array | null;
@@ -33,7 +31,7 @@ const agents = { 'http:': new HttpAgent(), 'https:': new HttpsAgent() };
 
 /**
  * Returns null, and sends nothing, if the task's headers are too large.
- * @throws Error of the connection, or when the signal ended it.
+ * @throws Error if the connection fails or the signal is aborted
  */
 export async function postTask(task: TaskInput, options: PostOptions): Promise<EndpointAnswer | null> {
   const headers = taskHeaders(task);

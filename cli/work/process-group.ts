@@ -1,22 +1,19 @@
 /**
- * The processes of one command: it leads a group of its own, and all that it starts belongs to the group unless it leaves
- * on purpose (`setsid`).
- *
- * G1 A group is known here from its start until nothing of it is left, or nothing more can be done about it.
- * G2 When this process exits, in whatever way it still notices, no known group outlives it.
+ * Each command leads its own process group, which has every process that it starts unless one leaves with `setsid`. This set has
+ * each group until the group is empty or has been killed. An exit handler kills the remaining groups.
  */
 const known = new Set<ProcessGroup>();
 let isWatching = false;
 
-/** How often it is looked whether a group is gone, once its leader is. */
+/** This is the interval between checks of whether a process group has ended. */
 const LOOK_MS = 20;
-/** After SIGKILL: what is left then waits to be collected by the system's first process, and does nothing any more. */
+/** This is the wait after SIGKILL. Any process that remains is a zombie, which does nothing until init reaps it. */
 const LAST_WAIT_MS = 200;
 
 export class ProcessGroup {
   readonly #leaderId: number;
 
-  /** @param leaderId process id of the leader, which is the group's. */
+  /** @param leaderId the leader's process id, which is also the group's id */
   constructor(leaderId: number) {
     this.#leaderId = leaderId;
     known.add(this);
@@ -24,7 +21,7 @@ export class ProcessGroup {
     isWatching = true;
   }
 
-  /** @returns false when nothing of it is left. */
+  /** Signals the whole group, and returns false if no process is left in it. */
   send(signal: NodeJS.Signals | 0): boolean {
     try {
       return process.kill(-this.#leaderId, signal);
@@ -33,7 +30,7 @@ export class ProcessGroup {
     }
   }
 
-  /** Ends what the leader has left behind: SIGTERM, and SIGKILL once the grace is over. */
+  /** Ends the group's remaining processes with SIGTERM, and with SIGKILL after the grace period. */
   async end(graceMs: number): Promise<void> {
     if (this.send('SIGTERM') && !(await this.#isGoneWithin(graceMs))) {
       this.send('SIGKILL');
@@ -52,7 +49,7 @@ export class ProcessGroup {
   }
 }
 
-/** At once, without asking. */
+/** Sends SIGKILL to every group, without a grace period. */
 export function killAllGroups(): void {
   for (const group of known) group.send('SIGKILL');
 }

@@ -41,7 +41,7 @@ const readers = {
   outcome: readOutcome,
 } satisfies Record<Report['kind'], (value: unknown) => ReportResult>;
 
-/** `numbers: 'doubles'`: what cannot be kept is refused, never rounded. */
+/** With `numbers: 'doubles'`, a number that a double cannot hold is refused instead of rounded. */
 const limits = { maxDepth: 100, numbers: 'doubles' } as const;
 
 export function readReport(line: string): ReportResult {

@@ -1,10 +1,9 @@
 /**
- * One command for one task, from its start until nothing of it is left.
+ * Runs one command for one task, until none of its processes is left.
  *
- * R1 The run ends when the command itself has exited. What it has started in its group and left behind is ended then.
- * R2 It is stopped at most once, for one reason: SIGTERM to the group, SIGKILL when the grace is over.
- * R3 Whatever it writes, the memory is bounded: standard output by its limit (over it, the command is stopped), standard
- *    error and reports by the length of what is kept.
+ * The run ends when the command itself has exited. The remaining processes of its group are then ended.
+ * Memory is bounded whatever the command writes. Too much standard output stops the command, and standard error and reports are
+ * cut to a fixed length.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
@@ -14,17 +13,17 @@ import { ProcessGroup } from './process-group.ts';
 import { readReport, type Report } from './report.ts';
 
 export interface RunOptions {
-  /** For the shell. */
+  /** A shell interprets this command line. */
   readonly command: string;
   readonly environment: Readonly<Record<string, string>>;
   readonly input: Uint8Array;
   /** Null means that there is no time limit. */
   readonly timeoutMs: number | null;
-  /** Between SIGTERM and SIGKILL. */
+  /** This is the time between SIGTERM and SIGKILL. */
   readonly killGraceMs: number;
   /** This limits standard output. */
   readonly maxOutputBytes: number;
-  /** Aborted: the result is of no use any more. */
+  /** Aborting this signal stops the command, because its result is no longer needed. */
   readonly signal: AbortSignal;
   readonly onReport: (report: Report) => void;
   readonly onErrorLine: (line: string) => void;
@@ -39,9 +38,9 @@ export interface RunEnd {
   /** The reason is null unless this program stopped the command. */
   readonly stopReason: StopReason | null;
   readonly output: Uint8Array;
-  /** The end of standard error. */
+  /** This is the last part of the command's standard error. */
   readonly errorText: string;
-  /** The first line of descriptor 3 that was no report, in words. */
+  /** This describes the first invalid line on descriptor 3, or is null if all were valid. */
   readonly reportFault: string | null;
 }
 
@@ -49,10 +48,10 @@ export const SHELL = '/bin/sh';
 const ERROR_TAIL_LENGTH = 65_536;
 const MAX_ERROR_LINE_BYTES = 16_384;
 const MAX_REPORT_BYTES = 1_048_576;
-/** How long output may still come from what the command has left behind: enough for `… | tee log` to finish. A guess. */
+/** Output is read for this long after the command's exit, so that `… | tee log` can finish. The value is a guess. */
 const LINGER_MS = 1_000;
 
-/** @throws Error when the system cannot start it. */
+/** @throws Error if the operating system cannot start the command */
 export async function runCommand(options: RunOptions): Promise<RunEnd> {
   const pipes = await openPipes(options.input);
   try {
@@ -73,7 +72,7 @@ export async function runCommand(options: RunOptions): Promise<RunEnd> {
   }
 }
 
-/** A process has its id at once, or never. */
+/** Resolves with the process id. A child without one has failed to start, and rejects with its error. */
 function idOf(child: ChildProcess): Promise<number> {
   return new Promise((resolve, reject) => {
     child.once('error', reject);
@@ -126,7 +125,7 @@ class CommandRun {
     return {
       exitCode,
       exitSignal,
-      // Too much output counts also when it is found after the end.
+      // Too much output is a failure even if it is noticed only after the command's exit.
       stopReason: stopReason ?? this.#stopReason,
       output: this.#output.bytes,
       errorText: this.#errorTail.text,
@@ -134,7 +133,7 @@ class CommandRun {
     };
   }
 
-  /** R2 */
+  /** Sends SIGTERM to the group, and SIGKILL after the grace period. Only the first reason counts. */
   #stop(reason: StopReason): void {
     if (this.#stopReason !== null) return;
     this.#stopReason = reason;
@@ -176,7 +175,7 @@ class CommandRun {
   }
 }
 
-/** Resolves with it, or once the time is over. */
+/** Waits for the promise, but at most `ms` milliseconds. */
 async function within(ms: number, promise: Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const over = new Promise((resolve) => {

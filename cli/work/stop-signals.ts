@@ -1,7 +1,7 @@
-/** SIGTERM, SIGINT and SIGHUP: the first asks to stop, a second one will not wait. */
+/** Handles SIGTERM, SIGINT and SIGHUP. The first signal asks for a graceful stop, and a second one for an immediate stop. */
 
 const SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
-/** npx and the like pass on what the terminal has sent to this process as well: within that time it is the same signal. */
+/** Signals within this time count as one, because npx forwards a signal that the terminal has also sent directly. */
 const SAME_SIGNAL_MS = 300;
 
 export interface StopListeners {

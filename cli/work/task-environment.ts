@@ -1,21 +1,20 @@
 /**
- * A command gets this process's environment without the variables that are only for the engine, and with the task's ids and
- * headers.
+ * A command gets this process's environment, plus the task's ids and headers.
  *
- * E1 No variable that begins with `SUTRA_`, no admin key and no credential of this process is handed on.
- * E2 `SUTRA_HEADERS` has all headers, as JSON. A variable of its own has each that can be told apart by such a name.
+ * It inherits no variable that begins with `SUTRA_`, no admin key and no credential of this process.
+ * `SUTRA_HEADERS` has all headers as JSON. Each header also gets its own variable, if that variable's name is unique.
  */
 import { traceHeaders, type TaskInput } from './task-input.ts';
 
 const OWN_PREFIX = 'SUTRA_';
-/** Where the other commands look for it unless told otherwise. */
+/** The other commands read the admin key from this variable by default. */
 const ADMIN_KEY_VARIABLE = 'ADMIN_API_KEY';
 /** Linux has room for 128 KiB in one variable; a system may have less for all of them together. */
 export const MAX_HEADERS_BYTES = 65_536;
 
 type Environment = Readonly<Record<string, string>>;
 
-/** E1. @param credentialVariables that an option has named as the place of a secret. */
+/** Removes the engine's variables from an environment. `credentialVariables` names further variables that hold secrets. */
 export function inheritedEnvironment(
   own: Readonly<Record<string, string | undefined>>,
   credentialVariables: readonly string[],
@@ -34,7 +33,7 @@ export function taskEnvironment(task: TaskInput): Environment | null {
   if (Buffer.byteLength(headers) > MAX_HEADERS_BYTES) return null;
   return {
     ...headerVariables(task.headers),
-    // OpenTelemetry's names for a context in the environment.
+    // OpenTelemetry reads the trace context from TRACEPARENT and TRACESTATE.
     ...Object.fromEntries(traceHeaders(task).map(([name, value]) => [name.toUpperCase(), value])),
     SUTRA_HEADERS: headers,
     SUTRA_TASK_ID: task.id,
@@ -48,7 +47,7 @@ export function taskEnvironment(task: TaskInput): Environment | null {
   };
 }
 
-/** E2: two headers that would share a name have none, and a value with a NUL cannot have one. */
+/** Returns a variable for each header, except for headers whose variable names collide or whose value has a NUL. */
 function headerVariables(headers: Readonly<Record<string, string>>): Environment {
   const entries = Object.entries(headers).map(([name, value]) => [variableOf(name), value] as const);
   const counts = new Map<string, number>();
@@ -58,7 +57,7 @@ function headerVariables(headers: Readonly<Record<string, string>>): Environment
   );
 }
 
-/** `x-order.id` is `SUTRA_HEADER_X_ORDER_ID`. */
+/** Turns a header's name such as `x-order.id` into `SUTRA_HEADER_X_ORDER_ID`. */
 function variableOf(header: string): string {
   return `${OWN_PREFIX}HEADER_${header.replaceAll(/[^A-Za-z0-9]/g, '_').toUpperCase()}`;
 }

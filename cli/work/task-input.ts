@@ -1,15 +1,15 @@
-/** A task as the program that does it gets it, whichever way that is. */
+/** These are the parts of a task that a command or an endpoint receives. */
 export interface TaskInput {
   readonly id: string;
   readonly channel: string;
   readonly instanceId: string;
-  /** The same for all attempts. */
+  /** The key is the same in all attempts. */
   readonly idempotencyKey: string;
-  /** This one included: the first is 1. */
+  /** This counts the attempts so far, including the current one. */
   readonly attempts: number;
-  /** Failures that it can still report before it is terminal. */
+  /** The task is out of attempts after this many further failures. */
   readonly retries: number;
-  /** RFC 3339; null: none. */
+  /** The deadline is an RFC 3339 instant, or null if the task has none. */
   readonly deadline: string | null;
   readonly contentType: string;
   /** The headers are as the model's author or the sender set them. */
@@ -17,7 +17,7 @@ export interface TaskInput {
   readonly body: Uint8Array;
 }
 
-/** The task's W3C trace context, by header name. Empty if it has none. */
+/** Returns the task's W3C trace context headers, if it has any. */
 export function traceHeaders({ headers }: TaskInput): readonly (readonly [string, string])[] {
   return Object.entries(headers).filter(
     ([name, value]) => (name === 'traceparent' || name === 'tracestate') && /^[\x20-\x7e]+$/.test(value),

@@ -1,6 +1,4 @@
-/**
- * `sutra work <channel...>`: any program as a worker. Here is its command line; `work.ts` runs it.
- */
+/** Defines the command line of `sutra work`, which makes any program a worker. `work.ts` runs the worker. */
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../base/iso8601.ts';
 import { processEnvironment, processSecrets } from '../../config/load.ts';
@@ -40,10 +38,10 @@ interface Duration {
 const EXIT_USAGE = 2;
 /** One machine cannot sensibly run more processes or requests at once. */
 const MAX_CONCURRENCY = 256;
-/** A result is sent as base64 in one text. */
+/** A result is sent as base64, which must fit into one JavaScript string. */
 const MAX_OUTPUT_BYTES = 268_435_456;
 const DEFAULT_OUTPUT_BYTES = 10_485_760;
-/** Longer than this no timer runs. */
+/** Node's timers cannot wait longer than this. */
 const MAX_TIMER_MS = 2_147_483_647;
 
 export function workCommand(): Command {
@@ -125,7 +123,7 @@ async function run(
   try {
     const headers = headersOf(options);
     const secrets = processSecrets();
-    // Now as well: a worker without its credential had better not begin.
+    // The secrets are resolved at the start too, so that a worker without its credential fails at once.
     resolveHeaders(headers, secrets);
     checkNamedKey(options, secrets);
     const auth = credentialOf(options, secrets) ?? null;
@@ -134,7 +132,7 @@ async function run(
         "error: --header sets Authorization, which the engine's credential needs; send a key as --header 'X-Api-Key: env:NAME'",
       );
     const runTask = await taskRunner(options, headers, command);
-    // Only here: the other commands, and the help, need no worker.
+    // The import is lazy, because the other commands and the help need no worker.
     const { work } = await import('./work.ts');
     process.exitCode = await work({
       channels: [...new Set(channels)],

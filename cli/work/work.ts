@@ -1,8 +1,8 @@
 /**
- * Runs the worker of `sutra work`: between the client, which knows locks and tasks, and a program, which knows neither.
+ * Runs the worker of `sutra work`. It connects the SDK, which handles locks and tasks, to a program that knows neither.
  *
- * W1 What a task's program has said is reported once it is over, and nothing of it runs any more.
- * W2 After the first signal nothing is fetched; the promise resolves when nothing is left running.
+ * A task's outcome is reported only after its program has ended completely.
+ * After the first signal no task is fetched, and `work` resolves when no program is running.
  */
 import { formatDuration } from '../../base/iso8601.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
@@ -17,36 +17,36 @@ import { listenForStop } from './stop-signals.ts';
 export interface WorkOptions {
   readonly channels: readonly string[];
   readonly runTask: RunTask;
-  /** The engine. */
+  /** This is the engine's base URL. */
   readonly url: URL;
   /** These headers are sent with each call to the engine. */
   readonly headers: () => Promise<Record<string, string>>;
   /** This is null if the engine needs no credential, or if `headers` has it. */
   readonly auth: Auth | null;
   readonly concurrency: number;
-  /** ISO-8601. */
+  /** Running tasks may continue for this ISO 8601 duration after a stop signal. */
   readonly drainTimeout: string;
-  /** How long a run may take to end once it is not wanted. */
+  /** A program may take this long to end after it is told to stop. */
   readonly stopMs: number;
   /** If this is null, the worker gets a random id. */
   readonly workerId: string | null;
-  /** ISO-8601; null: the channel's own. */
+  /** The duration is ISO 8601. If it is null, the channel's lock duration applies. */
   readonly lockDuration: string | null;
   /** If this is null, the worker does not register. */
   readonly release: string | null;
-  /** Lines for people. */
+  /** Prints a diagnostic line for the user. */
   readonly note: (line: string) => void;
-  /** Once the engine has answered the first fetch. */
+  /** This is called once, when the engine has answered the first fetch. */
   readonly ready: (line: string) => void;
 }
 
 const EXIT_UNFINISHED = 1;
-/** Beside the time that a run may take to be stopped. A guess. */
+/** The SDK waits this much longer than `stopMs` for an aborted program. The value is a guess. */
 const STOP_MARGIN_MS = 2_000;
 /** A shell reports this code for a process that an interrupt has ended. */
 const EXIT_OF_SECOND_SIGNAL = 130;
 
-/** @returns the exit code, once it has stopped. */
+/** Runs the worker until it stops, and returns the exit code. */
 export async function work(options: WorkOptions): Promise<number> {
   const { channels, url, note } = options;
   const handled = new HandledTasks(options.runTask);
@@ -76,7 +76,7 @@ export async function work(options: WorkOptions): Promise<number> {
     () => options.ready(`sutra work is ready: ${channels.join(', ')} at ${url.origin}`),
     () => undefined,
   );
-  // It stops itself when its registration is revoked or its token is about to expire.
+  // The worker stops itself when its registration is revoked or its token is about to expire.
   const stoppedItself = new Promise<boolean>((resolve) => {
     worker.on('stopped', ({ reason }) => resolve(reason !== undefined));
   });
@@ -92,7 +92,7 @@ function workerOf(options: WorkOptions, { handler }: HandledTasks): Worker {
     baseUrl: url.href,
     concurrency: options.concurrency,
     drainTimeout: options.drainTimeout,
-    // A task is given back once nothing of it runs any more.
+    // The SDK must not unlock a task while the task's program may still be running.
     abortGrace: formatDuration(options.stopMs + STOP_MARGIN_MS),
     headers: options.headers,
     fetch: engineFetch(),

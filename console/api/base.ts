@@ -3,7 +3,7 @@
 /** Every script is in `<prefix>/console/assets/`. */
 export const BASE = new URL('../..', import.meta.url).pathname.slice(0, -1);
 
-/** Leaves an address alone that is no path, or comes from the address bar. */
+/** Puts the engine's prefix before an absolute path, unless the path came from the address bar and has it already. */
 export function withBase(url: string): string {
   return url.startsWith('/') && !url.startsWith(`${BASE}/console`) ? BASE + url : url;
 }

@@ -1,8 +1,8 @@
-/** The one way in which the console talks to the engine. */
+/** All requests of the console to the engine go through this module. */
 import { BASE } from './base.ts';
 import { parseJson } from './json.ts';
 
-/** A refusal by the engine, or status 0 if it did not answer. */
+/** This error is thrown when the engine refuses a request. Its status is 0 if the engine did not answer. */
 export class ApiError extends Error {
   readonly status: number;
   readonly code: string | null;
@@ -33,7 +33,7 @@ export function withQuery(base: string, query: Query): string {
   return text === '' ? base : `${base}?${text}`;
 }
 
-/** Kept for this tab only, and never in a cookie, so no other site can make a request with it. */
+/** The credential is stored under this key for this tab only. It is never in a cookie, so no other site can use it. */
 const CREDENTIAL = 'sutra.credential';
 
 export function setCredential(credential: string | null): void {
@@ -45,15 +45,15 @@ export function hasCredential(): boolean {
   return sessionStorage.getItem(CREDENTIAL) !== null;
 }
 
-/** `changed`: a command has changed something. `unauthenticated`: the engine has refused the credential. */
+/** This emits `changed` after a command has changed something, and `unauthenticated` when the engine refuses the credential. */
 export const apiEvents = new EventTarget();
 
-/** A channel may ask for a credential of its own, and `/sutra/me` is how a new one is tried. */
+/** A 401 from these paths refuses the session's credential. Channels may have their own, and `/sutra/me` tests a new one. */
 const NEEDS_OUR_CREDENTIAL = /^\/(?:admin|sutra)\/(?!me$)/;
 const TIMEOUT_MS = 60_000;
 
 export interface RequestOptions {
-  /** Sent as JSON, unless it is a `Blob`. */
+  /** The body is sent as JSON, unless it is a `Blob`. */
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
 }
@@ -105,7 +105,7 @@ export function refresh(): void {
   apiEvents.dispatchEvent(new Event('changed'));
 }
 
-/** `crypto.randomUUID` exists only on HTTPS and on localhost. */
+/** Returns a random hexadecimal string. It avoids `crypto.randomUUID`, which exists only on HTTPS and on localhost. */
 export function randomText(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(32));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');

@@ -1,4 +1,4 @@
-/** JSON that keeps every digit. The engine's numbers have up to 34 digits, and JavaScript's have about 15. */
+/** Reads and writes JSON without losing digits. The engine's numbers have up to 34 digits, and JavaScript's have about 15. */
 
 interface RawJson {
   rawJSON?: (text: string) => unknown;
@@ -18,7 +18,7 @@ export function parseJson(text: string): unknown {
   });
 }
 
-/** The text of a number that `parseJson` has kept. */
+/** Returns the digits of a long number that `parseJson` has preserved, or null for any other value. */
 export function exactTextOf(value: unknown): string | null {
   const isRaw = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === null;
   return isRaw && 'rawJSON' in value ? String(value.rawJSON) : null;

@@ -1,4 +1,4 @@
-/** The diagrams of deployed processes, and the names in them. A deployment never changes, so each is loaded once. */
+/** Loads the diagrams of deployed processes, and their elements' names. A deployment never changes, so each is loaded once. */
 import { get, path } from './client.ts';
 import type { ProcessDiagram } from './responses.ts';
 import { useLoad, type Resource } from './use-api.ts';

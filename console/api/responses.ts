@@ -1,7 +1,7 @@
 /** The API's responses and their parts, under the console's names. `npm run docs` generates each schema that is named here. */
 import type * as api from './generated/schemas.ts';
 
-/** The instance continues when its task is replayed or its result is recorded. */
+/** An instance with this failure code continues when its task is retried, or when the task's result is recorded. */
 export const SUSPENDED = 'SUTRA.CORE.SUSPENDED';
 /** An administrator has stopped the instance. It can only be cancelled. */
 export const BLOCKED = 'SUTRA.CORE.BLOCKED';

@@ -32,7 +32,7 @@ export interface Me {
 export interface Session {
   isAuthRequired: boolean;
   oidc: OidcClient | null;
-  /** It is null until the user has signed in. */
+  /** The user is null until somebody has signed in. */
   me: Me | null;
   /** The error of the last attempt to sign in. */
   refusal?: Error;

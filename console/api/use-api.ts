@@ -3,12 +3,12 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { apiEvents, get } from './client.ts';
 
 export interface Resource<Data> {
-  /** Stays when a later load fails. */
+  /** The last loaded data stays when a later load fails. */
   readonly data: Data | undefined;
   readonly error: Error | undefined;
 }
 
-/** When to load again. `live` is at intervals and after each command. */
+/** This says when data is loaded again. `live` reloads it at intervals and after each command. */
 type Updates = 'live' | 'after-commands' | 'never';
 
 const POLL_MS = 2_000;
@@ -19,10 +19,7 @@ export function asError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
 
-/**
- * Loads when `key` changes, and again while the page is visible.
- * @param key null: nothing is loaded
- */
+/** Loads data when `key` changes, and again while the page is visible. If `key` is null, nothing is loaded. */
 export function useLoad<Data>(
   key: string | null,
   load: () => Promise<Data>,
@@ -37,7 +34,7 @@ export function useLoad<Data>(
     const page = location.pathname;
     const run = async (): Promise<void> => {
       clearTimeout(timer);
-      // After a deletion the console moves on, and must not ask for what is gone.
+      // After a deletion the console opens another page, and must not request the deleted item again.
       if (latest > 0 && (document.hidden || location.pathname !== page)) return;
       const own = ++latest;
       const startedAt = performance.now();

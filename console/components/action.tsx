@@ -1,4 +1,4 @@
-/** Commands: a form that sends one, the dialog that confirms one, and the message afterwards. */
+/** These components send a command to the engine: its form, its confirmation dialog, and the message afterwards. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { refresh } from '../api/client.ts';

@@ -6,7 +6,7 @@ export interface Series {
   label: string;
   tone: Tone;
   values: readonly number[];
-  /** The figure of the whole period. Default: the sum of the values. */
+  /** This figure stands for the whole period. Default: the sum of the values. */
   total?: string;
 }
 
@@ -24,7 +24,7 @@ function percent(value: number, of: number): string {
   return `${(100 * value) / Math.max(of, 1)}%`;
 }
 
-/** The lowest even top of an axis that is 2, 4, 6, 8 or 10 times a power of ten. */
+/** Rounds the highest value up to 2, 4, 6, 8 or 10 times a power of ten, for the top of an axis. */
 function axisTop(highest: number): number {
   const step = 2 * 10 ** Math.max(0, Math.ceil(Math.log10(Math.max(highest, 1))) - 1);
   return Math.max(1, Math.ceil(highest / step)) * step;

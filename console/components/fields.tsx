@@ -18,7 +18,7 @@ interface FieldProps {
   label: string;
   name?: string;
   hint?: string | undefined;
-  /** The first value. Later changes of it are ignored, so that a refresh never overwrites what was typed. */
+  /** The input starts with this value. Later changes are ignored, so that a refresh never overwrites the user's typing. */
   initial?: string | undefined;
   isRequired?: boolean;
   onChange?: (value: string) => void;
@@ -93,7 +93,7 @@ export function Select(props: FieldProps & { options: Options; value?: string | 
   );
 }
 
-/** @throws Error that names the field */
+/** Parses the JSON in a form's field. @throws Error with the field's label if the JSON is invalid */
 export function jsonOf(label: string, text: string | undefined): unknown {
   try {
     return parseJson(text ?? '');
@@ -104,7 +104,7 @@ export function jsonOf(label: string, text: string | undefined): unknown {
   }
 }
 
-/** Its inputs are the page's query parameters. Give each `Field` its parameter as its key, so that it follows the address. */
+/** This form edits the page's query parameters. Give each `Field` its parameter as its key, so that it follows the address. */
 export function Filters({ children }: { children: ComponentChildren }) {
   const apply = (event: Event & { currentTarget: HTMLFormElement }): void => {
     event.preventDefault();

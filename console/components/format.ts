@@ -1,6 +1,6 @@
-/** Numbers and times as people read them. */
+/** Formats numbers and times for display. */
 
-// Each call of `toLocaleString` with options makes a formatter, and a table has hundreds of them.
+// The formatters are shared, because `toLocaleString` would create one for each of a table's hundreds of cells.
 const COUNTS = new Intl.NumberFormat('en-US');
 const INSTANTS = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long' });
 
@@ -23,7 +23,7 @@ const UNITS = [
   ['s', 1_000],
 ] as const;
 
-/** The largest unit that fits twice, so that 47 hours do not read as 1 day. */
+/** Returns the largest unit that fits into a duration twice, so that 47 hours do not read as 1 day. */
 export function unitOf(ms: number): readonly [unit: string, ms: number] {
   return UNITS.find(([, each]) => ms >= 2 * each) ?? ['ms', 1];
 }
@@ -49,7 +49,7 @@ export function formatInstant(instant: string | number): string {
   return INSTANTS.format(new Date(instant));
 }
 
-/** The end of an id. Ids that were made at the same time begin alike. */
+/** Returns the end of an id, because ids that were created at the same time begin alike. */
 export function shortId(id: string): string {
   return id.slice(-8);
 }

@@ -5,7 +5,7 @@ import type { Query } from '../api/client.ts';
 import { linkWith, navigate, query } from '../shell/location.ts';
 import { Field, Filters, Select } from './fields.tsx';
 
-/** The filters that the address sets, as the list's route takes them. */
+/** Returns the filters in the page's address as query parameters for the list's route. */
 export function filterInAddress(list: ListFilters): Query {
   const given = Object.entries(query()).filter(([name]) => Object.hasOwn(list, name));
   return Object.fromEntries(
@@ -13,7 +13,7 @@ export function filterInAddress(list: ListFilters): Query {
   );
 }
 
-/** A string that is no time stays as it is, because the engine refuses it and says why. */
+/** Converts a local time to an instant. An invalid string stays unchanged, so that the engine refuses it and says why. */
 export function instantOf(localTime: string | undefined): string | undefined {
   const ms = Date.parse(localTime ?? '');
   return Number.isNaN(ms) ? localTime : new Date(ms).toISOString();
@@ -40,12 +40,12 @@ function useFields({ list, except }: Props) {
   return { isOpen, content };
 }
 
-/** The further fields of a page's own filter bar. */
+/** Renders a list's remaining filters inside a page's own filter bar. */
 export function MoreFilters(props: Props) {
   return <>{useFields(props).content}</>;
 }
 
-/** The filter bar of a page that has none of its own. */
+/** Renders a whole filter bar, for a page that has none of its own. */
 export function FilterBar(props: Props) {
   const { isOpen, content } = useFields(props);
   return isOpen ? <Filters>{content}</Filters> : <div class="filters">{content}</div>;

@@ -1,4 +1,4 @@
-/** The states of data that comes from the engine: loading, failed, out of date, or there. */
+/** Shows data from the engine in each of its states: loading, failed, out of date, or loaded. */
 import type { ComponentChildren } from 'preact';
 import { ApiError } from '../api/client.ts';
 import type { Resource } from '../api/use-api.ts';

@@ -1,4 +1,4 @@
-/** The results of a search by value. It asks again until something is found, and says what it has covered. */
+/** Shows the results of a search by value. It requests pages until something is found, and says how much it has searched. */
 import { useEffect, useState } from 'preact/hooks';
 import { get, withQuery, type Query } from '../api/client.ts';
 import type { Page, ValueSearch } from '../api/responses.ts';

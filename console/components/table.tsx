@@ -52,7 +52,7 @@ export function Table<Row extends object>(props: TableProps<Row> & { rows: reado
   );
 }
 
-/** `field` is the list in the response. */
+/** `field` names the response's property that has the rows. */
 type PagedProps<Row> = TableProps<Row> & { url: string; field: string; filter?: Query };
 
 /** A paged table with a field for each filter of its list, apart from those that the page sets itself in `filter`. */
@@ -69,7 +69,7 @@ export function FilteredTable<Row extends object>({
   );
 }
 
-/** The cursor is in the address. */
+/** Shows one page of a list. The page's cursor is a query parameter in the browser's address. */
 export function PagedTable<Row extends object>(props: PagedProps<Row>) {
   const { cursor } = query();
   const page = useApi<Page<string, Row>>(withQuery(props.url, { ...props.filter, cursor }));

@@ -1,4 +1,4 @@
-/** Small values in cells and headings. */
+/** These components show small values, such as a status or a time, in cells and headings. */
 import type { ComponentChildren } from 'preact';
 import { path } from '../api/client.ts';
 import { formatJson } from '../api/json.ts';
@@ -97,7 +97,7 @@ export function ElementName({
   return <>{namesOf(useDiagram(deploymentId, processId).data)(elementId)}</>;
 }
 
-/** A long value would make the page slow. */
+/** A value is cut after this many characters, because a longer one would make the page slow. */
 const MAX_SHOWN_CHARACTERS = 20_000;
 
 export function Json({ value }: { value: unknown }) {

@@ -23,7 +23,7 @@ const KEY_STEPS: Readonly<Record<string, readonly [number, number]>> = {
 
 /** Starts to load the diagram viewer while the page still waits for its data. */
 export function usePreloadedViewer(): void {
-  // `Canvas` imports it again, and reports a failure.
+  // A failure is ignored here, because `Canvas` imports the viewer again and reports it.
   useLayoutEffect(() => void import('./viewer.ts').catch(() => {}), []);
 }
 

@@ -1,4 +1,4 @@
-/** bpmn-js behind a small interface. This file is a chunk of its own, which loads with the first diagram. */
+/** Wraps bpmn-js in a small interface. This file is a separate chunk of the bundle, which loads with the first diagram. */
 import Viewer from 'bpmn-js/lib/Viewer';
 import type Canvas from 'diagram-js/lib/core/Canvas';
 import type ElementRegistry from 'diagram-js/lib/core/ElementRegistry';
@@ -15,7 +15,7 @@ export interface Decoration {
 }
 
 const PADDING = 44;
-/** Below this the labels cannot be read, so a wide diagram is panned instead. */
+/** Labels cannot be read below this scale, so a wide diagram is panned instead of shrunk further. */
 const MIN_FITTED_SCALE = 0.55;
 const MAX_FITTED_SCALE = 1.1;
 
@@ -78,7 +78,7 @@ export class DiagramViewer {
     return (inner.height + 2 * PADDING) * Math.max(MIN_FITTED_SCALE, scale);
   }
 
-  /** Unless `isWhole`, it keeps the labels readable and shows the part where the instances are. */
+  /** Fits the diagram into view. Unless `isWhole` is set, labels stay readable, and the view shows where the instances are. */
   fit(isWhole: boolean): void {
     this.#canvas.resized();
     const { inner, outer } = this.#canvas.viewbox();

@@ -1,4 +1,4 @@
-/** The plain data that form-js holds, and the fields that point into it. */
+/** Reads and writes the plain data that form-js holds, by the paths of a form's fields. */
 
 export type Data = Record<string, unknown>;
 export type Path = readonly (string | number)[];
@@ -47,12 +47,12 @@ export function setAt(data: Data, [name = '', ...rest]: Path, value: unknown): v
 
 export function mapLeaves(value: unknown, change: (leaf: unknown) => unknown): unknown {
   if (Array.isArray(value)) return value.map((part) => mapLeaves(part, change));
-  // A long number is an object without a prototype, and a date of FEEL is one of a class.
+  // Only plain objects are entered. A long number has no prototype, and a FEEL date is an instance of a class.
   if (!isData(value) || Object.getPrototypeOf(value) !== Object.prototype) return change(value);
   return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, mapLeaves(part, change)]));
 }
 
-/** The fields and lists of a form or of one row, each with its path from there. */
+/** Returns the fields and lists of a form or of one row, each with its path relative to that container. */
 export function fieldsOf(
   { components = [] }: Component,
   around: Path = [],

@@ -14,7 +14,7 @@ export function saveEntries(draft: Draft, schema: Component, initial: Data, data
   draft.write(entries.length === 0 ? null : JSON.stringify(Object.fromEntries(entries)));
 }
 
-/** `note` tells the person what could not be restored. */
+/** Applies a saved draft to a form's initial data. The returned `note` tells the user which entries could not be restored. */
 export function restoreEntries(draft: Draft, schema: Component, initial: Data): { data: Data; note: string } {
   const entries = JSON.parse(draft.read() ?? '{}') as Entries;
   const data = structuredClone(initial);
@@ -27,7 +27,7 @@ export function restoreEntries(draft: Draft, schema: Component, initial: Data): 
       notes.push(`The list ${name} has changed, so your entries in it were not restored.`);
     else setAt(data, path, entry.value);
   }
-  // The keys that form-js gives to chosen files.
+  // form-js gives each chosen file a key that begins with `files::`.
   if (JSON.stringify(entries).includes('"files::'))
     notes.push('Choose your files again: a reload forgets them.');
   return { data, note: notes.join(' ') };

@@ -1,4 +1,4 @@
-/** Files in a form. A variable holds them as a list of `StoredFile`; form-js holds a key into its registry of files. */
+/** Handles the files of a form. A variable holds them as a list of `StoredFile`, and form-js as a key into its file registry. */
 import { FilePicker, FormContext } from '@bpmn-io/form-js-viewer';
 import { useContext } from 'preact/hooks';
 import { isData } from './data.ts';
@@ -62,7 +62,7 @@ function download(file: File): void {
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
-/** The picker of form-js, with the limit, and with buttons to download and remove the files. */
+/** Extends the file picker of form-js with the size limit, and with buttons to download and remove the files. */
 export function FileField(props: Parameters<typeof FilePicker>[0]) {
   const { getService } = useContext<{ getService: (name: string) => FileRegistry }>(FormContext as never);
   const files = getService('fileRegistry').getFiles(props.value);

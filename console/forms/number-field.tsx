@@ -1,6 +1,6 @@
 /**
- * A number field that keeps every digit. That of form-js rounds to about 15, and keeps a copy of its value that can
- * overwrite what was typed since. In the form's data a number is text if JavaScript would round it, or if it is no number yet.
+ * This number field keeps every digit. The field of form-js rounds to about 15, and keeps a copy of its value that can overwrite
+ * later typing. The form's data has a string if JavaScript would round the number, or if the input is incomplete.
  */
 import {
   Description,

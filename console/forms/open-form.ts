@@ -1,6 +1,6 @@
 /**
- * form-js behind a small interface. This folder is a chunk of its own, which loads with the first form. In it, `preact` is
- * the copy that form-js brings: see tools/bundle-console.js.
+ * Wraps form-js in a small interface. This folder is a separate chunk of the bundle, which loads with the first form. Here
+ * `preact` is the copy that form-js brings: see tools/bundle-console.js.
  */
 import {
   FeelersTemplating,
@@ -42,13 +42,13 @@ export interface OpenForm {
   destroy(): void;
 }
 
-/** A field as form-js has drawn it. One in a list has an instance for each row. */
+/** This is a field as form-js has rendered it. A field in a list has one instance for each row. */
 interface FieldInstance {
   id: string;
   valuePath: Path;
 }
 
-// A date reaches the form's data in an effect. After the next paint, a quick click may have removed its row or sent the form.
+// Effects run at once, because a date reaches the data in an effect, and a quick click could send the form or remove its row.
 options.requestAnimationFrame = (runEffects) => queueMicrotask(runEffects);
 
 export async function openForm(container: HTMLElement, source: FormSource): Promise<OpenForm> {
@@ -71,7 +71,7 @@ export async function openForm(container: HTMLElement, source: FormSource): Prom
     draftNote: restored.note,
     async submission(readVariables) {
       const { errors } = form.submit();
-      // Half a date and time is marked, but is not among the errors.
+      // form-js marks an incomplete date and time when it renders, but does not list it among the errors.
       await new Promise((drawn) => void setTimeout(drawn));
       if (Object.keys(errors).length > 0 || container.querySelector('.fjs-has-errors') !== null)
         throw new Error('Correct the marked fields.');
@@ -147,7 +147,7 @@ function shownFields(form: Form): { field: Component; path: Path }[] {
   }));
 }
 
-/** The rows are named by their positions, which hold only for the list that the person saw. */
+/** Throws if a list has changed in the engine. Rows are identified by position, which holds only for the list that was shown. */
 function checkLists({ schema, variables }: FormSource, current: Data): void {
   for (const { field, path } of fieldsOf(schema)) {
     if (isList(field) && !isSame(valueAt(variables, path), valueAt(current, path)))
@@ -157,7 +157,7 @@ function checkLists({ schema, variables }: FormSource, current: Data): void {
   }
 }
 
-/** An unset value is shown as nothing. A text view is Markdown, so the values that it puts in with `{{…}}` are escaped. */
+/** Creates the form's templating. An unset value shows as nothing, and `{{…}}` values are escaped in Markdown text views. */
 function templatingFor(schema: Component): FeelersTemplating {
   const textsOf = ({ type, text, components = [] }: Component): unknown[] =>
     type === 'text' ? [text] : components.flatMap(textsOf);

@@ -23,9 +23,9 @@ const ORIGIN = 'sutra:row';
 
 export interface Prepared {
   data: Data;
-  /** The files, by their key in `data`. */
+  /** This maps each file key in `data` to its files. */
   files: Map<string, File[]>;
-  /** The numbers that are text in `data`. */
+  /** These strings in `data` stand for numbers that JavaScript would round. */
   longNumbers: Set<unknown>;
 }
 
@@ -34,7 +34,7 @@ export function prepare(schema: Component, variables: Data): Prepared {
   const data = mapLeaves(variables, (leaf) => {
     const text = exactTextOf(leaf);
     if (text === null) return leaf;
-    // 1.50 is kept as text too, but a double holds it.
+    // `parseJson` also keeps a number such as 1.50 as text, although a double can hold its value.
     const digits = plainDigits(text);
     if (Number.isFinite(Number(text)) && plainDigits(Number(text)) === digits) return Number(text);
     longNumbers.add(digits);
@@ -63,7 +63,7 @@ export interface FilledForm {
   variables: Data;
   hiddenVariables: readonly string[];
   longNumbers: ReadonlySet<unknown>;
-  /** The data of form-js when the form opened, and now. */
+  /** `initial` is the data of form-js when the form opened, and `data` is its current data. */
   initial: Data;
   data: Data;
   /** The fields and lists that no condition hides, once for each row. */
@@ -113,7 +113,7 @@ function originOf(row: unknown): number | null {
   return typeof origin === 'number' ? origin : null;
 }
 
-/** The variable's value behind a field that the person has not changed. Null: they have, or its row is new. */
+/** Returns the original value of a field that the user has not changed, or null if the field is changed or its row is new. */
 function untouched({ variables, initial, data }: FilledForm, path: Path): { original: unknown } | null {
   const before = path.map((name, index) =>
     typeof name === 'number' ? (originOf(valueAt(data, path.slice(0, index + 1))) ?? -1) : name,
@@ -146,7 +146,7 @@ function exactValue(form: FilledForm, field: Component, path: Path): unknown {
   if (field.type === 'textarea') return value;
   if (field.type !== 'textfield')
     return mapLeaves(value, (leaf) => (form.longNumbers.has(leaf) ? parseJson(String(leaf)) : leaf));
-  // A field of one line shows a line break as a space.
+  // An unchanged string is sent as it was, because a single-line field turns its line breaks into spaces.
   const original = untouched(form, path)?.original;
   return typeof original === 'string' ? original : value;
 }

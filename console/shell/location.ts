@@ -14,7 +14,7 @@ export function navigate(url: string, isReplacing = false): void {
   document.querySelector('main')?.focus({ preventScroll: true });
 }
 
-/** Makes every address of the page hold below the engine's path prefix. Call it before the first rendering. */
+/** Makes all links of the page include the engine's path prefix. Call it before the first rendering. */
 export function anchorAddresses(): void {
   // The browser would resolve the icon's relative address anew after each navigation.
   for (const link of document.querySelectorAll<HTMLLinkElement>('link[rel=icon]'))
@@ -51,7 +51,7 @@ export function query(): Readonly<Record<string, string | undefined>> {
   return Object.fromEntries(new URLSearchParams(location.search));
 }
 
-/** This page with other parameters. A list starts at its first page again. */
+/** Returns the current address with changed query parameters. It drops the cursor, so a list starts at its first page. */
 export function linkWith(changes: Query): string {
   return withQuery(location.pathname, { ...query(), cursor: null, ...changes });
 }

@@ -97,7 +97,7 @@ function Content({
   );
 }
 
-/** `order.orderId=4711` names the variable. Padding, as at the end of base64, does not. */
+/** Splits a search such as `order.orderId=4711` into variable and value. A trailing `=`, as in base64, belongs to the value. */
 function searchOf(text: string): Query {
   const [, variable, value = text] = /^([\p{L}_][\p{L}\p{N}_.-]*)\s*=\s*([^=\s].*)$/u.exec(text) ?? [];
   return { value, variable };

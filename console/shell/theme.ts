@@ -1,4 +1,4 @@
-/** Light or dark: the system's choice, until the user makes one. */
+/** The user's choice of a light or dark theme is stored under this key. Without one, the system's setting applies. */
 const THEME = 'sutra.theme';
 
 export function applyTheme(): void {

@@ -1,4 +1,4 @@
-/** The ceilings, with what workers ask for and use, and who was refused. */
+/** This page shows each ceiling, the values that workers request and use, and the callers that were refused. */
 import { withQuery } from '../api/client.ts';
 import type { Ceiling, Reload } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
@@ -84,7 +84,7 @@ function LastReload({ at, errors, changed, needRestart }: Reload) {
   );
 }
 
-/** `key` belongs to Preact, so the setting's key is `ceiling`. */
+/** Preact reserves the property `key`, so the setting's key is passed as `ceiling`. */
 function Measured({ ceiling, value, asked, used, refusedCount }: Omit<Ceiling, 'key'> & { ceiling: string }) {
   const [title = ceiling, ...meanings] = WORDS[ceiling.split('.').at(-1) ?? ''] ?? [];
   const rows = [asked, used].map((spread, index) => ({

@@ -1,11 +1,11 @@
-/** The connections to brokers and folders. An engine without any shows nothing. */
+/** Lists the connections to brokers and folders. It renders nothing if the engine has none. */
 import type { ConnectionList } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
 import { Card } from '../components/layout.tsx';
 import { Table } from '../components/table.tsx';
 import { Count, Status, Time, TwoLines } from '../components/values.tsx';
 
-/** The worst comes first. */
+/** The states of a connection are ordered from worst to best. */
 const TONES = { down: 'bad', paused: 'warn', connecting: 'neutral', standby: 'neutral', up: 'good' } as const;
 
 export function Connections() {

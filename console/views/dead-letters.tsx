@@ -1,4 +1,4 @@
-/** Inputs that the engine refused permanently: look at one, correct it, and replay or discard it. */
+/** These pages show the inputs that the engine refused permanently. An operator can correct, retry or discard them. */
 import * as lists from '../../base/operate/list-filters.ts';
 import { path, post, request } from '../api/client.ts';
 import { formatJson, hasWithheldPart } from '../api/json.ts';

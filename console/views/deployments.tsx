@@ -1,4 +1,4 @@
-/** Deployed packages: their processes, channels and findings. */
+/** These pages show the deployed packages, with their processes, channels and findings. */
 import * as lists from '../../base/operate/list-filters.ts';
 import { path, request, withQuery } from '../api/client.ts';
 import type { Deployment, DeploymentDetail, Finding } from '../api/responses.ts';

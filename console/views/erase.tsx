@@ -27,7 +27,7 @@ interface Erasure {
 
 interface EraseProps {
   url: string;
-  /** The page to open afterwards. */
+  /** The console opens this address after the erasure. */
   next: string;
 }
 

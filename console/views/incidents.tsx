@@ -1,4 +1,4 @@
-/** Open incidents: grouped by cause, and one by one. */
+/** This page lists the open incidents, both grouped by cause and singly. */
 import * as lists from '../../base/operate/list-filters.ts';
 import { path, withQuery } from '../api/client.ts';
 import type {

@@ -1,4 +1,4 @@
-/** Searching for instances. */
+/** This page lists and searches instances. */
 import { useEffect } from 'preact/hooks';
 import * as lists from '../../base/operate/list-filters.ts';
 import { get, path, type Query, withQuery } from '../api/client.ts';
@@ -98,13 +98,13 @@ function filterOf({ from, to }: ReturnType<typeof query>): Query {
   return { ...filterInAddress(lists.instances), createdAfter: instantOf(from), createdBefore: instantOf(to) };
 }
 
-/** A text that is no id may still be a key or a value, so the search by value goes on meanwhile. */
+/** Opens an item's page if the search is for its id. The search by value runs meanwhile, in case the string is not an id. */
 async function openIfId({ value: text = '', variable }: ReturnType<typeof query>): Promise<void> {
   const address = variable === undefined ? await addressOf(text).catch(() => null) : null;
   if (address !== null && query()['value'] === text) navigate(address, true);
 }
 
-/** The page of the instance with this id, or of the instances or runs with this short id. */
+/** Returns the address of the instance with this id, or of the instances or runs with this short id. */
 async function addressOf(text: string): Promise<string | null> {
   if (UUID.test(text))
     return get(path`/sutra/instances/${text}`).then(() => path`/console/instances/${text}`);

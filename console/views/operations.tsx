@@ -1,4 +1,4 @@
-/** Operations on sets of instances: the list, and one with its progress, its failures and its controls. */
+/** These pages list the operations on sets of instances, and show one with its progress, its failures and its controls. */
 import * as lists from '../../base/operate/list-filters.ts';
 import { path, post } from '../api/client.ts';
 import type { Operation, OperationItem } from '../api/responses.ts';

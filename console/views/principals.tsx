@@ -1,4 +1,4 @@
-/** Principals, their roles and their keys. */
+/** These pages manage principals, with their roles and keys. */
 import { useState } from 'preact/hooks';
 import { path, post, request } from '../api/client.ts';
 import type { Principal, Key } from '../api/responses.ts';

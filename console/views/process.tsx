@@ -1,4 +1,4 @@
-/** One version of a process: where its instances are, on the diagram and in a list. */
+/** This page shows where the instances of one version of a process are, on the diagram and in a list. */
 import { path, withQuery } from '../api/client.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
 import type { Deployment, ElementStatistics, ProcessDiagram } from '../api/responses.ts';
@@ -29,7 +29,7 @@ export function ProcessPage({ id: deploymentId, part: processId }: { id: string;
   const deployment = useApi<Deployment>(path`/sutra/deployments/${deploymentId}`).data;
   const canStart = useCan('messages:send') && deployment?.state === 'active';
   const { view } = query();
-  // These three do not wait for the diagram.
+  // The statistics, the timings and the viewer load without waiting for the diagram.
   const statistics = useApi<ElementStatistics>(
     view === 'timings' ? null : path`/sutra/deployments/${deploymentId}/processes/${processId}/statistics`,
   );

@@ -1,4 +1,4 @@
-/** Every version of every process that is active or still draining. */
+/** This page lists every process version that is active or draining. */
 import { path } from '../api/client.ts';
 import type { Process, ProcessList } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';

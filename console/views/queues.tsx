@@ -1,4 +1,4 @@
-/** The tasks that wait for workers, by channel: who holds them, and why they do not move. */
+/** These pages show each channel's tasks, the workers that hold them, and the reason why they wait. */
 import * as lists from '../../base/operate/list-filters.ts';
 import { path } from '../api/client.ts';
 import type { Queue, QueueList, Service, Task, Throughput, Backlog } from '../api/responses.ts';
@@ -13,7 +13,7 @@ import { query } from '../shell/location.ts';
 import { GateStatus, useServices } from './services.tsx';
 import { OwnerLink, TaskActions, TaskState } from './task.tsx';
 
-/** A worker that polls takes a ready task within milliseconds. */
+/** A queue whose oldest ready task is older than this is flagged, because an idle worker takes a task within milliseconds. */
 const UNATTENDED_MS = 10_000;
 
 export function Queues() {

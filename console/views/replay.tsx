@@ -1,4 +1,4 @@
-/** Gives a task that has ended without a result further attempts, after showing the risk. */
+/** This dialog gives further attempts to a task that has ended without a result. It first shows the risk of repeating it. */
 import { path, post } from '../api/client.ts';
 import type { ReplayPreview } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';

@@ -19,7 +19,7 @@ import { formatCount, plural } from '../components/format.ts';
 import { Notice } from '../components/layout.tsx';
 import { OperationForm } from './start-operation.tsx';
 
-/** The most incidents of one run. */
+/** One use of the dialog retries at most this many incidents. */
 const MAX_INCIDENTS = 10_000;
 const CONCURRENCY = 4;
 
@@ -42,7 +42,7 @@ const RETRIES: Readonly<Record<OtherKind, readonly [effect: string, urlOf: (inci
     ],
   };
 
-/** The work of such a task may have been done, so a person must look at each. A retry repairs neither of the other two. */
+/** These codes get no bulk retry. An unknown outcome needs a person's check, and a retry does not end a suspension or a block. */
 const ONE_BY_ONE = new Set(['SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN', SUSPENDED, BLOCKED]);
 
 interface Progress {
@@ -161,7 +161,7 @@ async function retryAll(
   refresh();
 }
 
-/** The whole list is read first, and no more than were confirmed. An incident that comes back is then not retried twice. */
+/** Reads a group's incidents before any is retried, up to the confirmed count, so that one that recurs is not retried twice. */
 async function incidentsOf({ count, ...cause }: IncidentGroup): Promise<Incident[]> {
   const wanted = Math.min(count, MAX_INCIDENTS);
   const found: Incident[] = [];

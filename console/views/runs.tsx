@@ -1,4 +1,4 @@
-/** Runs: work that a program enqueues step by step, without a model. */
+/** These pages show jobs, grouped by their runs. The API calls a job a step. */
 import * as lists from '../../base/operate/list-filters.ts';
 import { path, post, withQuery } from '../api/client.ts';
 import type { Run, Step } from '../api/responses.ts';

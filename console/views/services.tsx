@@ -1,4 +1,4 @@
-/** Services: why their tasks do not move, pausing and resuming them, and their policies. */
+/** This page shows why the tasks of each service wait. An operator can pause or resume a service, and change its policy. */
 import { useState } from 'preact/hooks';
 import { path, post, request, withQuery } from '../api/client.ts';
 import type { Service, ServicePolicy } from '../api/responses.ts';
@@ -139,7 +139,7 @@ function policyOf(values: FormValues): object {
 }
 
 function PolicyForm({ service, onClose }: { service: Service; onClose: () => void }) {
-  // The version that the form was filled from, so that a colleague's change in the meantime is not overwritten.
+  // The form keeps the policy version that it opened with, so that saving cannot overwrite a colleague's later change.
   const [policy] = useState<Partial<ServicePolicy>>(service.policy ?? {});
   const [preset, setPreset] = useState(policy.policyPreset ?? '');
   const { retryPolicy, circuit } = policy;

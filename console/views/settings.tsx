@@ -1,4 +1,4 @@
-/** The settings of the replica that answers, read only. */
+/** This read-only page shows the settings of the replica that answers. */
 import type { Setting } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
 import { Card, Page, Tabs } from '../components/layout.tsx';

@@ -26,7 +26,7 @@ const EFFECTS: Readonly<Record<ActionName, string>> = {
 interface FormProps {
   action: ActionName;
   filter: Query;
-  /** Further fields of the request. A string says what is still missing. */
+  /** These are further fields of the request, or a message that says which input is still missing. */
   fields?: object | string;
   onClose: () => void;
   children?: ComponentChildren;
@@ -72,7 +72,7 @@ export function OperationForm({ action, filter: all, fields = {}, onClose, child
   );
 }
 
-/** @param deploymentId the version of the filter's process whose diagram the page knows */
+/** @param deploymentId the deployment whose diagram of the filtered process the page has */
 export function ChangeAll({ filter, deploymentId }: { filter: Query; deploymentId: string | undefined }) {
   const [canOperate, canWrite] = [useCan('operate'), useCan('instances:write')];
   if (!canWrite || filter['status'] === 'completed' || filter['status'] === 'terminated') return null;

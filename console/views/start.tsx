@@ -1,4 +1,4 @@
-/** Starting a process by its id, and sending a message to an HTTP channel. */
+/** This page starts a process by its id, or sends a message to an HTTP channel. */
 import { useRef } from 'preact/hooks';
 import { ApiError, path, randomText, request, withQuery } from '../api/client.ts';
 import type { DeploymentDetail, Process, ProcessList } from '../api/responses.ts';

@@ -1,4 +1,4 @@
-/** A worker's task, as the queue and the instance show it. */
+/** These components show a worker's task on the pages of queues and instances. */
 import { path, post } from '../api/client.ts';
 import type { Attempt, Payload, Task } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
@@ -31,7 +31,7 @@ export function TaskState({ task }: { task: Task }) {
   );
 }
 
-/** The element id of a task that is a step of a run. Its `instanceId` is the run's id. */
+/** A job's task has this element id, and has its run's id as `instanceId`. */
 const STEP = '(step)';
 
 /** A link to the instance or the run that a task or an incident belongs to. */

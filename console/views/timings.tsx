@@ -27,7 +27,7 @@ type Measure = keyof typeof MEASURES;
 
 const HEATS = [1, 2, 3, 4] as const;
 
-/** Loads nothing unless the address asks for the timings. They take thousands of histories, so they do not update themselves. */
+/** Loads the timings if the address asks for them. They never refresh, because the engine reads thousands of histories. */
 export function useTimings(
   deploymentId: string,
   processId: string,

@@ -1,4 +1,4 @@
-/** The versions of a module, for choosing one. */
+/** Loads the versions of a module, so that the user can choose one. */
 import { withQuery } from '../api/client.ts';
 import type { Deployment, Owned, Page } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';

@@ -15,7 +15,7 @@ import { formatTimeline, type HistoryEntry } from './timeline.ts';
 
 interface DemoOrder {
   readonly order: { readonly orderId: string; readonly amount: number; readonly country: string };
-  /** A review to send once the order waits for one; null: nobody reviews. */
+  /** This review is sent once the order waits for one. If it is null, nobody reviews the order. */
   readonly approve: boolean | null;
   readonly expectedEnd: string;
 }
@@ -26,13 +26,13 @@ const orders: readonly DemoOrder[] = [
   { order: { orderId: 'C-3', amount: 9900, country: 'FR' }, approve: null, expectedEnd: 'expired' },
 ];
 
-/** Each waits for a manager, in the console's list of tasks. */
+/** Each of these expenses waits for a manager in the console's list of user tasks. */
 const expenses = [
   { employee: 'Ada', purpose: 'a conference ticket', amount: 1450 },
   { employee: 'Ben', purpose: 'a train to Hamburg', amount: 89.9 },
 ];
 
-/** Until an order has ended: the review's 3 seconds, and room for a slow machine. */
+/** The demo waits this long for an order to end, which covers the review's 3 seconds even on a slow machine. */
 const patienceMs = 30_000;
 
 async function main(): Promise<void> {
@@ -133,7 +133,7 @@ function startWorker(root: string, url: string): ChildProcess {
   return spawn(process.execPath, [script, url, 'scorer-1'], { stdio: ['ignore', 'ignore', 'inherit'] });
 }
 
-/** First the worker, so that it does not find its engine gone. */
+/** Stops the worker and waits for its exit. Call it before the engine stops, so that the worker sees no outage. */
 async function ended(worker: ChildProcess): Promise<void> {
   if (worker.exitCode !== null || worker.signalCode !== null) return;
   const gone = once(worker, 'exit');
@@ -212,7 +212,7 @@ function say(line: string): void {
 const quietLog = {
   info: () => {},
   warn: (event: string, fields?: Readonly<Record<string, unknown>>) => {
-    // The first line of the demo says what the notice is about.
+    // The demo's first line already says that the database is embedded.
     if (event === 'embedded-database') return;
     process.stderr.write(`warning: ${event} ${JSON.stringify(fields ?? {})}\n`);
   },

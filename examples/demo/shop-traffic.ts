@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { BpmnError, NonRetryableError, Worker } from '../../worker/index.ts';
 
 const FIRST_ORDERS = 40;
-/** The demo's database is in memory, so the orders come to an end. */
+/** The number of orders is limited, because the demo's database is in memory. */
 const MAX_ORDERS = 2_000;
 const CUSTOMERS = ['Northwind Traders', 'Contoso', 'Fabrikam', 'Tailspin Toys', 'Litware'];
 
@@ -41,7 +41,7 @@ function shopWorker(baseUrl: string, booked: string[]): Worker {
         }
         return { paymentId: orderId.replace('ORD', 'pay') };
       },
-      // The payments of examples/expense-approval.
+      // This channel belongs to examples/expense-approval.
       pay: () => ({}),
       'book-parcel': ({ body }) => {
         booked.push(orderIdOf(body));
@@ -60,7 +60,7 @@ export async function startShopTraffic(url: string): Promise<() => Promise<void>
       headers,
       body: JSON.stringify(body),
     });
-    // A refusal is part of the show: it leaves a dead letter.
+    // A refusal is intended, because it leaves a dead letter for the console to show.
     await response.arrayBuffer();
   };
   const booked: string[] = [];

@@ -30,7 +30,7 @@ const descriptions: Readonly<Record<string, Describe>> = {
   failed: ({ elementId, detail }) => `FAILED at ${text(elementId)}: ${text(detail['code'])}`,
 };
 
-/** One line an event: milliseconds since the start, then what happened. */
+/** Returns one line for each event, with the milliseconds since the start and a description. */
 export function formatTimeline(entries: readonly HistoryEntry[]): string[] {
   const startMs = Date.parse(entries[0]?.at ?? '');
   const lines: string[] = [];

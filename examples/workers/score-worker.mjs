@@ -43,7 +43,7 @@ process.once('SIGINT', () => stopping.abort());
 
 while (!stopping.signal.aborted) {
   try {
-    // Held open until a task is there or the time is over; bounded by our own timeout as well.
+    // The engine holds this request until it has a task or the wait ends. Our own timeout detects a dead connection.
     const body = { workerId, channels: ['score-request'], maxTasks: 5, asyncResponseTimeout: 'PT20S' };
     const signal = AbortSignal.any([stopping.signal, AbortSignal.timeout(30_000)]);
     const { tasks } = await post('fetch-and-lock', body, signal);

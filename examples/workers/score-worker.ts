@@ -4,7 +4,7 @@
  *
  *     node --import tsx examples/workers/score-worker.ts http://127.0.0.1:8080
  */
-// In a project of your own: from 'sutra-engine/worker'.
+// In a project of your own, import these from 'sutra-engine/worker'.
 import { NonRetryableError, Worker } from '../../worker/index.ts';
 
 interface Order {
@@ -19,7 +19,7 @@ const worker = new Worker({
   channels: {
     'score-request': async (task) => {
       const order = task.body as Order;
-      // The same order will have no amount the next time: no retry is worth it.
+      // A retry cannot help, because the order would still have no amount.
       if (typeof order.amount !== 'number') throw new NonRetryableError('the order has no amount');
       const score = Math.max(
         0,

@@ -6,7 +6,7 @@
 url="${1:-http://127.0.0.1:8080}/sutra/external-tasks" worker="${2:-scorer-sh-$$}" stop=''
 trap 'stop=1' TERM INT
 
-# Standard input to a route, again when there was no answer or the engine is busy. Not as an argument: others can see those.
+# Posts standard input to a route, and retries if the engine is silent or busy. An argument would be visible to other users.
 post() {
   curl -sSf --max-time 30 --retry 3 --retry-connrefused -H 'content-type: application/json' --data-binary @- "$url/$1"
 }

@@ -30,7 +30,7 @@ const (
 var (
 	baseURL  = "http://127.0.0.1:8080"
 	workerID = fmt.Sprintf("scorer-go-%d", os.Getpid())
-	// The engine said no, and would say so again. After any other error the same call may be repeated.
+	// The engine refused the call, and would refuse it again. After any other error the same call may be repeated.
 	errRefused = errors.New("refused")
 )
 
@@ -42,7 +42,7 @@ type task struct {
 	Body      json.RawMessage
 }
 
-// score is the work itself. Longer work leaves when its context ends: the lock is lost then.
+// score is the work itself. Longer work must stop when its context ends, because the lock is then lost.
 func score(_ context.Context, body json.RawMessage) (any, error) {
 	var order struct {
 		Amount  float64
@@ -60,7 +60,7 @@ func score(_ context.Context, body json.RawMessage) (any, error) {
 
 func iso(duration time.Duration) string { return fmt.Sprintf("PT%gS", duration.Seconds()) }
 
-// post makes one call, and gives it up after the timeout: a connection that has died is noticed.
+// post makes one call, and gives it up after the timeout, so that a dead connection is noticed.
 func post(ctx context.Context, timeout time.Duration, path string, body fields, answer any) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -97,7 +97,7 @@ func (t task) call(ctx context.Context, verb string, body fields) error {
 	return post(ctx, lockDuration/6, t.ID+"/"+verb, body, &fields{})
 }
 
-// sleep is false when the context has ended first.
+// sleep returns false if the context has ended first.
 func sleep(ctx context.Context, duration time.Duration) bool {
 	select {
 	case <-ctx.Done():

@@ -27,7 +27,7 @@ stopping = threading.Event()
 
 
 class Refused(Exception):
-    """The engine said no. `again`: the same call may be made later."""
+    """The engine refused a call. If `again` is true, the call may be repeated later."""
 
     def __init__(self, status, problem, wait_seconds):
         super().__init__(f"{status} {problem.get('code', '')}: {problem.get('detail', '')}")
@@ -37,14 +37,14 @@ class Refused(Exception):
 
 
 def post(path, **body):
-    """One call. Raises Refused, or one of NOT_ANSWERED when it is unknown whether the engine has it."""
+    """Makes one call. Raises Refused, or one of NOT_ANSWERED when it is unknown whether the engine has it."""
     request = urllib.request.Request(
         f"{BASE_URL}/sutra/external-tasks/{path}",
         data=json.dumps(body).encode(),
         headers={"content-type": "application/json"},
     )
     try:
-        # Above the time that the engine holds a fetch: a connection that has died is noticed.
+        # The timeout exceeds the time that the engine holds a fetch, and detects a dead connection.
         with urllib.request.urlopen(request, timeout=WAIT_SECONDS + 10) as response:
             return json.load(response)
     except urllib.error.HTTPError as error:
@@ -58,7 +58,7 @@ def post(path, **body):
 
 
 def report(path, give_up_at, **body):
-    """Says how a task ended, until the engine has it: a completionId makes that safe."""
+    """Repeats a task's report until the engine has it. The completionId makes that safe."""
     while True:
         try:
             return post(path, **body)
@@ -73,7 +73,7 @@ def report(path, give_up_at, **body):
 
 
 def keep_lock(task, done, lost):
-    """Extends the lock at a third of its time until the work is done; tells when that is refused."""
+    """Extends the lock at a third of its time until the work is done; sets `lost` if that is refused."""
     while not done.wait(LOCK_SECONDS / 3):
         try:
             post(
@@ -91,7 +91,7 @@ def keep_lock(task, done, lost):
 
 
 def score(order, lost):
-    """The work itself. Longer work looks at `lost` now and then, and leaves when it is set."""
+    """Does the work. Longer work should check `lost` now and then, and stop when it is set."""
     discount = 0 if order.get("country") == "DE" else 10
     return {"score": max(0, min(100, round(100 - order["amount"] / 100 - discount)))}
 

@@ -11,11 +11,11 @@ export const OPERATIONS = '/sutra/operations';
 
 const FIRST_POLL_MS = 20;
 const POLL_MS = 250;
-/** Long enough for a replica to restart, or a balancer to find another. A guess. */
+/** The command tolerates an unavailable engine for this long, so that a replica can restart. The value is a guess. */
 const PATIENCE_MS = 30_000;
 const BAR_WIDTH = 30;
 
-/** `[#########.....................] 3000 of 10000, 2 failed` */
+/** Returns a progress bar such as `[#########.....................] 3000 of 10000, 2 failed`. */
 export function progressLine(operation: Row): string {
   const [matched = 0, succeeded = 0, failed = 0] = ['matched', 'succeeded', 'failed'].map(
     (name) => numberOf(operation, name) ?? 0,
@@ -73,7 +73,7 @@ export async function followOwn(client: EngineClient, begun: Row): Promise<Row> 
   return follow(client, begun).finally(forget);
 }
 
-/** Returns null if the operation is done or still runs. */
+/** Returns a message that says why the operation has stopped, or null if it is done or still runs. */
 export function stopNotice(operation: Row): string | null {
   const id = shown(operation, 'id');
   if (operation['state'] === 'cancelled') return `operation ${id} was cancelled`;
@@ -84,7 +84,7 @@ export function stopNotice(operation: Row): string | null {
   return `${why}\n  sutra operation resume|cancel ${id}`;
 }
 
-/** The results as the routes for one instance would have given them. Instances that it has not come to are left out. */
+/** Yields each instance's result in the form that the route for a single instance has. Pending instances are left out. */
 export async function* resultsOf(client: EngineClient, operation: Row): AsyncGenerator<ChangeResult> {
   const { action, deploymentId } = operation;
   const more =

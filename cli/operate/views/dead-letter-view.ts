@@ -1,4 +1,4 @@
-/** One dead letter for somebody who has to find out why nobody could process it. The reason is never cut. */
+/** Formats a dead letter for an operator. The reason for its refusal is never cut. */
 import { rowOf, shown, textOf, type Row } from '../../client/row.ts';
 import { formatSheet, onOneLine, type Fact } from '../table.ts';
 import { instantWithAge } from '../time.ts';

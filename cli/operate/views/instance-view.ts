@@ -1,9 +1,8 @@
 /**
- * One instance for somebody who has to find out what is wrong with it: what it is, where it stands, what it waits for,
- * why it failed, and what can be done.
+ * Formats an instance for an operator: where it stands, what it waits for, why it failed, and which commands can help.
  *
- * V1 The message of a failure is never cut: it is what the reader came for.
- * V2 Variables that the engine does not show are named as hidden; nobody takes them for missing.
+ * V1 The message of a failure is never cut, because the reader needs it most.
+ * V2 Variables that the engine withholds are listed as hidden, so that nobody thinks that they are missing.
  */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { rowOf, rowsOf, shown, textOf, type Row } from '../../client/row.ts';
@@ -78,7 +77,7 @@ function hiddenNames(holder: Row): readonly string[] {
   return Array.isArray(names) && names.length > 0 ? [names.map(String).join(', ')] : [];
 }
 
-/** A scope inside the process, with what it holds. */
+/** Formats an inner scope of the process, with its variables. */
 function scopeLines(scope: Row): readonly string[] {
   const index = shown(scope, 'index');
   const called = rowOf(scope, 'called');

@@ -18,7 +18,7 @@ const columns: readonly Column<Line>[] = [
   { title: 'WHAT', value: ({ what }) => what },
 ];
 
-/** An instance is one line, or as many as there are reasons against it. */
+/** Prints one line for each instance, or one for each reason why it cannot be migrated. */
 export function formatMigrations(results: readonly ChangeResult[], width: number | null): string {
   return formatTable(results.flatMap(linesOf), columns, width);
 }

@@ -1,14 +1,13 @@
-/** One external task for somebody who has to find out why its workers gave it up. The last error is never cut. */
+/** Formats a task for an operator, with its input. The last error is never cut. */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { rowOf, shown, textOf, type Row } from '../../client/row.ts';
 import { effectOf, taskState } from '../columns.ts';
 import { cut, formatSheet, onOneLine, type Fact } from '../table.ts';
 import { instantWithAge } from '../time.ts';
 
-/** Enough to tell one kind of bytes from another; the whole of it is for programs. */
+/** This much base64 is enough to recognise a binary format. `--json` has the whole body. */
 const MAX_BASE64 = 60;
 
-/** A task with its request and the last error in full. */
 export function formatTask(task: Row, nowMs: number, width: number | null): string {
   const instant = (name: string): readonly string[] => {
     const text = instantWithAge(textOf(task, name), nowMs);

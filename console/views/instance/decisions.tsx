@@ -1,4 +1,4 @@
-/** The decisions that an instance has made, and why each came out as it did. */
+/** Shows the decisions that an instance has made, with their inputs and matched rules. */
 import { useState } from 'preact/hooks';
 import { path, withQuery } from '../../api/client.ts';
 import { formatJson } from '../../api/json.ts';

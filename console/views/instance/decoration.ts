@@ -12,7 +12,7 @@ export function ownTokens({ tokens, scopes }: InstanceDetail): readonly Token[] 
 const FAILURES = new Set(['failed', 'taskFailed', 'deliveryPoisoned']);
 const LEAVING = new Set(['completed', 'interrupted', 'moved', 'flowTaken']);
 
-/** @param step how many entries have happened; null: all, and the tokens are the instance's own */
+/** @param step the number of history entries to apply, or null to show the instance's present state */
 export function decorationOf(
   instance: InstanceDetail,
   diagram: ProcessDiagram | undefined,

@@ -41,11 +41,11 @@ function goTo(step: number | null | undefined): void {
   navigate(linkWith({ step }), true);
 }
 
-/** Pairs of events at one element in which the second says all that the first does, and the other way round. */
+/** In these pairs of events at one element, the second implies the first, which is not listed. The next set is the reverse. */
 const SAID_BY_NEXT = new Set(['entered completed', 'entered sent', 'entered decided', 'sent taskParked']);
 const SAID_BY_PREVIOUS = new Set(['taskCompleted messageReceived']);
 
-/** A sequence flow is shown on the diagram only. */
+/** Returns the history entries to list. It omits redundant entries, and sequence flows, which only the diagram shows. */
 function listedSteps(entries: readonly HistoryEntry[]) {
   const pairAt = (index: number): string => {
     const [first, second] = [entries[index], entries[index + 1]];

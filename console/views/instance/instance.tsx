@@ -1,4 +1,4 @@
-/** One instance: where it is, how it got there, its data, and the repairs. */
+/** This page shows one instance, with its position, its history, its variables and the possible repairs. */
 import { useState } from 'preact/hooks';
 import { path } from '../../api/client.ts';
 import { namesOf, useDiagram, type NameOf } from '../../api/models.ts';

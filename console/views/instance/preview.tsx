@@ -1,4 +1,4 @@
-/** A command to an instance. The engine first computes it as a dry run, and the user confirms what they have seen. */
+/** This form changes an instance. It first shows the result of a dry run, which the user then confirms. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { post } from '../../api/client.ts';
@@ -13,7 +13,7 @@ import { Status } from '../../components/values.tsx';
 
 interface PreviewedProps {
   url: string;
-  /** A string says what the form still lacks. */
+  /** This is the request's body, or a message that says which input is still missing. */
   body: object | string;
   submit: string;
   nameOf: NameOf;

@@ -1,4 +1,4 @@
-/** Retry, move, migrate and cancel. */
+/** These dialogs retry, move, migrate or cancel an instance. */
 import { useState } from 'preact/hooks';
 import { path } from '../../api/client.ts';
 import { namesOf, NO_MOVE_TARGETS, useDiagram } from '../../api/models.ts';

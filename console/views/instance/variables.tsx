@@ -52,7 +52,7 @@ export function Variables(props: InInstance) {
   );
 }
 
-/** `tokenId` names the scope to the engine. Null: the process itself. Undefined: the variables cannot be edited. */
+/** `tokenId` identifies the scope in requests. It is null for the process itself, and undefined if editing is impossible. */
 function VariableList({
   scope,
   tokenId,

@@ -1,4 +1,4 @@
-/** The open user tasks. */
+/** This page lists the open user tasks. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import { path, type Query } from '../../api/client.ts';
 import type { UserTask } from '../../api/responses.ts';

@@ -1,4 +1,4 @@
-/** One user task: claim it, fill in its form, and complete it. */
+/** On this page a person claims a user task, fills in its form, and completes it. */
 import { get, path, post } from '../../api/client.ts';
 import { draftOf } from '../../api/drafts.ts';
 import type { UserTask, UserTaskDetail } from '../../api/responses.ts';

@@ -1,9 +1,9 @@
 import { BpmnError, type Handlers } from 'sutra-engine/worker';
 import type { Charge, Mail, Types } from './generated/types.ts';
 
-/** What the handlers need from outside. A test gives its own. */
+/** The handlers call these external services. A test passes fakes. */
 export interface Services {
-  /** Null: the card is declined. Rejects when the bank is unavailable. */
+  /** Resolves with the payment's id, or with null if the card is declined. Rejects when the bank is unavailable. */
   charge(charge: Charge, idempotencyKey: string): Promise<string | null>;
   mail(mail: Mail): Promise<void>;
 }

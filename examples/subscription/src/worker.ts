@@ -5,7 +5,7 @@ import { createHandlers } from './handlers.ts';
 const worker = new Worker<Types>({
   baseUrl: process.env.ENGINE_URL ?? 'http://127.0.0.1:8080',
   transport: 'auto',
-  // These only print. Call your bank and your mail service here.
+  // These services only print. Call your bank and your mail service here.
   channels: createHandlers({
     charge: async ({ subscription, cents }, idempotencyKey) => {
       console.log(`charging ${subscription} ${cents} cents`);

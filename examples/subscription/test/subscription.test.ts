@@ -4,7 +4,7 @@ import { createTestEngine } from 'sutra-engine/testing';
 import type { Types } from '../src/generated/types.ts';
 import { createHandlers } from '../src/handlers.ts';
 
-/** What the bank and the mail service have seen of one subscription, and how the bank answers. */
+/** This records the charges and mails of one subscription, and sets how the bank answers. */
 interface Customer {
   bank: 'up' | 'down' | 'declines';
   attempts: number;
