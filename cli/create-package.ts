@@ -51,7 +51,7 @@ export async function createPackage(folder: string, options: CreateOptions): Pro
   refuseName(name, options.tenant);
   const texts = await packageTexts(name, options);
   const model = compile(name, texts);
-  await refuseContent(folder);
+  await requireEmptyFolder(folder);
   const files = options.isProject === true ? await projectFiles(name, texts, model) : texts;
   await writeFiles(folder, files);
   return [...files.keys()];
@@ -89,11 +89,11 @@ function byPath([one]: readonly [string, unknown], [other]: readonly [string, un
 
 function refuseName(name: string, tenant: string): void {
   if (!/^[a-z][a-z0-9]*(?:-[a-z0-9]+)*$/.test(name) || name.length > 50) {
-    throw fault('SUTRA.CLI.NAME_INVALID', `the name ${quoteText(name)} must be ${NAME_RULE}`);
+    throw cliError('SUTRA.CLI.NAME_INVALID', `the name ${quoteText(name)} must be ${NAME_RULE}`);
   }
   if (identityOfFolderName(`${tenant}--${name}--1.0.0`) === null) {
     const message = `the tenant ${quoteText(tenant)} must be letters, digits, ".", "_" and single "-", 63 characters at most`;
-    throw fault('SUTRA.CLI.NAME_INVALID', message);
+    throw cliError('SUTRA.CLI.NAME_INVALID', message);
   }
 }
 
@@ -115,17 +115,17 @@ function compile(name: string, texts: Texts): PackageModel {
   const { model, findings } = compilePackage(files);
   if (model !== null && findings.length === 0) return model;
   const message = `a package cannot be made with the name ${quoteText(name)}, which its process has for something else: ${findings[0]?.message ?? ''}`;
-  throw fault('SUTRA.CLI.NAME_INVALID', message);
+  throw cliError('SUTRA.CLI.NAME_INVALID', message);
 }
 
 /** Throws unless the folder is missing or empty. */
-async function refuseContent(folder: string): Promise<void> {
+async function requireEmptyFolder(folder: string): Promise<void> {
   const names = await readdir(folder).catch((cause: unknown) => {
     if (reasonOf(cause) === 'ENOENT') return [];
     throw unwritable(folder, cause);
   });
   if (names.length > 0) {
-    throw fault('SUTRA.CLI.FOLDER_NOT_EMPTY', `${quoteText(folder)} is there already, and is not empty`);
+    throw cliError('SUTRA.CLI.FOLDER_NOT_EMPTY', `${quoteText(folder)} is there already, and is not empty`);
   }
 }
 
@@ -159,13 +159,13 @@ async function readTemplates(folder: string): Promise<readonly (readonly [path: 
   );
 }
 
-function fault(code: CliCode, message: string, cause?: unknown): EngineError {
+function cliError(code: CliCode, message: string, cause?: unknown): EngineError {
   return new EngineError(code, message, { cause });
 }
 
 function unwritable(folder: string, cause: unknown): EngineError {
   const message = `the folder ${quoteText(folder)} cannot be written: ${reasonOf(cause)}`;
-  return fault('SUTRA.CLI.FOLDER_UNWRITABLE', message, cause);
+  return cliError('SUTRA.CLI.FOLDER_UNWRITABLE', message, cause);
 }
 
 function reasonOf(cause: unknown): string {

@@ -92,8 +92,8 @@ function print(findings: readonly Finding[], outcomes: readonly Outcome[], optio
     process.stdout.write(`${formatJson({ findings, decisions: results })}\n`);
     return;
   }
-  const said = withoutRepetitions([...findings, ...outcomes.flatMap(({ problems }) => problems)]);
-  if (said.length > 0) process.stderr.write(`${formatFindings(said)}\n`);
+  const allFindings = withoutRepetitions([...findings, ...outcomes.flatMap(({ problems }) => problems)]);
+  if (allFindings.length > 0) process.stderr.write(`${formatFindings(allFindings)}\n`);
   if (hasError(findings)) return;
   const [first] = results;
   const all = Object.fromEntries(results.map(({ name, value }) => [name, value]));

@@ -9,7 +9,7 @@ import { textOf, type Row } from './client/row.ts';
 import { upload } from './client/upload.ts';
 
 /** A saved file is deployed at the second poll that sees it. */
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 export function deployCommand(): Command {
   return withEngineOptions(new Command('deploy'))
@@ -27,14 +27,14 @@ export function deployCommand(): Command {
 /** Runs until the process is ended. */
 async function watch(folder: string, options: EngineOptions): Promise<void> {
   // The import is lazy, because lint takes long to load.
-  const { PackageWatch, requirePackages, say } = await import('./dev/package-watch.ts');
+  const { PackageWatch, requirePackages, printLine } = await import('./dev/package-watch.ts');
   await requirePackages(folder);
   const packages = new PackageWatch({ folder, client: clientOf(options), lint: {}, typesFile: null });
-  await packages.look(true);
-  say(`watching ${folder}; end with Ctrl-C`);
+  await packages.poll(true);
+  printLine(`watching ${folder}; end with Ctrl-C`);
   for (;;) {
-    await sleep(LOOK_MS);
-    await packages.look();
+    await sleep(POLL_MS);
+    await packages.poll();
   }
 }
 

@@ -7,8 +7,8 @@ import type { Mismatch, ScenarioResult } from '../server/simulator/run-scenarios
 
 export function formatResult(result: ScenarioResult): string {
   const { name, file, durationMs, mismatches } = result;
-  const verdict = result.isPassed ? 'passed' : 'FAILED';
-  const lines = [`${verdict}  ${onOneLine(name)} (${onOneLine(file)}, ${String(durationMs)} ms)`];
+  const status = result.isPassed ? 'passed' : 'FAILED';
+  const lines = [`${status}  ${onOneLine(name)} (${onOneLine(file)}, ${String(durationMs)} ms)`];
   if (!result.isPassed) lines.push(...mismatches.flatMap(mismatchLines), ...instanceLines(result));
   return lines.join('\n');
 }

@@ -47,7 +47,7 @@ export class Refusal extends EngineError {
   }
 
   /** This is true if every similar request would be refused too, because the key is wrong or the routes are disabled. */
-  get isOfTheCaller(): boolean {
+  get affectsAllRequests(): boolean {
     return this.status === 401 || this.status === 403 || this.code === 'SUTRA.ADMIN.DISABLED';
   }
 }
@@ -118,7 +118,7 @@ export class EngineClient {
       }
       const answer = await this.#read(response);
       if (response.ok) return answer;
-      if (this.#adapts(answer['code'])) return this.#request(request);
+      if (this.#switchToAdminKey(answer['code'])) return this.#request(request);
       if (response.status !== 429 || sends === MAX_SENDS) throw this.#refusal(response.status, answer);
       await this.#sleep(
         Math.min(parseRetryAfter(response.headers.get('retry-after'), this.#nowMs) ?? 1000, MAX_WAIT_MS),
@@ -139,7 +139,7 @@ export class EngineClient {
   }
 
   /** Returns true if the refusal shows which credential the engine wants, so that the request is worth sending again. */
-  #adapts(code: unknown): boolean {
+  #switchToAdminKey(code: unknown): boolean {
     if (code !== 'SUTRA.ADMIN.KEY_INVALID' || (this.#adminKey ?? this.#key) === this.#key) return false;
     this.#key = this.#adminKey;
     return true;

@@ -15,7 +15,7 @@ import { loadEngine } from '../load-engine.ts';
 import { onOneLine } from '../operate/table.ts';
 import { ProcessGroup } from '../work/process-group.ts';
 import { IncidentWatch } from './incident-watch.ts';
-import { PackageWatch, requirePackages, say } from './package-watch.ts';
+import { PackageWatch, requirePackages, printLine } from './package-watch.ts';
 
 interface DevOptions {
   readonly types?: string;
@@ -25,8 +25,8 @@ interface DevOptions {
 }
 
 /** A saved file is deployed at the second poll that sees it. Polling works with every editor and file system. */
-const LOOK_MS = 100;
-const INCIDENT_LOOK_MS = 1_000;
+const POLL_MS = 100;
+const INCIDENT_POLL_MS = 1_000;
 const WORKER_GRACE_MS = 5_000;
 
 /** This logger prints only warnings and errors, apart from the warning that the database is embedded. */
@@ -56,7 +56,7 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
     ...(options.port !== undefined && { SUTRA_HTTP_PORT: options.port }),
   };
   const loaded = loadSettings({ env, ...(options.config !== undefined && { configFile: options.config }) });
-  for (const warning of loaded.warnings ?? []) say(`warning: ${warning}`);
+  for (const warning of loaded.warnings ?? []) printLine(`warning: ${warning}`);
   const settings = forDevelopment(loaded);
   const engine = await (await loadEngine()).startEngine({ settings, secrets: loaded.secrets, log });
   // The engine is local, so this client ignores the proxy that the environment names.
@@ -69,8 +69,8 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
   const packages = new PackageWatch({ folder, client, lint, typesFile: options.types ?? null });
   const incidents = new IncidentWatch(client);
   const polls = [
-    new Poll(LOOK_MS, () => packages.look()),
-    new Poll(INCIDENT_LOOK_MS, () => incidents.look(packages.deployed)),
+    new Poll(POLL_MS, () => packages.poll()),
+    new Poll(INCIDENT_POLL_MS, () => incidents.poll(packages.deployed)),
   ];
   let worker: ProcessGroup | null = null;
   const steps = [
@@ -82,12 +82,12 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
   shutdownOnSignals(lifecycle, (code) => process.exit(code));
   // The worker has its own process group, so a closed terminal does not signal it. Exiting kills that group.
   process.once('SIGHUP', () => process.exit(1));
-  await packages.look(true);
+  await packages.poll(true);
   if (lifecycle.isStopping) return;
   for (const poll of polls) poll.resume();
   if (options.exec !== undefined) worker = startWorker(options.exec, engine.url, lifecycle);
-  say(`sutra is ready at ${engine.url}`);
-  if (settings.console.isEnabled) say(`the console is at ${engine.url}/console`);
+  printLine(`sutra is ready at ${engine.url}`);
+  if (settings.console.isEnabled) printLine(`the console is at ${engine.url}/console`);
 }
 
 async function checkFolder(folder: string, { types }: DevOptions): Promise<void> {
@@ -103,7 +103,7 @@ function forDevelopment({ settings, entries }: LoadedSettings): Settings {
   const ignored = given.filter((key) =>
     /^sutra\.(?:datasource\.|auth\.|admin\.api-key|http\.(?:host|tls)|deployments\.dir)/.test(key),
   );
-  if (ignored.length > 0) say(`sutra dev does not use ${ignored.join(', ')}`);
+  if (ignored.length > 0) printLine(`sutra dev does not use ${ignored.join(', ')}`);
   return {
     ...settings,
     dataDir: given.includes('sutra.data-dir') ? settings.dataDir : resolve('.sutra/dev'),
@@ -123,9 +123,10 @@ function startWorker(command: string, url: string, lifecycle: Lifecycle): Proces
     stdio: ['ignore', 'inherit', 'inherit'],
     env: { ...processEnvironment(), ENGINE_URL: url },
   });
-  child.on('error', (error) => say(`--exec cannot be started: ${error.message}`));
+  child.on('error', (error) => printLine(`--exec cannot be started: ${error.message}`));
   child.on('exit', (code, signal) => {
-    if (!lifecycle.isStopping) say(`--exec has ended with ${String(code ?? signal)}; the engine goes on`);
+    if (!lifecycle.isStopping)
+      printLine(`--exec has ended with ${String(code ?? signal)}; the engine goes on`);
   });
   return child.pid === undefined ? null : new ProcessGroup(child.pid);
 }

@@ -3,7 +3,7 @@ import type { Finding } from '../../base/engine-error.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { rowsOf, shown, type Row } from '../client/row.ts';
 import { inFolder } from '../lint-targets.ts';
-import { say, sayFindings, type DeployedPackage } from './package-watch.ts';
+import { printLine, printFindings, type DeployedPackage } from './package-watch.ts';
 
 /** Only this many of the oldest open incidents are read. An author who has more has already seen their cause. */
 const MAX_OPEN = '200';
@@ -17,15 +17,15 @@ export class IncidentWatch {
   }
 
   /** Prints the incidents that are new since the last call. It never rejects, because the engine logs its own failures. */
-  async look(packages: readonly DeployedPackage[]): Promise<void> {
+  async poll(packages: readonly DeployedPackage[]): Promise<void> {
     const answer = await this.#client.get('/sutra/incidents', { limit: MAX_OPEN }).catch(() => null);
     if (answer === null) return;
     const incidents = rowsOf(answer, 'incidents');
     for (const incident of incidents.filter((each) => !this.#open.has(shown(each, 'id')))) {
-      sayFindings([findingOf(incident, packages)], false);
+      printFindings([findingOf(incident, packages)], false);
       const id = shown(incident, 'instanceId');
       if (id !== '' && shown(incident, 'processId') !== '')
-        say(`    To see the instance: sutra instance show ${id}`);
+        printLine(`    To see the instance: sutra instance show ${id}`);
     }
     this.#open = new Set(incidents.map((each) => shown(each, 'id')));
   }

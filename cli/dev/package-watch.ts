@@ -60,7 +60,7 @@ export class PackageWatch {
   }
 
   /** Deploys the changed packages, and never rejects. With `isFirst`, it does not wait for a second poll to confirm the files. */
-  async look(isFirst = false): Promise<void> {
+  async poll(isFirst = false): Promise<void> {
     if (performance.now() < (this.#retryAt ?? 0)) return;
     for (const folder of await packageFolders(this.#options.folder)) {
       const signature = await folderSignature(folder);
@@ -74,7 +74,7 @@ export class PackageWatch {
   }
 
   async #handle(folder: string): Promise<void> {
-    const wasAway = this.#retryAt !== null;
+    const wasUnavailable = this.#retryAt !== null;
     this.#retryAt = null;
     try {
       const files = await readPackageFolder(folder);
@@ -86,17 +86,17 @@ export class PackageWatch {
         ...findings,
         ...refusals.filter(({ code }) => !findings.some((each) => each.code === code)),
       ];
-      if (all.length > 0) sayFindings(all.map(inFolder(folder)));
+      if (all.length > 0) printFindings(all.map(inFolder(folder)));
       if (model === null || refusals.length > 0)
-        say(`${folder} is not deployed; save it again when it is corrected`);
+        printLine(`${folder} is not deployed; save it again when it is corrected`);
       else if (this.#options.typesFile !== null && (await writeTypes(model, this.#options.typesFile)))
-        say(`wrote ${this.#options.typesFile}`);
+        printLine(`wrote ${this.#options.typesFile}`);
     } catch (error) {
-      if (isAway(error)) {
+      if (isUnavailable(error)) {
         this.#retryAt = performance.now() + RETRY_MS;
-        if (!wasAway) say(`${asError(error).message}; trying again`);
-      } else if (error instanceof EngineError) sayFindings(findingsOf(error).map(inFolder(folder)));
-      else say(`${folder}: ${asError(error).stack ?? ''}`);
+        if (!wasUnavailable) printLine(`${asError(error).message}; trying again`);
+      } else if (error instanceof EngineError) printFindings(findingsOf(error).map(inFolder(folder)));
+      else printLine(`${folder}: ${asError(error).stack ?? ''}`);
     }
   }
 
@@ -109,17 +109,17 @@ export class PackageWatch {
     try {
       const answer = await upload(this.#options.client, folder, files);
       this.#deployed.set(folder, { folder, model });
-      say(`deployed ${folder} as ${shown(answer, 'deploymentId')}`);
+      printLine(`deployed ${folder} as ${shown(answer, 'deploymentId')}`);
       return [];
     } catch (error) {
-      if (!(error instanceof EngineError) || isAway(error)) throw error;
+      if (!(error instanceof EngineError) || isUnavailable(error)) throw error;
       return findingsOf(error);
     }
   }
 }
 
 /** Returns true if the engine was unreachable or overloaded, so that the error says nothing about the package. */
-function isAway(error: unknown): boolean {
+function isUnavailable(error: unknown): boolean {
   const unreachable: CliCode = 'SUTRA.CLI.ENGINE_UNREACHABLE';
   if (error instanceof Refusal) return error.status === 429 || error.status === 503;
   return error instanceof EngineError && error.code === unreachable;
@@ -159,14 +159,14 @@ function findingsOf({
   return Array.isArray(findings) ? (findings as Finding[]) : [{ code, severity: 'error', message, place }];
 }
 
-export function sayFindings(findings: readonly Finding[], hasSummary = true): void {
+export function printFindings(findings: readonly Finding[], hasSummary = true): void {
   const text = formatFindings(findings, {
     codes,
     isColoured: process.stdout.isTTY && process.stdout.hasColors(),
   });
-  say(hasSummary ? text : text.slice(0, text.lastIndexOf('\n')));
+  printLine(hasSummary ? text : text.slice(0, text.lastIndexOf('\n')));
 }
 
-export function say(text: string): void {
+export function printLine(text: string): void {
   process.stdout.write(`${text}\n`);
 }

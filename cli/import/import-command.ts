@@ -81,7 +81,7 @@ class ImportRun {
       const outcome = answer['duplicate'] === true ? 'duplicate' : 'imported';
       return { line, outcome, importId, instanceId: textOf(answer, 'instanceId') };
     } catch (error) {
-      const isOfLine = error instanceof Refusal && !error.isOfTheCaller && error.status !== 503;
+      const isOfLine = error instanceof Refusal && !error.affectsAllRequests && error.status !== 503;
       if (isOfLine) return refused(line, error);
       throw error;
     }

@@ -23,13 +23,13 @@ import {
   runChange,
   type ChangeCommand,
   type ChangeOptions,
-  type Found,
+  type Selection,
 } from './run-change.ts';
 
 const MAX_CONCURRENCY = 64;
 
 /** Selects the instances that have not ended. A filter on the failure's code or element selects only failed ones. */
-export const openInstances: Found = {
+export const openInstances: Selection = {
   route: instanceList,
   state: ({ status, code, element }) => {
     if (typeof status === 'string') return [{ status }];

@@ -41,10 +41,10 @@ export async function changeEach(
         take({ id, answer: await send(id), error: null });
       } catch (error) {
         if (!(error instanceof EngineError)) throw error;
-        const isOfTheCaller = error instanceof Refusal && error.isOfTheCaller;
-        if (isOfTheCaller || !(error instanceof Refusal)) ends.push(error);
+        const affectsAllRequests = error instanceof Refusal && error.affectsAllRequests;
+        if (affectsAllRequests || !(error instanceof Refusal)) ends.push(error);
         // A wrong key is reported once, and not for each id.
-        if (!isOfTheCaller) take({ id, answer: null, error: refusalOf(error) });
+        if (!affectsAllRequests) take({ id, answer: null, error: refusalOf(error) });
       }
     }
   };
@@ -91,8 +91,10 @@ export function changeSummary(results: readonly ChangeResult[], noun: string): s
     [refused, 'refused'],
     [unknown, 'unknown'],
   ] as const;
-  const said = others.filter(([number]) => number > 0).map(([number, word]) => `${String(number)} ${word}`);
-  return [`${inWords(results.length, noun)}: ${String(done)} done`, ...said].join(', ');
+  const otherCounts = others
+    .filter(([number]) => number > 0)
+    .map(([number, word]) => `${String(number)} ${word}`);
+  return [`${inWords(results.length, noun)}: ${String(done)} done`, ...otherCounts].join(', ');
 }
 
 export function inWords(number: number, noun: string): string {

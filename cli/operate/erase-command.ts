@@ -82,27 +82,27 @@ function erase(options: EraseOptions, path: string, body: object): Promise<void>
     options,
     async (client) => {
       const answer = await client.post(path, { ...body, dryRun: options.dryRun });
-      for (const warning of textsOf(answer, 'warnings')) note(`warning: ${onOneLine(warning)}`);
+      for (const warning of stringListField(answer, 'warnings')) note(`warning: ${onOneLine(warning)}`);
       return answer;
     },
     formatErasure,
   );
 }
 
-function textsOf(row: Row, field: string): string[] {
+function stringListField(row: Row, field: string): string[] {
   return [row[field] ?? []].flat().map(String);
 }
 
 function formatErasure(answer: Row): string {
-  const instanceIds = [...textsOf(answer, 'instanceIds'), ...textsOf(answer, 'instanceId')];
+  const instanceIds = [...stringListField(answer, 'instanceIds'), ...stringListField(answer, 'instanceId')];
   const verb = answer['erased'] === true ? 'erased' : 'would erase';
   const erased = [
     ...instanceIds.map((id) => `instance ${id}`),
-    ...textsOf(answer, 'runId').map((id) => `run ${id}`),
+    ...stringListField(answer, 'runId').map((id) => `run ${id}`),
     ...('kind' in answer ? [answer] : rowsOf(answer, 'messages')).map(nameOf),
   ];
   const kept = rowsOf(answer, 'kept');
-  const isCertain = kept.length + textsOf(answer, 'warnings').length === 0;
+  const isCertain = kept.length + stringListField(answer, 'warnings').length === 0;
   const leftCount = Number(answer['matched'] ?? 0) - instanceIds.length;
   return [
     ...(erased.length > 0
@@ -121,7 +121,7 @@ function keptLines(row: Row): readonly string[] {
   const command = textOf(row, 'command');
   return [
     `kept ${nameOf(row)}: it has the same text, but may be somebody else's`,
-    `  found in ${textsOf(row, 'columns').join(', ')}`,
+    `  found in ${stringListField(row, 'columns').join(', ')}`,
     command === null
       ? '  no command removes it now; see "What stays" in docs/reference/erasure.md'
       : `  to remove it: ${command}`,

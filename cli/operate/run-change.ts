@@ -50,7 +50,7 @@ export interface ChangeCommand {
   /** This field of the engine's responses has the item's id. */
   readonly idField: 'instanceId' | 'taskId' | 'deliveryId' | 'deadLetterId' | 'messageId' | 'id';
   readonly send: Send;
-  readonly found?: Found;
+  readonly found?: Selection;
   /** Returns the action and fields of the operation, for a command whose filtered changes run in the engine. */
   readonly operation?: (options: ChangeOptions) => Row;
   /** With a preview, a dry run asks the engine what would happen to each item. Without one, it only lists the items. */
@@ -75,7 +75,7 @@ interface Preview {
 }
 
 /** This describes how a command selects the items to change from one of the engine's lists. */
-export interface Found {
+export interface Selection {
   readonly route: ListRoute;
   /** This query is sent beside the filters. If there are several, their lists are read one after the other. */
   readonly state: Query | ((options: ChangeOptions) => readonly Query[]);
@@ -156,12 +156,12 @@ function named({ done }: ChangeCommand, result: ChangeResult): ChangeResult {
   return done === undefined ? result : { ...result, done };
 }
 
-function statesOf({ state }: Found, options: ChangeOptions): readonly Query[] {
+function statesOf({ state }: Selection, options: ChangeOptions): readonly Query[] {
   return typeof state === 'function' ? state(options) : [state];
 }
 
 /** Builds an operation's filter. Several states mean "not ended", and are left out because `onlyApplicable` selects those. */
-function filterOf(found: Found, options: ChangeOptions): Query {
+function filterOf(found: Selection, options: ChangeOptions): Query {
   const [state, ...others] = statesOf(found, options);
   return {
     ...queryOf(found.filters, options),
@@ -201,7 +201,7 @@ async function changeInEngine(
 
 async function changeFound(
   change: ChangeCommand,
-  found: Found,
+  found: Selection,
   client: EngineClient,
   options: ChangeOptions,
 ): Promise<void> {
@@ -269,7 +269,7 @@ function reportPreview({ noun }: ChangeCommand, preview: Preview, results: reado
 
 async function sayWhich(
   change: ChangeCommand,
-  found: Found,
+  found: Selection,
   client: EngineClient,
   options: ChangeOptions,
 ): Promise<void> {
@@ -285,7 +285,7 @@ async function sayWhich(
 
 /** Yields the rows that the filter finds, a page at a time, up to the limit. */
 async function* wantedRows(
-  found: Found,
+  found: Selection,
   client: EngineClient,
   options: ChangeOptions,
 ): AsyncGenerator<readonly Row[]> {

@@ -40,7 +40,7 @@ export function instanceCommand(): Command {
       runAgainstEngine(options, async (client) => {
         const instance = await readInstance(client, id);
         const limit = options.all === true ? null : options.limit;
-        const read = options.newest === true ? readBack : readHistory;
+        const read = options.newest === true ? readHistoryNewestFirst : readHistory;
         const history = await read(client, id, limit);
         if (options.json === true) printJson({ instance, history: { instanceId: id, ...history } });
         else show(client, id, instance, history);
@@ -80,7 +80,11 @@ interface HistoryShown {
 }
 
 /** Reads the latest entries of the history, newest first. */
-async function readBack(client: EngineClient, id: string, limit: number | null): Promise<HistoryShown> {
+async function readHistoryNewestFirst(
+  client: EngineClient,
+  id: string,
+  limit: number | null,
+): Promise<HistoryShown> {
   const entries: Row[] = [];
   let cursor: string | undefined;
   do {

@@ -33,7 +33,7 @@ export function formatTable<Item>(
   const natural = used.map(({ title, cells }) =>
     [title, ...cells].reduce((widest, cell) => Math.max(widest, lengthOf(cell)), 0),
   );
-  const widths = width === null ? natural : fitted(natural, used, width);
+  const widths = width === null ? natural : fitWidths(natural, used, width);
   const padded = used.map(({ title, cells, keepsEnd }, index) => {
     const own = widths[index] ?? 0;
     return [title, ...cells].map((cell) =>
@@ -49,7 +49,7 @@ function pad(text: string, width: number): string {
 }
 
 /** Narrows the widest cuttable column until the line fits. Columns with `keepsEnd` are narrowed last. */
-function fitted(
+function fitWidths(
   natural: readonly number[],
   columns: ReadonlyArray<Pick<Column<never>, 'isWhole' | 'keepsEnd'>>,
   width: number,
@@ -108,10 +108,10 @@ export type Fact = readonly [name: string, lines: readonly string[]];
 
 /** Formats facts in two columns, with each name before its first line. A fact without lines is left out. */
 export function formatSheet(facts: readonly Fact[], width: number | null): string {
-  const there = facts.filter(([, lines]) => lines.length > 0);
-  const nameWidth = Math.max(0, ...there.map(([name]) => lengthOf(name)));
+  const nonEmpty = facts.filter(([, lines]) => lines.length > 0);
+  const nameWidth = Math.max(0, ...nonEmpty.map(([name]) => lengthOf(name)));
   const left = width === null ? null : Math.max(MIN_WIDTH, width - nameWidth - GAP.length);
-  return there
+  return nonEmpty
     .flatMap(([name, lines]) =>
       lines.map((line, index) => {
         const text = onOneLine(line);

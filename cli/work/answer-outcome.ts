@@ -22,7 +22,7 @@ export function outcomeOfAnswer(answer: EndpointAnswer, endpoint: string, nowMs:
   if (body === null) return failed(`${endpoint} answered ${String(status)} with more than --max-output`);
   if (code !== undefined && (isGood || (status >= 400 && status < 500))) {
     const isProblem = /^application\/problem\+json\b/i.test(headers['content-type'] ?? '');
-    return raised(code, body, isProblem, endpoint);
+    return bpmnErrorOf(code, body, isProblem, endpoint);
   }
   if (!isGood) return refusal(answer, body, endpoint, nowMs);
   if (body.length === 0) return { kind: 'completed', result: null };
@@ -33,7 +33,7 @@ export function outcomeOfAnswer(answer: EndpointAnswer, endpoint: string, nowMs:
 }
 
 /** Builds a BPMN error from a response. A problem document gives `detail` and `variables`; any other object is the variables. */
-function raised(code: string, body: Uint8Array, isProblem: boolean, endpoint: string): Outcome {
+function bpmnErrorOf(code: string, body: Uint8Array, isProblem: boolean, endpoint: string): Outcome {
   if (!isErrorCode(code)) return failed(`${endpoint} answered a ${BPMN_ERROR_HEADER} that is no code`);
   if (body.length === 0) return { kind: 'bpmn-error', code, message: null, variables: null };
   const parsed = parseExactJson(body, { maxDepth: 100, numbers: 'doubles' });

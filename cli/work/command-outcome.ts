@@ -30,9 +30,9 @@ const EX_TEMPFAIL = 75;
 const MAX_MESSAGE_LENGTH = 1_000;
 
 export function outcomeOf(end: RunEnd, reports: LastReports, options: OutcomeOptions): Outcome {
-  const fault = stopFault(end, options) ?? exitFault(end, reports);
-  if (fault !== null) return withErrors(fault, end, reports.retryAfterMs);
-  if (end.reportFault !== null) return withErrors(failed(end.reportFault), end, reports.retryAfterMs);
+  const failure = stopFailure(end, options) ?? exitFailure(end, reports);
+  if (failure !== null) return withErrors(failure, end, reports.retryAfterMs);
+  if (end.invalidReport !== null) return withErrors(failed(end.invalidReport), end, reports.retryAfterMs);
   if (reports.bpmnError !== null) {
     const { code, message, variables } = reports.bpmnError;
     return { kind: 'bpmn-error', code, message, variables };
@@ -41,7 +41,7 @@ export function outcomeOf(end: RunEnd, reports: LastReports, options: OutcomeOpt
 }
 
 /** Returns the failure of a command that `sutra work` has stopped, or null if the command ended by itself. */
-function stopFault({ stopReason }: RunEnd, { maxOutputBytes, timeout }: OutcomeOptions): Failed | null {
+function stopFailure({ stopReason }: RunEnd, { maxOutputBytes, timeout }: OutcomeOptions): Failed | null {
   switch (stopReason) {
     case null:
       return null;
@@ -54,7 +54,7 @@ function stopFault({ stopReason }: RunEnd, { maxOutputBytes, timeout }: OutcomeO
   }
 }
 
-function exitFault({ exitCode, exitSignal }: RunEnd, { bpmnError }: LastReports): Failed | null {
+function exitFailure({ exitCode, exitSignal }: RunEnd, { bpmnError }: LastReports): Failed | null {
   if (exitCode === 0) return null;
   const how = exitCode === null ? `was ended by ${exitSignal ?? 'a signal'}` : meaningOf(exitCode);
   const unused =
@@ -74,13 +74,13 @@ function meaningOf(exitCode: number): string {
 }
 
 /** Adds standard error to a failure. Its last line goes into the message, because it usually has the reason. */
-function withErrors(fault: Failed, { errorText }: RunEnd, retryAfterMs: number | null): Failed {
+function withErrors(failure: Failed, { errorText }: RunEnd, retryAfterMs: number | null): Failed {
   const last = errorText
     .split('\n')
     .findLast((line) => line.trim() !== '')
     ?.trim();
-  const message = last === undefined ? fault.message : `${fault.message}: ${last}`;
-  return { ...fault, message: cut(message), details: errorText, retryAfterMs };
+  const message = last === undefined ? failure.message : `${failure.message}: ${last}`;
+  return { ...failure, message: cut(message), details: errorText, retryAfterMs };
 }
 
 function cut(text: string): string {
@@ -101,7 +101,7 @@ function resultOf(
     const reason = json === null ? '' : `: ${json.message}`;
     return withErrors(failed(`standard output is no JSON${reason}`), end, retryAfterMs);
   }
-  const text = textOf(bytes);
+  const text = trimmedUtf8(bytes);
   if (text !== null) return completed(text, contentType ?? 'text/plain; charset=utf-8');
   if (output === 'text') return withErrors(failed('standard output is no UTF-8 text'), end, retryAfterMs);
   return completed(bytes, contentType ?? 'application/octet-stream');
@@ -112,7 +112,7 @@ function completed(bytes: TaskResult['bytes'], contentType: string): Completed {
 }
 
 /** Removes the final line break, which programs write for the terminal. It returns null if the bytes are not UTF-8. */
-function textOf(bytes: Uint8Array): Uint8Array | null {
+function trimmedUtf8(bytes: Uint8Array): Uint8Array | null {
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {

@@ -53,7 +53,7 @@ async function runForTask(
   let known: Pick<Failed, 'outcome'> = {};
   const progress = new LatestProgress({
     send: context.progress,
-    onFault: (error) => options.note(`task ${task.id}: its progress was not taken: ${reasonOf(error)}`),
+    onError: (error) => options.note(`task ${task.id}: its progress was not taken: ${reasonOf(error)}`),
   });
   try {
     const end = await runCommand({

@@ -54,7 +54,7 @@ export class HandledTasks {
       if (signal.reason instanceof DrainError) this.#unfinishedCount += 1;
       throw signal.reason;
     }
-    return settled(outcome, task);
+    return resultOrThrow(outcome, task);
   }
 }
 
@@ -70,7 +70,7 @@ function bytesOf(body: unknown): Uint8Array {
 }
 
 /** Returns the result for the SDK, or throws the error that the SDK reports as a failure or a BPMN error. */
-function settled(outcome: Outcome, { effect }: Task): TaskResult | undefined {
+function resultOrThrow(outcome: Outcome, { effect }: Task): TaskResult | undefined {
   switch (outcome.kind) {
     case 'completed': {
       const { result } = outcome;

@@ -7,7 +7,7 @@ const GAP_MS = 1_000;
 export interface LatestProgressOptions {
   readonly send: (value: unknown) => Promise<unknown>;
   /** This is called if a note could not be sent. The task's work continues. */
-  readonly onFault: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
   readonly gapMs?: number;
 }
 
@@ -37,10 +37,10 @@ export class LatestProgress {
     if (next === null || this.#isBusy || this.#isStopped) return;
     this.#waiting = null;
     this.#isBusy = true;
-    const { send, onFault, gapMs = GAP_MS } = this.#options;
+    const { send, onError, gapMs = GAP_MS } = this.#options;
     void send(next.value)
       .catch((error: unknown) => {
-        if (!this.#isStopped) onFault(error);
+        if (!this.#isStopped) onError(error);
       })
       .then(() => {
         if (this.#isStopped) return;

@@ -2,11 +2,11 @@
  * Each command leads its own process group, which has every process that it starts unless one leaves with `setsid`. This set has
  * each group until the group is empty or has been killed. An exit handler kills the remaining groups.
  */
-const known = new Set<ProcessGroup>();
+const liveGroups = new Set<ProcessGroup>();
 let isWatching = false;
 
 /** This is the interval between checks of whether a process group has ended. */
-const LOOK_MS = 20;
+const POLL_MS = 20;
 /** This is the wait after SIGKILL. Any process that remains is a zombie, which does nothing until init reaps it. */
 const LAST_WAIT_MS = 200;
 
@@ -16,7 +16,7 @@ export class ProcessGroup {
   /** @param leaderId the leader's process id, which is also the group's id */
   constructor(leaderId: number) {
     this.#leaderId = leaderId;
-    known.add(this);
+    liveGroups.add(this);
     if (!isWatching) process.on('exit', killAllGroups);
     isWatching = true;
   }
@@ -36,14 +36,14 @@ export class ProcessGroup {
       this.send('SIGKILL');
       await this.#isGoneWithin(LAST_WAIT_MS);
     }
-    known.delete(this);
+    liveGroups.delete(this);
   }
 
   async #isGoneWithin(ms: number): Promise<boolean> {
     const until = performance.now() + ms;
     while (this.send(0)) {
       if (performance.now() >= until) return false;
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
     return true;
   }
@@ -51,5 +51,5 @@ export class ProcessGroup {
 
 /** Sends SIGKILL to every group, without a grace period. */
 export function killAllGroups(): void {
-  for (const group of known) group.send('SIGKILL');
+  for (const group of liveGroups) group.send('SIGKILL');
 }

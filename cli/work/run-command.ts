@@ -41,7 +41,7 @@ export interface RunEnd {
   /** This is the last part of the command's standard error. */
   readonly errorText: string;
   /** This describes the first invalid line on descriptor 3, or is null if all were valid. */
-  readonly reportFault: string | null;
+  readonly invalidReport: string | null;
 }
 
 export const SHELL = '/bin/sh';
@@ -88,7 +88,7 @@ class CommandRun {
   readonly #exited: Promise<{ exitCode: number | null; exitSignal: NodeJS.Signals | null }>;
   readonly #outputEnded: Promise<unknown>;
   #reportCount = 0;
-  #reportFault: string | null = null;
+  #invalidReport: string | null = null;
   #stopReason: StopReason | null = null;
   #killTimer: NodeJS.Timeout | undefined;
 
@@ -129,7 +129,7 @@ class CommandRun {
       stopReason: stopReason ?? this.#stopReason,
       output: this.#output.bytes,
       errorText: this.#errorTail.text,
-      reportFault: this.#reportFault,
+      invalidReport: this.#invalidReport,
     };
   }
 
@@ -171,7 +171,7 @@ class CommandRun {
       : readReport(line);
     if (read.ok) this.#options.onReport(read.report);
     else
-      this.#reportFault ??= `line ${String(this.#reportCount)} of descriptor 3 is no report: ${read.message}`;
+      this.#invalidReport ??= `line ${String(this.#reportCount)} of descriptor 3 is no report: ${read.message}`;
   }
 }
 

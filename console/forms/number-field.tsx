@@ -53,7 +53,7 @@ function valueOf(text: string, { serializeToString }: NumberSettings): NumberVal
 }
 
 /** Returns the error to show, or null if the value is empty or a number that the engine can store. */
-export function numberFault(value: unknown, { serializeToString }: NumberSettings): string | null {
+export function numberError(value: unknown, { serializeToString }: NumberSettings): string | null {
   if (typeof value !== 'string') return null;
   if (!NUMBER.test(value)) return 'Enter a number, such as 1234.5, without separators for thousands.';
   const isKept = serializeToString === true || new Exact(value).precision() <= MAX_DIGITS;

@@ -22,7 +22,7 @@ import {
 } from './data.ts';
 import { restoreEntries, saveEntries } from './draft.ts';
 import { FileField, type FileRegistry } from './files.tsx';
-import { NumberField, numberFault } from './number-field.tsx';
+import { NumberField, numberError } from './number-field.tsx';
 import { prepare, submissionOf, type Submission } from './submission.ts';
 import '@bpmn-io/form-js-viewer/dist/assets/form-js.css';
 
@@ -112,8 +112,8 @@ function createForm(container: HTMLElement, schema: Component, longNumbers: Set<
     if (field?.type !== 'number') return validate(instance, value);
     // form-js validates each value that is entered before it evaluates any condition with it.
     noteLongNumber(longNumbers, field, value);
-    const fault = numberFault(value, field);
-    return fault === null ? validate(instance, value) : [fault];
+    const problem = numberError(value, field);
+    return problem === null ? validate(instance, value) : [problem];
   };
 
   // A condition such as `amount > 100` must see a long number as a number, as it does in the engine.
@@ -130,7 +130,7 @@ function createForm(container: HTMLElement, schema: Component, longNumbers: Set<
 
 function noteLongNumber(longNumbers: Set<unknown>, field: Component, value: unknown): void {
   if (field.type !== 'number' || field.serializeToString === true || typeof value !== 'string') return;
-  if (numberFault(value, field) === null) longNumbers.add(value);
+  if (numberError(value, field) === null) longNumbers.add(value);
 }
 
 function fieldOf(form: Form, { id }: FieldInstance): Component | undefined {

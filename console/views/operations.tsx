@@ -158,9 +158,9 @@ function Controls({ operation: { action, state, pausedBy }, url }: { operation: 
   const canSteer = useCan(action === 'cancel' ? 'instances:write' : 'operate');
   if (!canSteer || state === 'done' || state === 'cancelled') return null;
   const send =
-    (verb: string, said: string, body = {}) =>
+    (verb: string, confirmation: string, body = {}) =>
     () =>
-      post(`${url}/${verb}`, body).then(() => said);
+      post(`${url}/${verb}`, body).then(() => confirmation);
   return (
     <>
       <Action

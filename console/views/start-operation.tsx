@@ -84,7 +84,7 @@ export function ChangeAll({ filter, deploymentId }: { filter: Query; deploymentI
       title={isTicked ? 'Change the ticked instances' : 'Change all instances that match'}
       onOpen={applyTypedFilters}
     >
-      {(close) => <Choice {...{ actions, filter, deploymentId }} onClose={close} />}
+      {(close) => <Choice actions={actions} filter={filter} deploymentId={deploymentId} onClose={close} />}
     </DialogButton>
   );
 }

@@ -49,8 +49,8 @@ export function ProcessTimings({
   timings: Resource<Timings>;
   diagram: ProcessDiagram;
 }) {
-  const { elementId, measure: asked } = query();
-  const measure = asked === 'waiting' || asked === 'working' ? asked : 'duration';
+  const { elementId, measure: requested } = query();
+  const measure = requested === 'waiting' || requested === 'working' ? requested : 'duration';
   const chosen = (data: Timings) =>
     elementId === undefined
       ? data.duration

@@ -46,16 +46,16 @@ async function main(): Promise<void> {
   const engine = await startEngine({ settings, secrets, log: quietLog });
   let worker: ChildProcess | null = null;
   try {
-    say(`engine ready at ${engine.url} on an embedded database in memory (${seconds(startedAt)})`);
-    say(`deployed ${await deploy(engine, join(root, 'examples', 'order-scoring'))}`);
+    print(`engine ready at ${engine.url} on an embedded database in memory (${seconds(startedAt)})`);
+    print(`deployed ${await deploy(engine, join(root, 'examples', 'order-scoring'))}`);
     worker = startWorker(root, engine.url);
-    say(`worker started as process ${String(worker.pid ?? '?')}: examples/workers/score-worker.mjs\n`);
+    print(`worker started as process ${String(worker.pid ?? '?')}: examples/workers/score-worker.mjs\n`);
     const isGood = await runOrders(engine);
     if (!isGood) process.exitCode = 1;
     else if (isKept) await stayUp(engine, root);
     else tellNext(engine, false);
   } finally {
-    if (worker !== null) await ended(worker);
+    if (worker !== null) await stopWorker(worker);
     await engine.stop('demo over');
   }
 }
@@ -73,7 +73,7 @@ async function stayUp(engine: RunningEngine, root: string): Promise<void> {
 
 async function runOrders(engine: RunningEngine): Promise<boolean> {
   const results = await Promise.all(orders.map((order) => runOrder(engine, order)));
-  for (const { lines } of results) say(lines.join('\n') + '\n');
+  for (const { lines } of results) print(lines.join('\n') + '\n');
   return results.every((result) => result.isGood);
 }
 
@@ -134,7 +134,7 @@ function startWorker(root: string, url: string): ChildProcess {
 }
 
 /** Stops the worker and waits for its exit. Call it before the engine stops, so that the worker sees no outage. */
-async function ended(worker: ChildProcess): Promise<void> {
+async function stopWorker(worker: ChildProcess): Promise<void> {
   if (worker.exitCode !== null || worker.signalCode !== null) return;
   const gone = once(worker, 'exit');
   worker.kill('SIGTERM');
@@ -169,23 +169,23 @@ async function until(isTrue: () => Promise<boolean>): Promise<void> {
 }
 
 function tellNext(engine: RunningEngine, isKept: boolean): void {
-  say('All three orders ended as expected. What to try next:\n');
+  print('All three orders ended as expected. What to try next:\n');
   if (!isKept) {
-    say('  npm run demo -- --keep      the same, and stays up with a web console to explore');
-    say('  npm start                   serve, with a database in .sutra/data');
-    say('  npx sutra serve --help      every way to configure it');
-    say('  npx sutra lint examples/order-scoring');
-    say('  docs/reference/external-tasks.md      write a worker in any language');
+    print('  npm run demo -- --keep      the same, and stays up with a web console to explore');
+    print('  npm start                   serve, with a database in .sutra/data');
+    print('  npx sutra serve --help      every way to configure it');
+    print('  npx sutra lint examples/order-scoring');
+    print('  docs/reference/external-tasks.md      write a worker in any language');
     return;
   }
-  say(
+  print(
     `  curl -s ${engine.url}/channels/orders -H 'content-type: application/json' -d '{"orderId":"D-4","amount":800,"country":"DE"}'`,
   );
-  say(`  curl -s '${engine.url}/sutra/instances?limit=5'`);
-  say(`  curl -s ${engine.url}/sutra/external-tasks`);
-  say(`  curl -s ${engine.url}/metrics`);
-  say(`\nOpen the console at ${engine.url}/console and search for the failed order ORD-1013.`);
-  say('Running until Ctrl+C.');
+  print(`  curl -s '${engine.url}/sutra/instances?limit=5'`);
+  print(`  curl -s ${engine.url}/sutra/external-tasks`);
+  print(`  curl -s ${engine.url}/metrics`);
+  print(`\nOpen the console at ${engine.url}/console and search for the failed order ORD-1013.`);
+  print('Running until Ctrl+C.');
 }
 
 function interrupted(): Promise<void> {
@@ -205,7 +205,7 @@ function seconds(startedAt: number): string {
   return `${((performance.now() - startedAt) / 1000).toFixed(1)} s`;
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 

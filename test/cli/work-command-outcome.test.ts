@@ -16,7 +16,7 @@ const clean: RunEnd = {
   stopReason: null,
   output: new Uint8Array(),
   errorText: '',
-  reportFault: null,
+  invalidReport: null,
 };
 
 interface OutcomeChoices {
@@ -126,7 +126,7 @@ const failures: readonly FailureRow[] = [
   },
   {
     what: 'a line that is no report, whatever else it said',
-    end: { reportFault: 'line 2 is no report', output: bytes('{}') },
+    end: { invalidReport: 'line 2 is no report', output: bytes('{}') },
     reports: noStock,
     message: /^line 2 is no report$/,
   },

@@ -79,14 +79,14 @@ const saying: readonly (readonly [what: string, command: string, expected: Parti
         { kind: 'progress', value: 1 },
         { kind: 'retryAfter', ms: 1000 },
       ],
-      reportFault: null,
+      invalidReport: null,
     },
   ],
   [
     'is told of the first line that is no report',
     `echo '{"progress": 1}' >&3; echo 'half done' >&3; echo '{}' >&3`,
     {
-      reportFault:
+      invalidReport:
         'line 2 of descriptor 3 is no report: it is no JSON: a value was expected and something else was found (line 1, column 1)',
     },
   ],

@@ -16,7 +16,7 @@ describe('progress', () => {
     const answers: (() => void)[] = [];
     const progress = new LatestProgress({
       gapMs: 0,
-      onFault: (error) => assert.fail(String(error)),
+      onError: (error) => assert.fail(String(error)),
       send: (value) => {
         sent.push(value);
         return new Promise<void>((resolve) => answers.push(resolve));
@@ -41,7 +41,7 @@ describe('progress', () => {
     const sent: unknown[] = [];
     const progress = new LatestProgress({
       gapMs: 0,
-      onFault: (error) => faults.push(error),
+      onError: (error) => faults.push(error),
       send: async (value) => {
         sent.push(value);
         if (value === 1) throw new Error('no');
@@ -58,7 +58,7 @@ describe('progress', () => {
   it('sends nothing after its end', async () => {
     const sent: unknown[] = [];
     const send = async (value: unknown): Promise<void> => void sent.push(value);
-    const progress = new LatestProgress({ gapMs: 0, onFault: () => undefined, send });
+    const progress = new LatestProgress({ gapMs: 0, onError: () => undefined, send });
     progress.offer(1);
     progress.offer(2);
     progress.stop();

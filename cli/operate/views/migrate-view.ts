@@ -29,12 +29,12 @@ function linesOf(result: ChangeResult): readonly Line[] {
     const what = effectsOf(rowOf(answer ?? {}, 'preview') ?? {}).join('; ');
     return [{ id, result: 'would migrate', element: '', what }];
   }
-  const verdict = isUnknown(result) ? 'unknown' : 'refused';
+  const outcome = isUnknown(result) ? 'unknown' : 'refused';
   const { code, detail, reasons = [] } = error;
-  if (reasons.length === 0) return [{ id, result: verdict, element: '', what: `${detail} [${code}]` }];
+  if (reasons.length === 0) return [{ id, result: outcome, element: '', what: `${detail} [${code}]` }];
   return reasons.map((reason) => ({
     id,
-    result: verdict,
+    result: outcome,
     element: shown(reason, 'elementId'),
     what: shown(reason, 'message'),
   }));

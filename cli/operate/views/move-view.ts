@@ -35,8 +35,8 @@ export function furtherEffects(preview: Row): readonly (readonly [string, readon
       'signals',
       rowsOf(preview, 'signals').map((signal) => `${shown(signal, 'name')} by ${shown(signal, 'elementId')}`),
     ],
-    ['data stores', textsOf(preview, 'stores')],
-    ['in vain', textsOf(preview, 'deadJoins').map((id) => `the join ${id} could never fire`)],
+    ['data stores', stringListField(preview, 'stores')],
+    ['in vain', stringListField(preview, 'deadJoins').map((id) => `the join ${id} could never fire`)],
     ['changes', rowsOf(preview, 'changes').map(changeLine)],
   ];
 }
@@ -57,7 +57,7 @@ function failureLine(failure: Row): string {
   return `${shown(failure, 'code')} at ${shown(failure, 'elementId')}: ${onOneLine(shown(failure, 'message'))}`;
 }
 
-function textsOf(row: Row, name: string): readonly string[] {
+function stringListField(row: Row, name: string): readonly string[] {
   const value = row[name];
   return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 }

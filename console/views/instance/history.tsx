@@ -42,8 +42,8 @@ function goTo(step: number | null | undefined): void {
 }
 
 /** In these pairs of events at one element, the second implies the first, which is not listed. The next set is the reverse. */
-const SAID_BY_NEXT = new Set(['entered completed', 'entered sent', 'entered decided', 'sent taskParked']);
-const SAID_BY_PREVIOUS = new Set(['taskCompleted messageReceived']);
+const IMPLIED_BY_NEXT = new Set(['entered completed', 'entered sent', 'entered decided', 'sent taskParked']);
+const IMPLIED_BY_PREVIOUS = new Set(['taskCompleted messageReceived']);
 
 /** Returns the history entries to list. It omits redundant entries, and sequence flows, which only the diagram shows. */
 function listedSteps(entries: readonly HistoryEntry[]) {
@@ -52,7 +52,9 @@ function listedSteps(entries: readonly HistoryEntry[]) {
     return first && first.elementId === second?.elementId ? `${first.event} ${second.event}` : '';
   };
   const isListed = (event: string, index: number): boolean =>
-    event !== 'flowTaken' && !SAID_BY_NEXT.has(pairAt(index)) && !SAID_BY_PREVIOUS.has(pairAt(index - 1));
+    event !== 'flowTaken' &&
+    !IMPLIED_BY_NEXT.has(pairAt(index)) &&
+    !IMPLIED_BY_PREVIOUS.has(pairAt(index - 1));
   return entries.flatMap((entry, index) =>
     isListed(entry.event, index) ? [{ entry, step: index + 1 }] : [],
   );
