@@ -24,10 +24,10 @@ export interface Work {
   readonly fields?: Readonly<Record<string, Operand>>;
   readonly inputs?: Readonly<Record<string, Operand>>;
   readonly resultVariable?: string;
-  /** Of a listener. */
+  /** For a listener, these name its event and its element. */
   readonly event?: string;
   readonly element?: string;
-  /** Of a task listener. To change the task, return \`{ '@result': { corrections: { assignee: 'ada' } } }\`. */
+  /** Only a task listener has these. To change the task, return \`{ '@result': { corrections: { assignee: 'ada' } } }\`. */
   readonly listener?: string;
   readonly task?: {
     readonly id: string;

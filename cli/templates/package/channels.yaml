@@ -3,7 +3,7 @@ channels:
   - name: requests
     transport: http
     bind: POST /channels/my-package/requests
-    codec: urn:request # every body is held against schemas/request/
+    codec: urn:request # every body is checked against schemas/request/
     ack-mode: on-persist
 
   # Work that workers pull: fetch and lock, work, complete.
