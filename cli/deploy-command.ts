@@ -5,7 +5,7 @@ import { readPackageFolder } from '../definitions/package/folder.ts';
 import { formatFindings } from '../definitions/package/lint/format.ts';
 import { Refusal } from './client/engine-client.ts';
 import { clientOf, withEngineOptions, type EngineOptions } from './client/engine-options.ts';
-import { textOf, type Row } from './client/row.ts';
+import { stringField, type Row } from './client/row.ts';
 import { upload } from './client/upload.ts';
 
 /** A saved file is deployed at the second poll that sees it. */
@@ -20,7 +20,7 @@ export function deployCommand(): Command {
       if (options.watch) return watch(folder, options);
       const answer = await send(folder, options);
       process.stderr.write(findingLines(answer['warnings']));
-      process.stdout.write(`deployed ${textOf(answer, 'deploymentId') ?? ''}\n`);
+      process.stdout.write(`deployed ${stringField(answer, 'deploymentId') ?? ''}\n`);
     });
 }
 

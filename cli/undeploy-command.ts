@@ -2,7 +2,7 @@ import { InvalidArgumentError, type Command } from 'commander';
 import { EngineError } from '../base/engine-error.ts';
 import { LABEL } from '../definitions/package/identity.ts';
 import type { EngineClient } from './client/engine-client.ts';
-import { rowsOf, shown, textOf } from './client/row.ts';
+import { rowsOf, shown, stringField } from './client/row.ts';
 import { operateCommand, runAndShow, type OperateOptions } from './operate/command.ts';
 
 export function undeployCommand(): Command {
@@ -29,7 +29,7 @@ async function idOf(client: EngineClient, given: string): Promise<string> {
   const [tenant, module] = given.split('/');
   if (module === undefined) return given;
   const page = await client.get('/sutra/deployments', { tenant, module, state: 'active' });
-  const id = textOf(rowsOf(page, 'deployments')[0] ?? {}, 'id');
+  const id = stringField(rowsOf(page, 'deployments')[0] ?? {}, 'id');
   if (id !== null) return id;
   throw new EngineError('SUTRA.DEPLOYMENT.NOT_FOUND', `${given} has no active deployment`);
 }

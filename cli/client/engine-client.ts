@@ -12,7 +12,7 @@ import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { Authorizer, type ClientCredentials } from '../../worker/http/auth.ts';
 import type { CliCode } from '../codes.ts';
-import { isRow, rowOf, textOf, type Row } from './row.ts';
+import { isRow, rowOf, stringField, type Row } from './row.ts';
 
 export type Query = Readonly<Record<string, string | undefined>>;
 
@@ -195,7 +195,7 @@ export class EngineClient {
   }
 
   #refusal(status: number, answer: Row): EngineError {
-    const code = textOf(answer, 'code');
+    const code = stringField(answer, 'code');
     if (code === null) return this.#noEngine(status, 'without a code');
     const hasNone = this.#key === undefined && Object.keys(this.#headers).length === 0;
     if (hasNone && code === 'SUTRA.AUTH.UNAUTHENTICATED')
@@ -204,7 +204,7 @@ export class EngineClient {
         code,
         'the engine requires a credential: set ENGINE_API_KEY, or use --token-url',
       );
-    const detail = textOf(answer, 'detail') ?? `status ${String(status)}`;
+    const detail = stringField(answer, 'detail') ?? `status ${String(status)}`;
     return new Refusal(status, code, detail, rowOf(answer, 'attributes') ?? {});
   }
 

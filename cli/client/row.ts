@@ -8,7 +8,7 @@ export function isRow(value: unknown): value is Row {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-export function textOf(row: Row, name: string): string | null {
+export function stringField(row: Row, name: string): string | null {
   const value = row[name];
   return typeof value === 'string' ? value : null;
 }

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
-import { textOf } from '../client/row.ts';
+import { stringField } from '../client/row.ts';
 import { readInputFile } from '../decision-files.ts';
 import {
   EXIT_REFUSED,
@@ -79,7 +79,7 @@ class ImportRun {
     try {
       const answer = await this.#client.post(path, this.#isDry ? { ...body, dryRun: true } : body);
       const outcome = answer['duplicate'] === true ? 'duplicate' : 'imported';
-      return { line, outcome, importId, instanceId: textOf(answer, 'instanceId') };
+      return { line, outcome, importId, instanceId: stringField(answer, 'instanceId') };
     } catch (error) {
       const isOfLine = error instanceof Refusal && !error.affectsAllRequests && error.status !== 503;
       if (isOfLine) return refused(line, error);

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { Command } from 'commander';
 import * as lists from '../../base/operate/list-filters.ts';
 import type { EngineClient } from '../client/engine-client.ts';
-import { numberOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { numberOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import {
   EXIT_REFUSED,
   operateCommand,
@@ -64,14 +64,17 @@ async function verify(client: EngineClient, { anchor, json }: Options): Promise<
   do {
     page = await client.get('/admin/audit/verify', {
       anchor,
-      cursor: textOf(page, 'nextCursor') ?? undefined,
+      cursor: stringField(page, 'nextCursor') ?? undefined,
     });
     for (const fault of rowsOf(page, 'faults')) faults.set(describe(fault), fault);
     entryCount += numberOf(page, 'entryCount') ?? 0;
     unchainedCount += numberOf(page, 'unchainedCount') ?? 0;
-  } while (textOf(page, 'nextCursor') !== null && faults.size < MAX_FAULTS);
+  } while (stringField(page, 'nextCursor') !== null && faults.size < MAX_FAULTS);
   const isIntact = faults.size === 0;
-  const [purgedUpTo, newAnchor] = [textOf(page, 'purgedUpTo'), isIntact ? textOf(page, 'anchor') : null];
+  const [purgedUpTo, newAnchor] = [
+    stringField(page, 'purgedUpTo'),
+    isIntact ? stringField(page, 'anchor') : null,
+  ];
   if (!isIntact) process.exitCode = EXIT_REFUSED;
   if (json === true) {
     printJson({
@@ -87,7 +90,7 @@ async function verify(client: EngineClient, { anchor, json }: Options): Promise<
   const lines = [
     ...faults.keys(),
     `${isIntact ? 'intact' : 'NOT intact'}: ${entryCount} entries checked`,
-    textOf(page, 'nextCursor') !== null && 'the check was stopped; there may be more faults',
+    stringField(page, 'nextCursor') !== null && 'the check was stopped; there may be more faults',
     unchainedCount > 0 && `${unchainedCount} entries from before the upgrade are not in the chain yet`,
     purgedUpTo !== null && `retention has deleted the entries up to ${purgedUpTo}`,
     newAnchor !== null && `anchor: ${newAnchor}`,
@@ -96,7 +99,7 @@ async function verify(client: EngineClient, { anchor, json }: Options): Promise<
 }
 
 function describe(fault: Row): string {
-  const [kind, entryId, at] = [shown(fault, 'kind'), textOf(fault, 'entryId'), textOf(fault, 'at')];
+  const [kind, entryId, at] = [shown(fault, 'kind'), stringField(fault, 'entryId'), stringField(fault, 'at')];
   const text = FAULT_TEXTS[kind] ?? kind;
   return entryId === null ? `${text} ${at ?? ''}`.trimEnd() : `entry ${entryId} of ${at ?? ''} ${text}`;
 }

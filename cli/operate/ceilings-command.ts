@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { count, operateCommand, runAndShow, terminalWidth, type OperateOptions } from './command.ts';
 import { formatTable, onOneLine, type Column } from './table.ts';
 import { ageOf } from './time.ts';
@@ -28,7 +28,7 @@ function spread(name: string): Column<Row> {
   return {
     title: `${name.toUpperCase()} P50/P95/MAX`,
     value: (row) =>
-      ['p50', 'p95', 'max'].flatMap((part) => textOf(rowOf(row, name) ?? {}, part) ?? []).join('/'),
+      ['p50', 'p95', 'max'].flatMap((part) => stringField(rowOf(row, name) ?? {}, part) ?? []).join('/'),
   };
 }
 
@@ -53,7 +53,7 @@ function format(answer: Row, nowMs: number): string {
       field('TENANT', 'tenant'),
     ],
     ...[field('MOST ASKED', 'mostAsked'), field('TIMES', 'count')],
-    { title: 'LAST', value: (row: Row) => ageOf(textOf(row, 'lastAt'), nowMs) },
+    { title: 'LAST', value: (row: Row) => ageOf(stringField(row, 'lastAt'), nowMs) },
   ];
   if (refused.length > 0) parts.push(formatTable(refused, callerColumns, terminalWidth()));
   const errors = rowOf(answer, 'lastReload')?.['errors'];

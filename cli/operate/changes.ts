@@ -7,7 +7,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { Refusal } from '../client/engine-client.ts';
-import { rowsOf, textOf, type Row } from '../client/row.ts';
+import { rowsOf, stringField, type Row } from '../client/row.ts';
 import { cliCodes } from '../codes.ts';
 import { onOneLine } from './table.ts';
 
@@ -62,7 +62,7 @@ function refusalOf(error: EngineError): NonNullable<ChangeResult['error']> {
 
 /** Returns true if the change succeeded. A retried instance that has failed again does not count. */
 export function isDone({ answer, done }: ChangeResult): boolean {
-  return answer !== null && (done !== undefined || textOf(answer, 'status') !== 'failed');
+  return answer !== null && (done !== undefined || stringField(answer, 'status') !== 'failed');
 }
 
 /** Formats the id and its outcome as one line. */
@@ -72,7 +72,7 @@ export function resultLine(result: ChangeResult): string {
     return `${id}  ${isUnknown(result) ? 'unknown' : 'refused'}: ${onOneLine(error.detail)} [${error.code}]`;
   }
   if (!isDone(result)) return `${id}  failed again: sutra instance show ${id}`;
-  const status = (answer === null ? null : textOf(answer, 'status'))?.toLowerCase() ?? 'done';
+  const status = (answer === null ? null : stringField(answer, 'status'))?.toLowerCase() ?? 'done';
   return `${id}  ${result.done === undefined ? '' : `${result.done}, `}${status}`;
 }
 

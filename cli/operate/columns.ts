@@ -1,6 +1,6 @@
 /** Defines the columns of the tables that commands print. With `--json`, commands print the API's responses instead. */
 import { formatGrant, ROLES } from '../../config/roles.ts';
-import { numberOf, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { numberOf, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import type { Column } from './table.ts';
 import { ageOf, isAhead } from './time.ts';
 
@@ -13,7 +13,7 @@ function field(title: string, name: string): Column<Row> {
 }
 
 function age(title: string, name: string, nowMs: number): Column<Row> {
-  return { title, value: (row) => ageOf(textOf(row, name), nowMs), isWhole: true };
+  return { title, value: (row) => ageOf(stringField(row, name), nowMs), isWhole: true };
 }
 
 export const instanceColumns: Columns = (nowMs) => [
@@ -126,16 +126,16 @@ export const contractColumns: Columns = () => [
 
 /** Returns one word that says whether a worker can fetch the task, and if not, why. */
 export function taskState(task: Row, nowMs: number): string {
-  if (textOf(task, 'state') === 'failed') return 'terminal';
-  if (textOf(task, 'state') === 'blocked') return 'blocked';
-  if (textOf(task, 'lockOwner') !== null) return 'locked';
+  if (stringField(task, 'state') === 'failed') return 'terminal';
+  if (stringField(task, 'state') === 'blocked') return 'blocked';
+  if (stringField(task, 'lockOwner') !== null) return 'locked';
   if (task['isHeld'] === true) return 'held';
   // Engines before 0.3.0 do not send `isDelayed`.
-  return (task['isDelayed'] ?? isAhead(textOf(task, 'visibleAt'), nowMs)) === true ? 'waiting' : 'open';
+  return (task['isDelayed'] ?? isAhead(stringField(task, 'visibleAt'), nowMs)) === true ? 'waiting' : 'open';
 }
 
 export function effectOf(task: Row): string | null {
-  return textOf(rowOf(task, 'contract') ?? {}, 'effect');
+  return stringField(rowOf(task, 'contract') ?? {}, 'effect');
 }
 
 export const incidentColumns: Columns = (nowMs) => [
@@ -143,7 +143,7 @@ export const incidentColumns: Columns = (nowMs) => [
   {
     title: 'ID',
     value: (row) =>
-      (row['kind'] === 'outcome-unknown' ? null : textOf(row, 'subjectId')) ?? shown(row, 'instanceId'),
+      (row['kind'] === 'outcome-unknown' ? null : stringField(row, 'subjectId')) ?? shown(row, 'instanceId'),
     isWhole: true,
   },
   age('AGE', 'createdAt', nowMs),
@@ -248,7 +248,12 @@ export function grantsOf(principal: Row): readonly string[] {
     const role = ROLES.find((known) => known === grant['role']);
     if (role === undefined) return shown(grant, 'role');
     const channels = Array.isArray(grant['channels']) ? grant['channels'].map(String) : null;
-    return formatGrant({ role, tenant: textOf(grant, 'tenant'), module: textOf(grant, 'module'), channels });
+    return formatGrant({
+      role,
+      tenant: stringField(grant, 'tenant'),
+      module: stringField(grant, 'module'),
+      channels,
+    });
   });
 }
 
@@ -263,7 +268,7 @@ export const auditColumns: Columns = () => [
   { title: 'REQUEST', value: (row) => `${shown(row, 'action').split(' ')[0] ?? ''} ${shown(row, 'target')}` },
   {
     title: 'DETAIL',
-    value: (row) => textOf(row, 'code') ?? JSON.stringify(row['detail']).replace(/^\{\}$/, ''),
+    value: (row) => stringField(row, 'code') ?? JSON.stringify(row['detail']).replace(/^\{\}$/, ''),
   },
 ];
 

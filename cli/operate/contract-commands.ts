@@ -1,7 +1,7 @@
 /** Defines `sutra task resolve` and `sutra instance resolve|block|attempts`, which deal with work that must not run twice. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
-import { rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import {
   note,
   operateCommand,
@@ -122,7 +122,7 @@ const attemptColumns: readonly Column<Row>[] = [
   {
     title: 'WHY',
     value: (row) =>
-      ['outcome', 'code', 'errorMessage'].flatMap((field) => textOf(row, field) ?? []).join(': '),
+      ['outcome', 'code', 'errorMessage'].flatMap((field) => stringField(row, field) ?? []).join(': '),
   },
 ];
 

@@ -1,6 +1,6 @@
 /** The commands that erase an instance, a person, a job, or a row that an erasure has kept. */
 import { InvalidArgumentError, type Command } from 'commander';
-import { rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { count, note, operateCommand, runAndShow, uuid, type OperateOptions } from './command.ts';
 import { onOneLine } from './table.ts';
 
@@ -118,7 +118,7 @@ function nameOf(row: Row): string {
 }
 
 function keptLines(row: Row): readonly string[] {
-  const command = textOf(row, 'command');
+  const command = stringField(row, 'command');
   return [
     `kept ${nameOf(row)}: it has the same text, but may be somebody else's`,
     `  found in ${stringListField(row, 'columns').join(', ')}`,

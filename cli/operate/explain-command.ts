@@ -1,7 +1,7 @@
 /** `sutra instance explain` shows the inputs, matched rules and outputs of an instance's decisions. */
 import type { Command } from 'commander';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
-import { rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { operateCommand, runAndShow, terminalWidth, uuid, type OperateOptions } from './command.ts';
 import { formatSheet, type Fact } from './table.ts';
 
@@ -18,7 +18,7 @@ export function explainCommand(): Command {
           do {
             const page = await client.get(`/sutra/instances/${instanceId}/decisions`, { cursor });
             decisions.push(...rowsOf(page, 'decisions'));
-            cursor = textOf(page, 'nextCursor') ?? undefined;
+            cursor = stringField(page, 'nextCursor') ?? undefined;
           } while (cursor !== undefined);
           return { instanceId, decisions };
         },
@@ -30,7 +30,7 @@ export function explainCommand(): Command {
 const valueOf = (row: Row | undefined): string => toPlainJson(row?.['value'] ?? null);
 
 function format(decision: Row): string {
-  const version = textOf(decision, 'version') ?? shown(decision, 'deploymentId');
+  const version = stringField(decision, 'version') ?? shown(decision, 'deploymentId');
   return formatSheet(
     [
       [
@@ -51,7 +51,7 @@ function resultOf(decision: Row): string {
   if (decision['hasResult'] !== true) return 'none: the decision has failed';
   if (decision['isOmitted'] === true)
     return 'not kept: the record is larger than sutra.history.max-payload-bytes, or the deployment needs sutra.history.old-decision-values';
-  const withheld = textOf(decision, 'withheld');
+  const withheld = stringField(decision, 'withheld');
   return withheld === null ? valueOf(decision) : `withheld, with the rules, because ${withheld} is sensitive`;
 }
 

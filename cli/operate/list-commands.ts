@@ -2,7 +2,7 @@
 import { Option, type Command } from 'commander';
 import * as lists from '../../base/operate/list-filters.ts';
 import type { EngineClient } from '../client/engine-client.ts';
-import { numberOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { numberOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { auditCommands } from './audit-commands.ts';
 import {
   auditColumns,
@@ -266,9 +266,9 @@ async function printList(client: EngineClient, list: ListCommand, options: ListO
 
 function searchNote(search: Row, nextCursor: string | null): string {
   const indexed = [search['indexedPaths']].flat().join(', ');
-  const reachedAt = textOf(search, 'reachedAt');
+  const reachedAt = stringField(search, 'reachedAt');
   const covered = [
-    `looked in ${textOf(search, 'variable') ?? 'business keys, aliases and all variables'}`,
+    `looked in ${stringField(search, 'variable') ?? 'business keys, aliases and all variables'}`,
     indexed !== '' && `used the index of ${indexed}`,
     `read ${shown(search, 'scannedCount')} one by one${reachedAt === null ? '' : `, as far as ${reachedAt}`}`,
     search['isHidden'] === true && 'hidden values never match',

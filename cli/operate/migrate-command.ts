@@ -2,7 +2,7 @@
 import { InvalidArgumentError, type Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import type { EngineClient } from '../client/engine-client.ts';
-import { rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { changeCommand, openInstances } from './change-commands.ts';
 import { readRows } from './pages.ts';
 import type { ChangeCommand, ChangeOptions } from './run-change.ts';
@@ -30,7 +30,7 @@ const migrate: ChangeCommand = {
   found: {
     ...openInstances,
     // Instances that are already on the target deployment are skipped, so that the command can be repeated.
-    isMeant: (row, { to }) => textOf(row, 'deploymentId') !== to,
+    isMeant: (row, { to }) => stringField(row, 'deploymentId') !== to,
   },
 };
 
@@ -53,8 +53,8 @@ async function withLatest(
   const meant = await modulesMeant(client, ids, options);
   const query = {
     state: 'active',
-    tenant: textOf(options, 'tenant') ?? undefined,
-    module: textOf(options, 'module') ?? undefined,
+    tenant: stringField(options, 'tenant') ?? undefined,
+    module: stringField(options, 'module') ?? undefined,
   };
   const { rows } = await readRows(client, { path: '/sutra/deployments', field: 'deployments' }, query, null);
   const [latest, ...others] = rows.filter(
@@ -76,7 +76,7 @@ async function modulesMeant(
   ids: readonly string[],
   options: ChangeOptions,
 ): Promise<readonly Row[] | null> {
-  const [deploymentId, processId] = [textOf(options, 'deployment'), textOf(options, 'process')];
+  const [deploymentId, processId] = [stringField(options, 'deployment'), stringField(options, 'process')];
   // The engine refuses any further instance that is of another module.
   if (ids[0] !== undefined) return [await client.get(`/sutra/instances/${ids[0]}`)];
   if (deploymentId !== null)

@@ -1,7 +1,7 @@
 /** `sutra instance move` moves a token to another element, in one instance or in many. A dry run shows the effects. */
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
-import { isRow, rowOf, textOf, type Row } from '../client/row.ts';
+import { isRow, rowOf, stringField, type Row } from '../client/row.ts';
 import { openInstances, withSetOptions } from './change-commands.ts';
 import {
   count,
@@ -71,7 +71,7 @@ export function moveCommand(): Command {
 }
 
 function report(id: string, answer: Row, { json, dryRun }: MoveOptions): void {
-  const hasFailed = textOf(answer, 'status') === 'failed';
+  const hasFailed = stringField(answer, 'status') === 'failed';
   if (hasFailed) process.exitCode = EXIT_REFUSED;
   if (json === true) {
     printJson(answer);
@@ -84,7 +84,7 @@ function report(id: string, answer: Row, { json, dryRun }: MoveOptions): void {
     return;
   }
   if (hasFailed) note(`${id}  moved, and failed: sutra instance show ${id}`);
-  else print(`${id}  ${textOf(answer, 'status') ?? 'moved'}`);
+  else print(`${id}  ${stringField(answer, 'status') ?? 'moved'}`);
 }
 
 /** Parses an argument that must be a JSON object, and keeps all digits of its numbers. */

@@ -1,6 +1,6 @@
 /** Reads the engine's lists a page at a time. */
 import type { EngineClient, Query } from '../client/engine-client.ts';
-import { numberOf, rowOf, rowsOf, textOf, type Row } from '../client/row.ts';
+import { numberOf, rowOf, rowsOf, stringField, type Row } from '../client/row.ts';
 
 /** This names the path of a list, and the field of its response that has the rows. */
 export interface ListRoute {
@@ -44,7 +44,7 @@ export async function readPage(
   const search = rowOf(answer, 'search');
   return {
     rows: rowsOf(answer, route.field),
-    nextCursor: textOf(answer, 'nextCursor'),
+    nextCursor: stringField(answer, 'nextCursor'),
     ...(search && { search }),
   };
 }

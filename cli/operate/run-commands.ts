@@ -4,7 +4,7 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 import { processEnvironment } from '../../config/load.ts';
 import { parseExactJsonFile } from '../../definitions/data/values/exact-json.ts';
 import type { EngineClient } from '../client/engine-client.ts';
-import { isRow, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { isRow, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { formatJson } from '../decision-output.ts';
 import { executionColumns, stepColumns, upgradeColumns } from './columns.ts';
 import {
@@ -247,7 +247,7 @@ function replayCommand(): Command {
       )
         return runAndShow(options, (client) => client.get(path), formatPreview);
       const replay = async (client: EngineClient): Promise<Row> => {
-        const expectedHandlerVersion = textOf(await client.get(path), 'handlerVersion') ?? undefined;
+        const expectedHandlerVersion = stringField(await client.get(path), 'handlerVersion') ?? undefined;
         const upgrade = { targetContractVersion: to, expectedHandlerVersion, acknowledgeVersionChange };
         return client.post(path, { acknowledgeDuplicateRisk, maxAttempts, ...upgrade });
       };
@@ -317,7 +317,7 @@ function contractFile(path: string): Row {
 async function readRun(client: EngineClient, id: string): Promise<Row> {
   const path = `/sutra/runs/${id}`;
   const first = await client.get(path);
-  const cursor = textOf(first, 'nextCursor');
+  const cursor = stringField(first, 'nextCursor');
   const later =
     cursor === null ? [] : (await readRows(client, { path, field: 'steps' }, { cursor }, null)).rows;
   return { ...first, steps: [...rowsOf(first, 'steps'), ...later], nextCursor: null };

@@ -4,7 +4,7 @@ import { formatDuration } from '../../base/iso8601.ts';
 import { PRESET_NAMES } from '../../definitions/model/backoff.ts';
 import { completed } from '../../definitions/model/retry.ts';
 import type { EngineClient } from '../client/engine-client.ts';
-import { numberOf, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { numberOf, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import {
   count,
   note,
@@ -78,7 +78,7 @@ function usage(row: Row, used: string, limit: string): string {
 const columns: readonly Column<Row>[] = [
   { title: 'SERVICE', value: (row) => shown(row, 'name'), isWhole: true },
   { title: 'MODULE', value: (row) => `${shown(row, 'tenant')}/${shown(row, 'module')}` },
-  { title: 'STATUS', value: (row) => textOf(row, 'health') ?? shown(row, 'status'), isWhole: true },
+  { title: 'STATUS', value: (row) => stringField(row, 'health') ?? shown(row, 'status'), isWhole: true },
   { title: 'LOCKED', value: (row) => usage(row, 'activeLocks', 'maxConcurrent'), isWhole: true },
   {
     title: 'PER MINUTE',
@@ -86,7 +86,7 @@ const columns: readonly Column<Row>[] = [
     isWhole: true,
   },
   { title: 'UNTIL', value: (row) => shown(row, 'opensAt') },
-  { title: 'WHY', value: (row) => textOf(row, 'pauseReason') ?? shown(row, 'reason') },
+  { title: 'WHY', value: (row) => stringField(row, 'pauseReason') ?? shown(row, 'reason') },
 ];
 
 function showAfter(options: ServiceOptions, send: (client: EngineClient) => Promise<Row>): Promise<void> {

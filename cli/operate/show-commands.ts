@@ -1,7 +1,7 @@
 /** Defines `sutra instance show`, `sutra task show` and `sutra dead-letter show`, which print one item in full. */
 import { Option, type Command } from 'commander';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
-import { rowsOf, textOf, type Row } from '../client/row.ts';
+import { rowsOf, stringField, type Row } from '../client/row.ts';
 import {
   count,
   note,
@@ -91,7 +91,7 @@ async function readHistoryNewestFirst(
     const query = { limit: PAGE_TURNS, order: 'newest', cursor };
     const page = await client.get(`/sutra/instances/${id}/history`, query);
     entries.push(...rowsOf(page, 'entries'));
-    cursor = textOf(page, 'nextCursor') ?? undefined;
+    cursor = stringField(page, 'nextCursor') ?? undefined;
   } while (cursor !== undefined && (limit === null || entries.length < limit));
   const shown = limit === null ? entries : entries.slice(0, limit);
   return { entries: shown, earlierCount: cursor === undefined ? entries.length - shown.length : null };
@@ -106,7 +106,7 @@ async function readHistory(client: EngineClient, id: string, limit: number | nul
     const page = await client.get(`/sutra/instances/${id}/history`, { limit: PAGE_TURNS, cursor });
     entries.push(...rowsOf(page, 'entries'));
     if (limit !== null) earlierCount += entries.splice(0, Math.max(0, entries.length - limit)).length;
-    cursor = textOf(page, 'nextCursor') ?? undefined;
+    cursor = stringField(page, 'nextCursor') ?? undefined;
   } while (cursor !== undefined);
   return { entries, earlierCount };
 }
@@ -123,7 +123,8 @@ export function taskCommand(): Command {
           return;
         }
         print(formatTask(task, client.nowMs, terminalWidth()));
-        if (textOf(task, 'state') === 'failed') note(`\nOnce the cause is gone:\n  sutra task retry ${id}`);
+        if (stringField(task, 'state') === 'failed')
+          note(`\nOnce the cause is gone:\n  sutra task retry ${id}`);
       }),
     );
 }

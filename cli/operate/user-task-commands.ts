@@ -2,7 +2,7 @@
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
-import { isRow, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { isRow, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import {
   operateCommand,
   print,
@@ -62,7 +62,7 @@ function change(id: string, action: string, options: ChangeOptions, body: Row = 
     if (options.json === true) printJson(answer);
     else if (action === 'complete')
       print(`completed; the instance ${shown(answer, 'instanceId')} is ${shown(answer, 'status')}`);
-    else print(onOneLine(`assigned to ${textOf(answer, 'assignee') ?? 'nobody'}`));
+    else print(onOneLine(`assigned to ${stringField(answer, 'assignee') ?? 'nobody'}`));
   });
 }
 
@@ -77,7 +77,7 @@ function show(id: string, options: OperateOptions): Promise<void> {
         .join(', '),
     ];
     const time = (name: string): string[] =>
-      textOf(task, name) === null ? [] : [instantWithAge(textOf(task, name), client.nowMs)];
+      stringField(task, name) === null ? [] : [instantWithAge(stringField(task, name), client.nowMs)];
     const facts: readonly Fact[] = [
       ['user task', [id]],
       ['name', [shown(task, 'name')]],
@@ -86,7 +86,7 @@ function show(id: string, options: OperateOptions): Promise<void> {
         'at',
         [`${shown(task, 'elementId')} of ${shown(task, 'processId')}, instance ${shown(task, 'instanceId')}`],
       ],
-      ['assignee', [textOf(task, 'assignee') ?? 'nobody']],
+      ['assignee', [stringField(task, 'assignee') ?? 'nobody']],
       ['users', names('candidateUsers')],
       ['groups', names('candidateGroups')],
       ['priority', [shown(task, 'priority')]],
@@ -112,7 +112,7 @@ function show(id: string, options: OperateOptions): Promise<void> {
 /** Returns a line for each editable field of a form. */
 function fieldsOf(container: Row, prefix: string): readonly string[] {
   return rowsOf(container, 'components').flatMap((component) => {
-    const [key, path] = [textOf(component, 'key'), textOf(component, 'path') ?? ''];
+    const [key, path] = [stringField(component, 'key'), stringField(component, 'path') ?? ''];
     if (component['readonly'] === true || component['disabled'] === true) return [];
     if (key === null) return fieldsOf(component, path === '' ? prefix : `${prefix}${path}.`);
     const options = rowsOf(component, 'values').map((option) => toPlainJson(option['value'] ?? null));

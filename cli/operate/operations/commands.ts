@@ -1,7 +1,7 @@
 /** `sutra operation show|pause|resume|cancel`. */
 import type { Command } from 'commander';
 import type { EngineClient } from '../../client/engine-client.ts';
-import { rowOf, rowsOf, shown, textOf, type Row } from '../../client/row.ts';
+import { rowOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts';
 import {
   EXIT_REFUSED,
   operateCommand,
@@ -78,7 +78,7 @@ function format(operation: Row, nowMs: number): string {
       ['filter', Object.keys(filter).map((key) => `${key} = ${shown(filter, key)}`)],
       ['reason', given('reason')],
       ['by', given('actor')],
-      ['started', [instantWithAge(textOf(operation, 'createdAt'), nowMs)]],
+      ['started', [instantWithAge(stringField(operation, 'createdAt'), nowMs)]],
       ['state', given('state')],
       ['progress', [progressLine(operation)]],
       [

@@ -1,5 +1,5 @@
 /** Formats a dead letter for an operator. The reason for its refusal is never cut. */
-import { rowOf, shown, textOf, type Row } from '../../client/row.ts';
+import { rowOf, shown, stringField, type Row } from '../../client/row.ts';
 import { formatSheet, onOneLine, type Fact } from '../table.ts';
 import { instantWithAge } from '../time.ts';
 import { bodyLines } from './task-view.ts';
@@ -10,7 +10,7 @@ export function formatDeadLetter(letter: Row, nowMs: number, width: number | nul
     return text === '' ? [] : [text];
   };
   const headers = Object.entries(rowOf(letter, 'headers') ?? {});
-  const startEvent = textOf(letter, 'startEventId');
+  const startEvent = stringField(letter, 'startEventId');
   const facts: readonly Fact[] = [
     ['dead letter', [shown(letter, 'id')]],
     ['kind', [shown(letter, 'kind')]],
@@ -21,11 +21,11 @@ export function formatDeadLetter(letter: Row, nowMs: number, width: number | nul
     ['start', startEvent === null ? [] : [`${startEvent} of process ${shown(letter, 'processId')}`]],
     ['deployment', given('deploymentId')],
     ['refused', [`${shown(letter, 'attempts')} times`]],
-    ['kept', [instantWithAge(textOf(letter, 'createdAt'), nowMs)]],
-    ['last refused', [instantWithAge(textOf(letter, 'updatedAt'), nowMs)]],
+    ['kept', [instantWithAge(stringField(letter, 'createdAt'), nowMs)]],
+    ['last refused', [instantWithAge(stringField(letter, 'updatedAt'), nowMs)]],
     ['headers', headers.map(([name, value]) => `${name}: ${String(value)}`)],
     ['content', given('contentType')],
-    ['body', textOf(letter, 'kind') === 'timer' ? [] : bodyLines(letter)],
+    ['body', stringField(letter, 'kind') === 'timer' ? [] : bodyLines(letter)],
   ];
   const reason = `${shown(letter, 'code')}\n  ${onOneLine(shown(letter, 'message'))}`;
   return `${formatSheet(facts, width)}\n\nREFUSED: ${reason}`;

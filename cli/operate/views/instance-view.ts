@@ -5,7 +5,7 @@
  * V2 Variables that the engine withholds are listed as hidden, so that nobody thinks that they are missing.
  */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
-import { rowOf, rowsOf, shown, textOf, type Row } from '../../client/row.ts';
+import { rowOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts';
 import { effectOf, taskState } from '../columns.ts';
 import { formatSheet, onOneLine, type Fact } from '../table.ts';
 import { ageOf, instantWithAge } from '../time.ts';
@@ -15,14 +15,14 @@ export function formatInstance(instance: Row, nowMs: number, width: number | nul
   const sheet = formatSheet(facts, width);
   const failure = rowOf(instance, 'failure');
   if (failure === null) return sheet;
-  const element = textOf(failure, 'elementId');
+  const element = stringField(failure, 'elementId');
   const place = element === null ? '' : ` at ${element}`;
-  return `${sheet}\n\nFAILED${place}: ${shown(failure, 'code')}\n  ${onOneLine(textOf(failure, 'message') ?? '')}`.trimEnd();
+  return `${sheet}\n\nFAILED${place}: ${shown(failure, 'code')}\n  ${onOneLine(stringField(failure, 'message') ?? '')}`.trimEnd();
 }
 
 function headFacts(instance: Row, nowMs: number): readonly Fact[] {
   const instant = (name: string): readonly string[] => {
-    const text = instantWithAge(textOf(instance, name), nowMs);
+    const text = instantWithAge(stringField(instance, name), nowMs);
     return text === '' ? [] : [text];
   };
   return [
@@ -115,7 +115,7 @@ function waitWords(wait: Row, nowMs: number): string {
         'call-timeout': 'timeout of the call',
         'call-retry': 'next attempt of the call',
       };
-      const age = ageOf(textOf(wait, 'dueAt'), nowMs);
+      const age = ageOf(stringField(wait, 'dueAt'), nowMs);
       const when = age.startsWith('in ') ? age : `due for ${age}`;
       return `${purposes[shown(wait, 'purpose')] ?? 'timer'} ${shown(wait, 'dueAt')} (${when})`;
     }
@@ -139,7 +139,7 @@ function aliasWords(wait: Row): string {
 
 function taskLines(task: Row, nowMs: number): readonly string[] {
   const state = taskState(task, nowMs);
-  const owner = textOf(task, 'lockOwner');
+  const owner = stringField(task, 'lockOwner');
   const by = owner === null ? '' : ` by ${owner} until ${shown(task, 'lockExpiresAt')}`;
   const until = state === 'waiting' ? ` until ${shown(task, 'visibleAt')}` : '';
   return [
@@ -158,18 +158,20 @@ function deliveryLines(delivery: Row): readonly string[] {
 }
 
 function lastError(row: Row): readonly string[] {
-  const error = textOf(row, 'lastError');
+  const error = stringField(row, 'lastError');
   return error === null ? [] : [`  last error: ${error}`];
 }
 
 /** Returns the commands that an operator can use on the instance in its present state. */
 export function instanceAdvice(instance: Row): readonly string[] {
   const id = shown(instance, 'id');
-  const tasks = rowsOf(instance, 'openTasks').filter((task) => textOf(task, 'state') === 'failed');
-  const deliveries = rowsOf(instance, 'deliveries').filter((each) => textOf(each, 'state') === 'poisoned');
-  const code = textOf(rowOf(instance, 'failure') ?? {}, 'code');
+  const tasks = rowsOf(instance, 'openTasks').filter((task) => stringField(task, 'state') === 'failed');
+  const deliveries = rowsOf(instance, 'deliveries').filter(
+    (each) => stringField(each, 'state') === 'poisoned',
+  );
+  const code = stringField(rowOf(instance, 'failure') ?? {}, 'code');
   if (code === 'SUTRA.CORE.BLOCKED') return [];
-  const isRetriable = textOf(instance, 'status') === 'failed' && code !== 'SUTRA.CORE.SUSPENDED';
+  const isRetriable = stringField(instance, 'status') === 'failed' && code !== 'SUTRA.CORE.SUSPENDED';
   return [
     ...(isRetriable ? [`sutra instance retry ${id}`] : []),
     ...tasks.slice(0, 3).flatMap(taskAdvice),

@@ -1,12 +1,12 @@
 /** Shows what a move would do, so that the operator can decide. */
-import { rowOf, rowsOf, shown, textOf, type Row } from '../../client/row.ts';
+import { rowOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts';
 import { formatSheet, onOneLine } from '../table.ts';
 
 export function formatMovePreview(answer: Row, preview: Row, width: number | null): string {
   const failure = rowOf(preview, 'failure');
   return formatSheet(
     [
-      ['would be', [textOf(answer, 'status') ?? 'unknown']],
+      ['would be', [stringField(answer, 'status') ?? 'unknown']],
       ['failure', failure === null ? [] : [failureLine(failure)]],
       [
         'tokens',
@@ -47,7 +47,7 @@ function at(row: Row): string {
 
 function changeLine(change: Row): string {
   const kind = shown(change, 'kind').replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-  const [name, elementId] = [textOf(change, 'name'), textOf(change, 'elementId')];
+  const [name, elementId] = [stringField(change, 'name'), stringField(change, 'elementId')];
   return onOneLine(
     `${kind}${name === null ? '' : ` (${name})`}${elementId === null ? '' : ` at ${elementId}`}`,
   );

@@ -1,6 +1,6 @@
 /** Formats a task for an operator, with its input. The last error is never cut. */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
-import { rowOf, shown, textOf, type Row } from '../../client/row.ts';
+import { rowOf, shown, stringField, type Row } from '../../client/row.ts';
 import { effectOf, taskState } from '../columns.ts';
 import { cut, formatSheet, onOneLine, type Fact } from '../table.ts';
 import { instantWithAge } from '../time.ts';
@@ -10,10 +10,10 @@ const MAX_BASE64 = 60;
 
 export function formatTask(task: Row, nowMs: number, width: number | null): string {
   const instant = (name: string): readonly string[] => {
-    const text = instantWithAge(textOf(task, name), nowMs);
+    const text = instantWithAge(stringField(task, name), nowMs);
     return text === '' ? [] : [text];
   };
-  const owner = textOf(task, 'lockOwner');
+  const owner = stringField(task, 'lockOwner');
   const headers = Object.entries(rowOf(task, 'headers') ?? {});
   const facts: readonly Fact[] = [
     ['task', [shown(task, 'id')]],
@@ -39,9 +39,9 @@ export function formatTask(task: Row, nowMs: number, width: number | null): stri
     ['body', bodyLines(task)],
   ];
   const sheet = formatSheet(facts, width);
-  const error = textOf(task, 'lastError');
+  const error = stringField(task, 'lastError');
   if (error === null) return sheet;
-  const details = (textOf(task, 'lastErrorDetails') ?? '').split(/\r?\n/).map(onOneLine);
+  const details = (stringField(task, 'lastErrorDetails') ?? '').split(/\r?\n/).map(onOneLine);
   return `${sheet}\n\nLAST ERROR: ${onOneLine(error)}\n${details.map((line) => `  ${line}`.trimEnd()).join('\n')}`.trimEnd();
 }
 
