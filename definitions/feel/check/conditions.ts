@@ -79,13 +79,13 @@ function isVarying(node: Expression): boolean {
   }
 }
 
-const clocks: ReadonlySet<string> = new Set(['now', 'today']);
+const varyingFunctions: ReadonlySet<string> = new Set(['now', 'today', 'random number', 'uuid']);
 
 function isVaryingCall({
   callee,
   arguments: args,
 }: Extract<Expression, { readonly kind: 'invocation' }>): boolean {
-  if (callee.kind !== 'name' || clocks.has(callee.name)) return true;
+  if (callee.kind !== 'name' || varyingFunctions.has(callee.name)) return true;
   const values = args.kind === 'positional' ? args.values : args.entries.map(({ value }) => value);
   return values.some(isVarying);
 }

@@ -1,6 +1,6 @@
 /** Conditions, filters and iterations that are never right, and those that may be. `«»` marks what is reported (check-run.ts). */
 import { describe } from 'node:test';
-import { accepts, asExpected, reports } from './check-run.ts';
+import { accepts, asExpected, asExpression, reports } from './check-run.ts';
 
 describe('conditions', () => {
   reports([
@@ -45,6 +45,11 @@ describe('conditions', () => {
     'a and a or a',
     'null and b',
   ]);
+
+  accepts(
+    ['if random number() < 0.5 then 1 else 2', 'if uuid() = "a" then 1 else 2'],
+    asExpression({ dialect: 'camunda' }),
+  );
 
   describe('of gateways', () => {
     const asCondition = asExpected({ what: 'the condition', kinds: ['boolean'], wanted: 'true or false' });
