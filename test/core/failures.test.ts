@@ -275,6 +275,12 @@ test('the size of a value counts what is in it twice', () => {
   assert.equal(isTooLarge('x'.repeat(MAX_VALUE_SIZE - 2)), true);
 });
 
+test('long property names count, so that repeating one cannot make gigabytes of JSON', () => {
+  const row = { ['k'.repeat(1_000_000)]: 1 };
+  assert.equal(isTooLarge(Array.from({ length: 500 }, () => row)), false);
+  assert.equal(isTooLarge(Array.from({ length: 2_000 }, () => row)), true);
+});
+
 test('the largest payload that the engine takes by default is not too large', () => {
   const cap = Number(settingRows['sutra.codec.max-payload-bytes'].default) - '[]'.length - 1;
   const rows: readonly Value[] = [

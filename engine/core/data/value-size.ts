@@ -9,10 +9,16 @@ import { Temporal, type Context, type Value } from '../../../definitions/data/va
  */
 export const MAX_VALUE_SIZE = 10 * 1024 * 1024;
 /**
- * The size counted for each value's quotes and comma, in addition to a string's characters or a long number's digits. Property
- * names are not counted, as they are assumed to be short. Creating, measuring and encoding 2 million values took 0.15 s.
+ * The size counted for each value's quotes and comma, in addition to a string's characters or a long number's digits.
+ * Creating, measuring and encoding 2 million values took 0.15 s.
  */
 const NODE_SIZE = 3;
+
+/**
+ * This many characters of a property name count as one. Ordinary names are thus free, and names alone reach the limit only
+ * when the value's JSON would exceed V8's longest string.
+ */
+const NAME_CHARACTERS_PER_SIZE = 64;
 
 const largeSizes = new LargeValueMemo<number>();
 
@@ -35,6 +41,8 @@ function sizeLeft(value: Value, size: number): number {
   const known = largeSizes.get(value);
   if (known !== undefined) return size - known;
   let rest = left;
+  if (!Array.isArray(value))
+    for (const name in value as Context) rest -= Math.floor(name.length / NAME_CHARACTERS_PER_SIZE);
   for (const item of Array.isArray(value) ? (value as readonly Value[]) : Object.values(value as Context)) {
     rest = sizeLeft(item, rest);
     if (rest < 0) return rest;
