@@ -1,10 +1,10 @@
 /**
- * Carries calls on tasks to `endAttempt`, and its decisions to the database, by the cheapest way that can commit them.
+ * Passes reports and operators' actions on tasks to `endAttempt`, and commits its decisions in the cheapest way.
  *
- * C1 A decision that concerns only the task is one statement, which holds only if the row is still as it was judged. The
- *    row is the one that this replica handed out, if it remembers it, and is read otherwise.
- * C2 Every other call is a turn, which locks the row and decides again. So is one whose statement did not hold.
- * C3 A call that is refused fails no other.
+ * C1 A decision that concerns only the task is one statement, which applies only if the row has not changed since it was judged.
+ * The row comes from the row cache if it is there, and is read otherwise.
+ * C2 Every other call is a turn, which locks the row and decides again. So is a call whose statement did not apply.
+ * C3 A refused call fails no other call.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
@@ -73,7 +73,7 @@ export class TaskCalls implements TaskCallPort {
     });
   }
 
-  /** The task's instance, if it is known. In two batches, tasks of one instance would keep finding it locked. */
+  /** Prefers the task's instance as the shard key. If its tasks went into two batches, each would keep finding it locked. */
   #shardOf({ taskId }: TaskCall): string {
     return this.#options.remembered.instanceOf(taskId) ?? taskId;
   }
@@ -90,14 +90,14 @@ export class TaskCalls implements TaskCallPort {
     return this.#options.submit({ shardKey, dedup: null, settles, targets: [], isBroadcast: false });
   }
 
-  /** Never rejects. A call that has no answer needs a turn. */
+  /** Answers the calls that concern only their task, and never rejects. Calls that are missing from the result need a turn. */
   async #withoutTurn(calls: readonly TaskCall[]): Promise<Answers> {
     const { database, remembered } = this.#options;
     const answers: Answers = new Map();
     try {
       const guesses = calls.flatMap((call) => {
         const task = remembered.takeTask(call.taskId);
-        // An attempt's row needs the database's time.
+        // The cached task cannot be used if the attempt is recorded, because that record needs the database's time.
         if (task === undefined || keepsAttempt(task, call)) return [];
         return endAttempt({ task, receipts: [] }, call, this.#rules(NaN));
       });
@@ -154,7 +154,7 @@ function mayNeedNoTurn({ action }: TaskCall): boolean {
   return action.kind === 'failed' || action.kind === 'unlocked' || action.kind === 'exhaust';
 }
 
-/** A run must hear that its step turns terminal or opens again. */
+/** A step that runs out of attempts or is reopened also changes its run, so it needs a turn. */
 function concernsOnlyTask(decision: Decision): decision is AttemptEnd {
   if (decision.kind !== 'end' || decision.next === 'done' || decision.next === null) return false;
   const { task, isTerminal } = decision.next;

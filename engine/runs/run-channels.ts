@@ -133,7 +133,7 @@ export class RunChannels {
 
   async #make(address: ChannelAddress): Promise<ServedChannel> {
     const { database, registry } = this.#options;
-    // Another replica may have deployed or published it a moment ago.
+    // Another replica may have deployed or published the channel a moment ago.
     await registry.sync();
     const known = this.#index().get(keyOf(address));
     if (known !== undefined) return known;

@@ -50,7 +50,7 @@ export interface ScheduleRequest extends Omit<StoredSchedule, 'input' | 'timeZon
 
 export interface SchedulesOptions extends RunsOptions {
   readonly runs: Pick<Runs, 'check'>;
-  /** A schedule is due at that time of the database. */
+  /** Tells the scheduler that a schedule is due at `atMs`, by the database's clock. */
   readonly due: (atMs: number) => void;
 }
 
@@ -61,7 +61,7 @@ export class Schedules {
     this.#options = options;
   }
 
-  /** Creates or replaces one. The caller checks the scope of the request. @throws EngineError SUTRA.SCHEDULE.*, SUTRA.RUN.* */
+  /** Creates or replaces a schedule. The caller checks the scope of the request. @throws EngineError SUTRA.SCHEDULE.*, SUTRA.RUN.* */
   async put(
     request: ScheduleRequest,
     scope: Scope,
@@ -72,7 +72,7 @@ export class Schedules {
     const { served, warnings } = await channels.forNewJob({ tenant, module, channel }, scope);
     runs.check(served, input, request.terms.priority);
     const id = newId();
-    // Release 0.2.0 would neither fire it nor give its input a new encryption key.
+    // A schedule needs format 3, because release 0.2.0 would neither fire it nor re-encrypt its input.
     const stored = await withFormat(database, 3, 'a schedule', async (runner) => {
       const { count, nowMs } = await countOtherSchedules(runner, request);
       if (count >= MAX_SCHEDULES) {
@@ -145,7 +145,7 @@ export class Schedules {
   }
 }
 
-/** @throws what is no refusal of the job, so that the occurrence is tried again */
+/** Returns the code with which a job was refused. Any other error is rethrown, so that the occurrence is tried again. */
 function refusalCode(error: unknown): string {
   if (error instanceof EngineError && Object.hasOwn(runCodes, error.code)) return error.code;
   throw error;
