@@ -1,4 +1,4 @@
-/** The codes of faults in the configuration. They are seen at boot, before anything is served. */
+/** The codes of configuration errors. They are reported at start-up, before anything is served. */
 import type { CodeTable } from '../base/engine-error.ts';
 
 export const configCodes = {

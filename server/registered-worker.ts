@@ -6,7 +6,7 @@
  *    reported, so that the same commit can hand off the next task. No more results than slots are reported that way.
  * W2 A function that throws fails its task under the task's own budget; the message is kept, no payload. Where the call
  *    has `q:retry` it is the attempt of the call that has failed instead: the two budgets never overlap.
- *    A report is repeated until the engine has taken it or refused it for good.
+ *    A report is repeated until the engine has taken it or refused it permanently.
  * W3 A fetch that fails is tried again with a growing delay; `stop` waits for the functions under way.
  * W4 A task's lock is extended until its report is answered. If the task is gone, the function's signal is aborted.
  * W5 A function that blocks the event loop loses its lock all the same. When its task comes back, the outcome of that call
@@ -52,14 +52,14 @@ interface Call {
 
 const maxDelayMs = 5_000;
 const MIN_WAIT_MS = 1_000;
-/** Bounds the outcomes of tasks that never come back to this replica. */
+/** The most unreported outcomes that are kept, because their tasks may never come back to this replica. */
 const MAX_KEPT_CALLS = 64;
 
 export class RegisteredWorker implements Service {
   readonly #options: RegisteredWorkerOptions;
   readonly #channels: readonly string[];
   readonly #running = new Set<Promise<void>>();
-  /** Calls whose outcome the engine has not taken, by task and retries left: a failure that it took changes the key. */
+  /** The calls whose outcome the engine has not accepted. The key has the retries left, so an accepted failure changes it. */
   readonly #calls = new Map<string, Call>();
   #stopping = new AbortController();
   #loop: Promise<void> | null = null;
@@ -204,7 +204,7 @@ export class RegisteredWorker implements Service {
     this.#options.log.warn('registered-result-after-stop', { taskId, notice: RESULT_AFTER_STOP });
   }
 
-  /** @returns what ends it */
+  /** Keeps extending a lock until the returned function is called. */
   #keepLock(lock: LockProof, lockMs: number, work: AbortController): () => void {
     let hasEnded = false;
     const extend = async (): Promise<void> => {
@@ -291,7 +291,7 @@ function isPassing(error: unknown): boolean {
   return error.attributes['retryable'] === true || codeRegistry.get(error.code)?.retry === 'safe';
 }
 
-/** The code of the error, as Node's own have one, tells `nonRetryableCodes` what it is. */
+/** Returns the error's `code`, such as Node's errors have, which `nonRetryableCodes` is matched against. */
 function codeOf(error: unknown): string {
   const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : null;
   return typeof code === 'string' && code !== '' ? code : FUNCTION_FAILED;

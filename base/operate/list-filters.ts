@@ -8,9 +8,9 @@ export type FilterType = 'text' | 'uuid' | 'uuids' | 'instant' | 'flag' | 'path'
 
 export interface ListFilter<Type extends FilterType = FilterType> {
   readonly type: Type;
-  /** The name of its field in the console. */
+  /** The label of the filter's field in the console. */
   readonly label: string;
-  /** The option of the commands. It is null where one option sets several filters. */
+  /** The filter's command-line option. It is null where one option sets several filters. */
   readonly option: string | null;
   /** A sentence for OpenAPI and for the help of the commands. */
   readonly meaning: string;

@@ -1,4 +1,4 @@
-/** The error codes of the pull surface. See docs/reference/external-tasks.md. */
+/** The error codes of the workers' API. See docs/reference/external-tasks.md. */
 import type { CodeTable } from '../../base/engine-error.ts';
 
 export const pullCodes = {

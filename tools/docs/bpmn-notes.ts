@@ -1,9 +1,9 @@
 /**
- * What the reference page of BPMN says about elements beside their status, which is the compiler's own.
- * `test/definitions/bpmn/bpmn-page.test.ts` holds every key against the compiler's table.
+ * The notes on the reference page of BPMN. The status of each element comes from the compiler, and
+ * `test/definitions/bpmn/bpmn-page.test.ts` checks every key against the compiler's table.
  */
 
-/** By the name of an element that is executed or documents. */
+/** The notes for executed and documentation-only elements, keyed by the element's name. */
 export const elementNotes: Readonly<Record<string, string>> = {
   process: '`isExecutable="false"`: documentation, with a warning; without the attribute it is executed',
   definitions: '`expressionLanguage`: FEEL, or a language that no expression of the file is in',
@@ -84,12 +84,12 @@ export const elementNotes: Readonly<Record<string, string>> = {
   extension: 'see `mustUnderstand`',
 };
 
-/** A value that is refused of an attribute, beside those of the compiler's table. */
+/** An attribute value that the compiler refuses, although its table does not list it. */
 export interface RestrictedAttribute {
   readonly attribute: string;
   readonly on: string;
   readonly refused: string;
-  /** The inside of a process that has it: the page is not written unless the compiler refuses this. */
+  /** The content of a process that uses the value. The page is written only if the compiler refuses it. */
   readonly sample: string;
 }
 

@@ -7,12 +7,11 @@ export function prose(text: string): string {
   return text.replaceAll(/`[^`]*`|[<*]/g, (found) => (found.length === 1 ? `\\${found}` : found));
 }
 
-/** One line of a table. */
+/** Formats one row of a Markdown table. */
 export function line(...cells: readonly string[]): string {
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`;
 }
 
-/** A whole table. */
 export function table(columns: readonly string[], rows: readonly (readonly string[])[]): string {
   return [columns, columns.map(() => '---'), ...rows].map((cells) => line(...cells)).join('\n');
 }
