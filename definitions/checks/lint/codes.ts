@@ -1,7 +1,6 @@
-/** The codes of what lint finds in a package that compiles. All are warnings: nothing is refused for them. */
+/** Lists the codes of lint's findings in a package that compiles. All are warnings, which refuse no deployment. */
 import type { CodeRow, CodeTable } from '../../../base/engine-error.ts';
 
-/** Every row: lint alone says it, and a deployment takes the package all the same. */
 function row(meaning: string, remedy: string): CodeRow {
   return { httpStatus: 422, retry: 'after-change', meaning, remedy };
 }

@@ -1,4 +1,4 @@
-/** The codes of scenario files, and of what a scenario finds when it runs. */
+/** Lists the error codes for invalid scenario files and for failed scenarios. */
 import type { CodeTable } from '../../../base/engine-error.ts';
 
 const refused = { httpStatus: 422, retry: 'after-change' } as const;
