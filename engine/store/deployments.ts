@@ -215,7 +215,7 @@ WHERE wanted.id = $1::text AND d.state = 'active'`,
 };
 
 /** @throws SUTRA.STORE.DEPLOYMENTS_CHANGED */
-async function succeed(
+async function drainSuperseded(
   connection: Connection,
   id: string,
   { seenIds, supersededIds }: Succession,
@@ -239,7 +239,7 @@ async function activate(
 ): Promise<void> {
   if (succession !== null) await connection.run(LOCK_TENANT, [id]);
   await connection.run(LOCK_MODULE, [id]);
-  if (succession !== null) await succeed(connection, id, succession);
+  if (succession !== null) await drainSuperseded(connection, id, succession);
   await connection.run(DRAIN_OTHER_DEPLOYMENTS, [id]);
   const [activated] = await connection.run<{ hasChanged: boolean; nowMs: number }>(ACTIVATE_DEPLOYMENT, [id]);
   if (activated === undefined) {

@@ -67,12 +67,12 @@ export const TAKE_BUFFER_CHECKS_EXCEPT = {
 /** Takes the oldest `limit` checks, skipping the keys in `excludedKeys`, and returns the checks that have messages. */
 export async function takeBufferChecks(
   runner: StatementRunner,
-  away: readonly string[],
+  excludedKeys: readonly string[],
   limit: number,
 ): Promise<{ readonly rows: readonly BufferCheck[]; readonly hasMore: boolean }> {
   type Group = Omit<BufferCheck, 'lookupKey'> & { readonly lookupKey: string | null };
-  const statement = away.length === 0 ? TAKE_BUFFER_CHECKS : TAKE_BUFFER_CHECKS_EXCEPT;
-  const groups = await runner.run<Group>(statement, [away, limit]);
+  const statement = excludedKeys.length === 0 ? TAKE_BUFFER_CHECKS : TAKE_BUFFER_CHECKS_EXCEPT;
+  const groups = await runner.run<Group>(statement, [excludedKeys, limit]);
   const rows = groups.filter((group): group is BufferCheck => group.lookupKey !== null);
   const count = groups.reduce((sum, { ids }) => sum + ids.length, 0);
   return { rows, hasMore: rows.length > 0 || count === limit };

@@ -62,7 +62,7 @@ const sessionLost = new Set([
 ]);
 
 /** SQLSTATEs that say the server is too slow, too full or failing; the session itself is sound. */
-const serverStruggles = new Set([
+const overloadCodes = new Set([
   '57014', // query_canceled: statement_timeout
   '55P03', // lock_not_available: lock_timeout
   '53000', // insufficient_resources
@@ -75,7 +75,7 @@ const systemCodes =
   /^(ECONN\w+|ENOTFOUND|EAI_\w+|ETIMEDOUT|EHOSTUNREACH|EHOSTDOWN|ENETUNREACH|ENETDOWN|ENETRESET|EADDRNOTAVAIL|EPROTO|EPIPE|EACCES|ENOENT|ERR_STREAM_\w+|ERR_TLS_\w+|ERR_SSL_\w+)$/;
 
 /** Matches the messages of connection errors to which the driver and the pool give no code. */
-const driverTexts =
+const driverMessages =
   /^(Connection terminated|Client has encountered a connection error|Client was closed|timeout expired|timeout exceeded|Query read timeout|The server does not support SSL|There was an error establishing an SSL|Unable to acquire a connection|aborted$|Knex: Timeout acquiring|Received unexpected )/;
 
 /** The SQLSTATE or the system's code of an error; empty if it has none. */
@@ -91,7 +91,7 @@ export function isConnectionLost(error: unknown): boolean {
   if (sessionLost.has(code) || code.startsWith('08') || systemCodes.test(code) || isReadOnly(error))
     return true;
   if (error instanceof pg.DatabaseError) return error.severity === 'FATAL' || error.severity === 'PANIC';
-  return error instanceof Error && driverTexts.test(error.message);
+  return error instanceof Error && driverMessages.test(error.message);
 }
 
 /** "cached plan must not change result type": a migration changed a column that a prepared statement returns. */
@@ -152,7 +152,7 @@ export function asStoreError(error: unknown, outcome: UnavailableOutcome = 'not-
   if (codeOf(error) === DEADLOCK) return persistenceUnavailable('it ended a deadlock', error);
   if (isStalePlan(error)) return persistenceUnavailable('a migration has just changed a table', error);
   if (isConnectionLost(error)) return persistenceUnavailable('the connection failed', error, outcome);
-  if (serverStruggles.has(codeOf(error))) return persistenceUnavailable('it did not answer in time', error);
+  if (overloadCodes.has(codeOf(error))) return persistenceUnavailable('it did not answer in time', error);
   return error;
 }
 

@@ -122,13 +122,13 @@ export class OpenTransaction implements Transaction {
   }
 
   async commit(): Promise<void> {
-    const wasPassedOver = this.#failure !== null;
+    const hadFailed = this.#failure !== null;
     this.commitBehind();
     await this.end();
-    if (!this.#hasBegun || (this.isCommitted && !wasPassedOver)) return;
+    if (!this.#hasBegun || (this.isCommitted && !hadFailed)) return;
     const cause = this.#failure?.error;
     // A deferred constraint fails in the commit itself.
-    if (isConnectionLost(cause) || (!wasPassedOver && cause !== undefined)) {
+    if (isConnectionLost(cause) || (!hadFailed && cause !== undefined)) {
       throw asStoreError(cause, this.#outcome());
     }
     throw new EngineError(

@@ -54,7 +54,7 @@ export class PgWatch {
 
   /** Watches the connection until it ends. */
   add({ client, host, facts, hasPooler }: Connected, isListener: boolean): void {
-    if (!facts.isReadOnly) this.#leaveAllBut(host);
+    if (!facts.isReadOnly) this.#dropOtherHosts(host);
     const pid = hasPooler ? null : facts.pid;
     const watched = { client, host, pid, isListener, bytesRead: 0, waitedTicks: 0 };
     this.#database = client.database ?? null;
@@ -68,7 +68,7 @@ export class PgWatch {
     this.#closed.abort();
   }
 
-  #leaveAllBut(host: DatabaseHost): void {
+  #dropOtherHosts(host: DatabaseHost): void {
     this.#connector.silentHosts.clear();
     for (const other of this.#connections) {
       if (other.host === host) continue;
@@ -85,11 +85,11 @@ export class PgWatch {
     for (const watched of this.#connections) {
       const { client, host } = watched;
       const bytesRead = Number(Reflect.get(client.connection.stream, 'bytesRead'));
-      const hasHeard = bytesRead !== watched.bytesRead;
+      const hasReceived = bytesRead !== watched.bytesRead;
       watched.bytesRead = bytesRead;
-      watched.waitedTicks = hasHeard || !isWaiting(client) ? 0 : watched.waitedTicks + 1;
+      watched.waitedTicks = hasReceived || !isWaiting(client) ? 0 : watched.waitedTicks + 1;
       const probe = this.#probes.get(host);
-      if (probe !== undefined && (hasHeard || hasPaused)) probe.isDoubtful = true;
+      if (probe !== undefined && (hasReceived || hasPaused)) probe.isDoubtful = true;
       if (watched.waitedTicks > 0 && watched.waitedTicks % STALLED_TICKS === 0) suspects.add(host);
     }
     for (const host of suspects) if (!this.#probes.has(host)) this.#beginProbe(host);
@@ -97,7 +97,7 @@ export class PgWatch {
     for (const [host, probe] of this.#probes) {
       if (probe.state === null) continue;
       this.#probes.delete(host);
-      this.#act(host, probe, probe.state);
+      this.#applyProbe(host, probe, probe.state);
     }
   }
 
@@ -110,14 +110,14 @@ export class PgWatch {
       .then((state) => (probe.state = state));
   }
 
-  #act(host: DatabaseHost, { connections, isDoubtful }: Probe, state: ServerState): void {
+  #applyProbe(host: DatabaseHost, { connections, isDoubtful }: Probe, state: ServerState): void {
     const { silentHosts } = this.#connector;
     if (state.kind !== 'silent') silentHosts.delete(host);
     if (state.kind === 'silent' && !isDoubtful) {
       if (this.#abandon(connections, 'SERVER_SILENT')) silentHosts.add(host);
     } else if (state.kind === 'waits-for-standby') {
-      const impatient = connections.filter(({ client }) => client.isLong !== true);
-      this.#abandon(impatient, 'STANDBY_MISSING');
+      const timeLimited = connections.filter(({ client }) => client.isLong !== true);
+      this.#abandon(timeLimited, 'STANDBY_MISSING');
     } else if (state.kind === 'answers') {
       // A session is missing if the address now leads to another server, or the server closed it without our noticing.
       const gone = connections.filter(({ pid }) => pid !== null && !state.pids.has(pid));

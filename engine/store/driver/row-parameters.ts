@@ -18,7 +18,7 @@ type Column<Row> = readonly [type: string, valueOf: (row: Row, cipher: PayloadCi
 export type Columns<Row> = Readonly<Record<string, Column<Row>>>;
 
 /** The SQL fragments by which a statement refers to the rows in its parameters. */
-export interface GivenText {
+export interface RowsSql {
   /** A subquery with the columns by name; it needs an alias. */
   readonly rows: string;
   /** After `=`, this SQL matches any value of the first column. */
@@ -41,7 +41,7 @@ export class RowParameters<Row> {
   }
 
   /** @param before how many parameters of the statement stand before these */
-  text(form: Form, before = 0): GivenText {
+  text(form: Form, before = 0): RowsSql {
     const parameters = this.#columns.map(([type], index) => `$${before + index + 1}::${type}`);
     // In the select list `unnest` streams its rows. In FROM it would first copy each array into a tuple store.
     const values = form === 'one' ? parameters : parameters.map((parameter) => `unnest(${parameter}[])`);

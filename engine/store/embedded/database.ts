@@ -61,7 +61,7 @@ export interface EmbeddedDatabase extends Database {
 
 /** All callers share one session, so they may wait longer for it than for a connection to a server. */
 const ACQUIRE_MS = 30_000;
-const SILENCE_MS = 60_000;
+const QUERY_TIMEOUT_MS = 60_000;
 /** The pause after a failed start, so that retries do not keep a core busy. */
 const RESTART_PAUSE_MS = 1_000;
 
@@ -112,7 +112,7 @@ function createKnex(openHost: () => Promise<EmbeddedHost>, listener: EmbeddedLis
     host: 'embedded',
     ssl: false,
     connectionTimeoutMillis: ACQUIRE_MS,
-    query_timeout: SILENCE_MS,
+    query_timeout: QUERY_TIMEOUT_MS,
     pipeline: true,
     types: resultTypes,
   };
@@ -184,14 +184,14 @@ class EmbeddedRuntime {
       return new EmbeddedRuntime(null, null, host, log);
     }
     const directory = resolve(options.directory);
-    await usable(directory, mkdir(directory, { recursive: true }));
+    await withDirectoryError(directory, mkdir(directory, { recursive: true }));
     let runtime: EmbeddedRuntime | null = null;
     const lost = (): void => {
       log.error('database.directory-lost', { directory });
       if (runtime !== null) void runtime.#abandon();
     };
     const patience = options.lockPatienceMs === undefined ? {} : { patienceMs: options.lockPatienceMs };
-    const lock = await usable(directory, lockDirectory(directory, { lost, ...patience }));
+    const lock = await withDirectoryError(directory, lockDirectory(directory, { lost, ...patience }));
     try {
       const dataDirectory = join(directory, 'postgres');
       if (!existsSync(dataDirectory)) log.info('database.initialising', { directory: dataDirectory });
@@ -251,11 +251,11 @@ export function startHost(
   snapshotFile: string | null,
   place: string,
 ): Promise<EmbeddedHost> {
-  return usable(place, EmbeddedHost.start({ directory, snapshotFile }));
+  return withDirectoryError(place, EmbeddedHost.start({ directory, snapshotFile }));
 }
 
 /** Awaits an operation on `directory`, and turns an uncoded error into SUTRA.STORE.DIRECTORY_UNUSABLE. */
-async function usable<Value>(directory: string, attempt: Promise<Value>): Promise<Value> {
+async function withDirectoryError<Value>(directory: string, attempt: Promise<Value>): Promise<Value> {
   try {
     return await attempt;
   } catch (error) {

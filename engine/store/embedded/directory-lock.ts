@@ -20,7 +20,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 
 const HEARTBEAT_MS = 2_000;
 /** A holder counts as dead after three missed heartbeats. This applies only if its process cannot be looked up. */
-const SILENCE_MS = 6_500;
+const HEARTBEAT_TIMEOUT_MS = 6_500;
 
 /** A lock file describes its holder with these fields. */
 interface Holder {
@@ -59,14 +59,17 @@ export async function lockDirectory(directory: string, options: LockOptions): Pr
   const self = await describeSelf();
   const deadline = performance.now() + (options.patienceMs ?? PATIENCE_MS);
   for (;;) {
-    const top = await readTop(directory);
-    const holder = top === null ? null : await livingHolder(directory, top, options.silenceMs ?? SILENCE_MS);
+    const latest = await readLatestLock(directory);
+    const holder =
+      latest === null
+        ? null
+        : await livingHolder(directory, latest, options.silenceMs ?? HEARTBEAT_TIMEOUT_MS);
     if (holder !== null) {
       if (performance.now() >= deadline) throw lockedError(directory, holder);
       await delay(RETRY_MS);
       continue;
     }
-    const number = (top?.number ?? 0) + 1;
+    const number = (latest?.number ?? 0) + 1;
     if (!(await create(directory, number, self))) continue;
     const now = await readNumbers(directory);
     if (Math.max(...now) === number) {
@@ -78,7 +81,7 @@ export async function lockDirectory(directory: string, options: LockOptions): Pr
   }
 }
 
-interface Top {
+interface LatestLock {
   readonly number: number;
   readonly holder: Holder | null;
   readonly changedAtMs: number;
@@ -94,7 +97,7 @@ async function readNumbers(directory: string): Promise<number[]> {
   });
 }
 
-async function readTop(directory: string): Promise<Top | null> {
+async function readLatestLock(directory: string): Promise<LatestLock | null> {
   for (;;) {
     const numbers = await readNumbers(directory);
     if (numbers.length === 0) return null;
@@ -135,11 +138,15 @@ function isHolder(value: unknown): value is Holder {
 }
 
 /** Returns the directory's holder if it is alive, or else null. */
-async function livingHolder(directory: string, top: Top, silenceMs: number): Promise<Holder | null> {
-  const { holder } = top;
+async function livingHolder(
+  directory: string,
+  latest: LatestLock,
+  silenceMs: number,
+): Promise<Holder | null> {
+  const { holder } = latest;
   if (holder === null || holder.isReleased) return null;
   const isHere = holder.realm === (await readRealm());
-  const isAlive = isHere ? await isRunning(holder) : await isBeating(directory, top, silenceMs);
+  const isAlive = isHere ? await isRunning(holder) : await isBeating(directory, latest, silenceMs);
   return isAlive ? holder : null;
 }
 
@@ -163,13 +170,13 @@ async function isRunning(holder: Holder): Promise<boolean> {
 }
 
 /** Watches the file's time. A holder that lives touches it every two seconds. */
-async function isBeating(directory: string, top: Top, silenceMs: number): Promise<boolean> {
+async function isBeating(directory: string, latest: LatestLock, silenceMs: number): Promise<boolean> {
   const deadline = performance.now() + silenceMs;
   while (performance.now() < deadline) {
     await delay(silenceMs / 10);
-    const now = await readTop(directory);
+    const now = await readLatestLock(directory);
     if (now === null) return false;
-    if (now.number !== top.number || now.changedAtMs !== top.changedAtMs) return true;
+    if (now.number !== latest.number || now.changedAtMs !== latest.changedAtMs) return true;
   }
   return false;
 }

@@ -22,7 +22,7 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 /** The files of a database in memory need no large cache in front of them, and a small one is set up sooner. */
 const IN_MEMORY_PARAMETERS = [...PGlite.defaultStartParams, '-c', 'shared_buffers=16MB'];
 
-function say(message: FromWorker, transfer: ArrayBuffer[] = []): void {
+function post(message: FromWorker, transfer: ArrayBuffer[] = []): void {
   port.postMessage(message, transfer);
 }
 
@@ -94,7 +94,7 @@ function setClock(nowMs: number | null): void {
   Date.now = () => nowMs ?? realNow();
   // After the clock has gone back, a PostgreSQL timer can be years ahead. Node would warn, and fire it every millisecond.
   Object.assign(globalThis, {
-    setTimeout: (ring: () => void, ms = 0) => realSetTimeout(ring, Math.min(ms, MAX_TIMER_MS)),
+    setTimeout: (callback: () => void, ms = 0) => realSetTimeout(callback, Math.min(ms, MAX_TIMER_MS)),
   });
 }
 
@@ -102,26 +102,26 @@ async function handle(database: PGlite, message: ToWorker): Promise<void> {
   switch (message.kind) {
     case 'connect':
       await reset(database, message.settings);
-      say({ kind: 'connected' });
+      post({ kind: 'connected' });
       return;
     case 'bytes': {
       const bytes = await execute(database, message.bytes);
-      say({ kind: 'bytes', bytes }, [bytes.buffer]);
+      post({ kind: 'bytes', bytes }, [bytes.buffer]);
       return;
     }
     case 'dump': {
       const tar = await database.dumpDataDir('none');
       const bytes = new Uint8Array(await tar.arrayBuffer());
-      say({ kind: 'dumped', bytes }, [bytes.buffer]);
+      post({ kind: 'dumped', bytes }, [bytes.buffer]);
       return;
     }
     case 'clock':
       setClock(message.nowMs);
-      say({ kind: 'clockSet' });
+      post({ kind: 'clockSet' });
       return;
     case 'close':
       await database.close();
-      say({ kind: 'closed' });
+      post({ kind: 'closed' });
       port.close();
       return;
   }
@@ -134,10 +134,10 @@ async function serve(): Promise<void> {
     // A rejection is left unhandled so that it ends the thread. Errors of statements do not reject: they are sent as `bytes`.
     previous = previous.then(() => handle(database, message));
   });
-  say({ kind: 'ready' });
+  post({ kind: 'ready' });
 }
 
 serve().catch((error: unknown) => {
-  say({ kind: 'failed', message: asError(error).message });
+  post({ kind: 'failed', message: asError(error).message });
   port.close();
 });

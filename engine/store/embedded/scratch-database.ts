@@ -67,12 +67,12 @@ function borrow(host: EmbeddedHost): EmbeddedDatabase {
   let isClosed = false;
   const openHost = (): Promise<EmbeddedHost> =>
     isClosed ? Promise.reject(new Error('the database is closed')) : Promise.resolve(host);
-  const giveBack = (): Promise<void> => {
+  const release = (): Promise<void> => {
     if (!isClosed) keepIdle(host);
     isClosed = true;
     return Promise.resolve();
   };
-  return Object.assign(embeddedDatabaseOver(openHost, silentLog, giveBack), {
+  return Object.assign(embeddedDatabaseOver(openHost, silentLog, release), {
     dump: async () => (await openHost()).dump(),
     setClock: async (nowMs: number) => (await openHost()).setClock(nowMs),
     kill: async () => (await openHost()).kill(),

@@ -139,9 +139,9 @@ async function* rewriteTable(
     for (const startedAt = performance.now(); keys.length > 0;) {
       if (performance.now() - startedAt > MAX_LOCKED_MS)
         throw interrupted(`another session has kept a row of ${table} locked for a minute`);
-      const asked = keys;
+      const batch = keys;
       const { count, left } = await database.transaction((transaction) =>
-        rewriter.rewrite(transaction, asked),
+        rewriter.rewrite(transaction, batch),
       );
       if (count > 0) yield count;
       else await sleep(20);

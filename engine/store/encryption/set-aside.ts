@@ -54,7 +54,7 @@ export function setAside(
     const prefixes = lost.map((label) =>
       Buffer.concat([marker, Buffer.from(label.replace(/.*:/, ''), 'hex')]),
     );
-    const counts = await run<{ name: string; count: number }>(moving(prefixes, isDryRun));
+    const counts = await run<{ name: string; count: number }>(setAsideSql(prefixes, isDryRun));
     const isKept = (label: string): boolean => !lost.includes(label);
     if (!isDryRun) {
       await writeKeyState(transaction, {
@@ -87,7 +87,7 @@ function lostLabels(state: KeyState, keys: Keys, lostIds: readonly string[]): re
 }
 
 /** Builds one statement that sets aside the rows with lost keys in all tables, and returns their number for each table. */
-function moving(prefixes: readonly Buffer[], isDryRun: boolean): string {
+function setAsideSql(prefixes: readonly Buffer[], isDryRun: boolean): string {
   const isLost = (table: string): string =>
     Object.entries(PAYLOAD_TABLES.find(({ name }) => name === table)?.columns ?? {})
       .flatMap(([column, type]) => prefixes.map((prefix) => beginsWith(column, type, prefix)))

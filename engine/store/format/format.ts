@@ -91,10 +91,10 @@ export async function mustRaiseFormat(
 ): Promise<boolean> {
   const current = await readFormat(connection);
   if (current >= format) return false;
-  const isInTheWay = (replica: Replica): boolean => replica.format >= current && replica.format < format;
+  const isTooOld = (replica: Replica): boolean => replica.format >= current && replica.format < format;
   const replicas = [
-    ...(await listReplicas(connection)).filter(isInTheWay),
-    ...(await findOldReplicas(connection, isInTheWay)),
+    ...(await listReplicas(connection)).filter(isTooOld),
+    ...(await findOldReplicas(connection, isTooOld)),
   ].map(describeReplica);
   if (replicas.length === 0) return true;
   throw new EngineError(

@@ -101,11 +101,11 @@ export async function readRecords(
   return requests.flatMap((request): RecordState | [] => {
     const { isForUpdate, ...name } = request;
     const text = recordText(request);
-    const mine = isForUpdate ? locked.get(text) : undefined;
-    const row = mine ?? read.get(text);
+    const lockedRow = isForUpdate ? locked.get(text) : undefined;
+    const row = lockedRow ?? read.get(text);
     if (row === undefined) return { ...name, value: null, access: isForUpdate ? 'locked' : 'read' };
     if (row.value === null) return [];
-    const access = mine !== undefined ? 'locked' : isForUpdate ? 'locked-elsewhere' : 'read';
+    const access = lockedRow !== undefined ? 'locked' : isForUpdate ? 'locked-elsewhere' : 'read';
     return { ...name, value: row.value, access, revision: { rev: row.rev, atMs: row.atMs } };
   });
 }

@@ -11,7 +11,7 @@
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { RowParameters, type Columns, type Form, type GivenText } from '../driver/row-parameters.ts';
+import { RowParameters, type Columns, type Form, type RowsSql } from '../driver/row-parameters.ts';
 import type { Receipt } from '../tasks/receipts.ts';
 import { INBOX_KEY_COLUMNS, sealReply, type InboxRow, type StoredReply } from './inbox.ts';
 
@@ -57,7 +57,7 @@ export interface TurnWrites {
 /** A clause writes one table. */
 interface Clause {
   readonly given: Pick<RowParameters<never>, 'text' | 'parameterCount'>;
-  readonly text: (given: GivenText) => string;
+  readonly text: (given: RowsSql) => string;
   readonly rowsOf: (writes: TurnWrites) => readonly unknown[];
   readonly values: (form: Form, writes: TurnWrites, cipher: PayloadCipher) => readonly unknown[];
 }
@@ -83,7 +83,7 @@ const OUTCOME_COLUMNS: Columns<InstanceWrite> = {
   active_elements: ['text', (row) => row.activeElements ?? null],
 };
 
-const BEGUN = clause(
+const NEW_INSTANCES = clause(
   ({ inserts }) => inserts,
   new RowParameters<InstanceWrite>({
     id: ['uuid', (row) => row.id],
@@ -108,7 +108,7 @@ begun AS (
 )`,
 );
 
-const CHANGED = clause(
+const CHANGED_INSTANCES = clause(
   ({ updates }) => updates,
   new RowParameters<InstanceWrite>({
     id: ['uuid', (row) => row.id],
@@ -141,7 +141,7 @@ changed AS (
 )`,
 );
 
-const RECORDED = clause(
+const INBOX = clause(
   ({ inbox }) => inbox,
   new RowParameters<TurnWrites['inbox'][number]>({
     ...INBOX_KEY_COLUMNS,
@@ -159,7 +159,7 @@ recorded AS (
 )`,
 );
 
-const SETTLED = clause(
+const SETTLED_TASKS = clause(
   ({ taskIds }) => taskIds,
   new RowParameters<string>({ id: ['uuid', (id) => id] }),
   ({ anyKey }) => `
@@ -170,7 +170,7 @@ settled AS (
 )`,
 );
 
-const ANSWERED = clause(
+const RECEIPTS = clause(
   ({ receipts }) => receipts,
   new RowParameters<Receipt>({
     task_id: ['uuid', (row) => row.taskId],
@@ -191,7 +191,7 @@ answered AS (
 )`,
 );
 
-const TOLD = clause(
+const HISTORY = clause(
   ({ history }) => history,
   new RowParameters<HistoryRow>({
     instance_id: ['uuid', (row) => row.instanceId],
@@ -208,17 +208,17 @@ told AS (
 
 /** Clauses that must return as many rows as they were given, with their names. */
 const GUARDED: ReadonlyMap<Clause, string> = new Map([
-  [CHANGED, 'changed'],
-  [RECORDED, 'recorded'],
-  [SETTLED, 'settled'],
+  [CHANGED_INSTANCES, 'changed'],
+  [INBOX, 'recorded'],
+  [SETTLED_TASKS, 'settled'],
 ]);
 
-interface Writing extends Statement {
+interface WriteStatement extends Statement {
   readonly form: Form;
   readonly clauses: readonly Clause[];
 }
 
-function writing(name: string, form: Form, clauses: readonly Clause[]): Writing {
+function writeStatement(name: string, form: Form, clauses: readonly Clause[]): WriteStatement {
   const texts: string[] = [];
   const guards = ['true'];
   let before = 0;
@@ -237,22 +237,26 @@ function writing(name: string, form: Form, clauses: readonly Clause[]): Writing 
   };
 }
 
-const FIRST = [BEGUN, RECORDED, TOLD];
-const LATER = [CHANGED, RECORDED, SETTLED, ANSWERED, TOLD];
+const FIRST = [NEW_INSTANCES, INBOX, HISTORY];
+const LATER = [CHANGED_INSTANCES, INBOX, SETTLED_TASKS, RECEIPTS, HISTORY];
 
 /** Uses `instance_pkey` and `external_task_pkey`. */
-export const WRITE_TURNS = writing('write_turns', 'many', [BEGUN, ...LATER]);
+export const WRITE_TURNS = writeStatement('write_turns', 'many', [NEW_INSTANCES, ...LATER]);
 
 /** These variants leave out unused clauses, because PostgreSQL initialises a clause even if it has no rows. */
-export const WRITE_FIRST_TURNS = writing('write_first_turns', 'many', FIRST);
-export const WRITE_LATER_TURNS = writing('write_later_turns', 'many', LATER);
+export const WRITE_FIRST_TURNS = writeStatement('write_first_turns', 'many', FIRST);
+export const WRITE_LATER_TURNS = writeStatement('write_later_turns', 'many', LATER);
 
 /** These statements serve a batch of one usual turn, with exactly one row in each clause. */
-export const WRITE_START = writing('write_start', 'one', [BEGUN, TOLD]);
-export const WRITE_KEYED_START = writing('write_keyed_start', 'one', FIRST);
-export const WRITE_COMPLETION = writing('write_completion', 'one', LATER);
-export const WRITE_TURN = writing('write_turn', 'one', [CHANGED, TOLD]);
-export const WRITE_KEYED_TURN = writing('write_keyed_turn', 'one', [CHANGED, RECORDED, TOLD]);
+export const WRITE_START = writeStatement('write_start', 'one', [NEW_INSTANCES, HISTORY]);
+export const WRITE_KEYED_START = writeStatement('write_keyed_start', 'one', FIRST);
+export const WRITE_COMPLETION = writeStatement('write_completion', 'one', LATER);
+export const WRITE_TURN = writeStatement('write_turn', 'one', [CHANGED_INSTANCES, HISTORY]);
+export const WRITE_KEYED_TURN = writeStatement('write_keyed_turn', 'one', [
+  CHANGED_INSTANCES,
+  INBOX,
+  HISTORY,
+]);
 
 /** The specialised statements for writing turns, cheapest first. The first that fits a batch is used. */
 const NARROWER = [
@@ -273,14 +277,14 @@ export function writeTurns(runner: StatementRunner, writes: TurnWrites): Promise
   const statement = NARROWER.find((narrower) => fits(narrower, writes)) ?? WRITE_TURNS;
   const values: unknown[] = [];
   for (const each of statement.clauses) values.push(...each.values(statement.form, writes, runner.cipher));
-  return runner.run<Answer>(statement, values).then(writerOf);
+  return runner.run<ResultRow>(statement, values).then(writerOf);
 }
 
-interface Answer {
+interface ResultRow {
   readonly writtenBy: string;
 }
 
-function writerOf([answer]: readonly Answer[]): string {
+function writerOf([answer]: readonly ResultRow[]): string {
   if (answer === undefined) throw new Error('the statement that writes turns answered no row');
   return answer.writtenBy;
 }
@@ -289,7 +293,7 @@ export function hasRows(writes: TurnWrites): boolean {
   return WRITE_TURNS.clauses.some((each) => each.rowsOf(writes).length > 0);
 }
 
-function fits({ form, clauses }: Writing, writes: TurnWrites): boolean {
+function fits({ form, clauses }: WriteStatement, writes: TurnWrites): boolean {
   return WRITE_TURNS.clauses.every((each) => {
     const { length } = each.rowsOf(writes);
     return clauses.includes(each) ? form === 'many' || length === 1 : length === 0;

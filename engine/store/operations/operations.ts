@@ -78,8 +78,15 @@ export async function insertOperation(
   { ids, nextCursor }: Selection,
 ): Promise<void> {
   await runner.run(INSERT_OPERATION, [
-    ...[id, action, runner.cipher.seal(request, id), jsonOf(scope), jsonOf(authority), actorName],
-    ...[stopWhenFailing, ids, nextCursor],
+    id,
+    action,
+    runner.cipher.seal(request, id),
+    jsonOf(scope),
+    jsonOf(authority),
+    actorName,
+    stopWhenFailing,
+    ids,
+    nextCursor,
   ]);
 }
 

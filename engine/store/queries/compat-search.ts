@@ -254,7 +254,7 @@ function conditionSql(column: Column, condition: Condition): Sql {
     const atMs = condition.value.getTime() + (['>', '<='].includes(condition.operator) ? 1 : 0);
     return [`${sql} ${condition.operator.startsWith('<') ? '<' : '>='} ?::timestamptz`, [new Date(atMs)]];
   }
-  const values = condition.value.map(textOf).filter((text) => type !== 'uuid' || isUuid(text));
+  const values = condition.value.map(cellToString).filter((text) => type !== 'uuid' || isUuid(text));
   if (Object.hasOwn(RELATIONS, condition.field)) return [sql, Array.from(sql.matchAll(/\?/g), () => values)];
   // The planner turns a bare EXISTS into a join, but not one that is compared with a value.
   if (type === 'boolean' && condition.operator === 'in' && values.join() === 'true') return [sql, []];
@@ -272,13 +272,13 @@ function afterSql(
   const [sql, given] = [`(${shown(key.column)})`, `?::${key.column[1]}`];
   if (value === null) return [`(${sql} IS NULL AND ${tie})`, bindings];
   const beyond = `${sql} ${key.isDescending ? '<' : '>'} ${given}`;
-  if (later.length === 0) return [beyond, [textOf(value)]];
+  if (later.length === 0) return [beyond, [cellToString(value)]];
   return [
     `(${beyond} OR ${sql} IS NULL OR (${sql} = ${given} AND ${tie}))`,
-    [textOf(value), textOf(value), ...bindings],
+    [cellToString(value), cellToString(value), ...bindings],
   ];
 }
 
-function textOf(cell: Cell): string {
+function cellToString(cell: Cell): string {
   return cell instanceof Date ? cell.toISOString() : String(cell);
 }

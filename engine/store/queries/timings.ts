@@ -128,16 +128,16 @@ export async function* readHistories(
 ): AsyncGenerator<readonly PlacedTurn[]> {
   const idsPerChunk = CHUNK_ROWS / 4;
   for (let [first, afterTurn] = [0, 0]; first < ids.length;) {
-    const asked = ids.slice(first, first + idsPerChunk);
-    const rows = await database.run<PlacedTurn>(READ_HISTORIES, [asked, afterTurn]);
+    const chunkIds = ids.slice(first, first + idsPerChunk);
+    const rows = await database.run<PlacedTurn>(READ_HISTORIES, [chunkIds, afterTurn]);
     const offset = first;
     yield rows.map(({ place, turn, at, entries }) => ({
       place: offset + place,
       turn,
       at,
-      entries: database.cipher.open(entries, asked[place] ?? ''),
+      entries: database.cipher.open(entries, chunkIds[place] ?? ''),
     }));
     const last = rows.at(-1);
-    [first, afterTurn] = last === undefined ? [first + asked.length, 0] : [first + last.place, last.turn];
+    [first, afterTurn] = last === undefined ? [first + chunkIds.length, 0] : [first + last.place, last.turn];
   }
 }

@@ -157,7 +157,7 @@ export async function listUserTasks(
       [...key],
     );
   }
-  return planned(database, (runner) =>
+  return withCustomPlan(database, (runner) =>
     readPage(runner, { list, builder, page, open }, (row) => keyOf(page, row)),
   );
 }
@@ -185,7 +185,7 @@ export async function countUserTasks(
 ): Promise<number> {
   const found = matching(database, access, filter).select('id');
   const builder = database.knex.from((limit === null ? found : found.limit(limit)).as('found')).count();
-  const [row] = await planned(database, (runner) => runComposed<{ count: number }>(runner, builder));
+  const [row] = await withCustomPlan(database, (runner) => runComposed<{ count: number }>(runner, builder));
   return row?.count ?? 0;
 }
 
@@ -222,7 +222,7 @@ function whereInScope(builder: Knex.QueryBuilder, scope: NonNullable<Scope>): vo
   builder.whereRaw(inScopeSql('?', 'user_task', false), [JSON.stringify(scope)]);
 }
 
-function planned<Result>(
+function withCustomPlan<Result>(
   database: Database,
   read: (runner: StatementRunner) => Promise<Result>,
 ): Promise<Result> {

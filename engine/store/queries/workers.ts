@@ -2,7 +2,7 @@
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
-import { isLately } from '../workers/pollers.ts';
+import { isRecent } from '../workers/pollers.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
 import { RELEASE_COLUMNS, type Release } from '../workers/releases.ts';
 import type { NewRegistration } from '../workers/workers.ts';
@@ -52,7 +52,7 @@ const REGISTERED = `
 SELECT w.id::text AS id, 'registered' AS kind, w.name, w.principal_id AS "principalId", w.release_id AS "releaseId",
   r.digest AS "releaseDigest", w.tenant, w.module, w.channels, w.capacity AS slots, w.capacity, held.count AS "activeLocks",
   CASE WHEN w.revoked_at IS NULL THEN 'active' ELSE 'revoked' END AS status,
-  w.revoked_at IS NULL AND (held.count > 0 OR ${isLately('GREATEST(w.last_contact_at, polled.at)')}) AS "isPresent",
+  w.revoked_at IS NULL AND (held.count > 0 OR ${isRecent('GREATEST(w.last_contact_at, polled.at)')}) AS "isPresent",
   w.registered_at AS "registeredAt", GREATEST(w.last_contact_at, polled.at) AS "lastContactAt", w.revoked_at AS "revokedAt"
 FROM worker AS w
 JOIN worker_release AS r ON r.id = w.release_id
@@ -72,7 +72,7 @@ SELECT p.lock_owner, CASE WHEN bool_or(p.is_streaming) THEN 'streaming' ELSE 'po
   array_remove(array_agg(DISTINCT asked.channel), NULL), max(p.slots), NULL, NULL, 'active', true, NULL, max(p.last_contact_at), NULL
 FROM poller AS p
 LEFT JOIN LATERAL jsonb_array_elements_text(p.channels) AS asked (channel) ON true
-WHERE ${isLately('p.last_contact_at')}
+WHERE ${isRecent('p.last_contact_at')}
   AND p.access -> 'release' IS NULL
 GROUP BY p.lock_owner`;
 

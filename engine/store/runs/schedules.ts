@@ -101,8 +101,16 @@ export async function putSchedule(
 ): Promise<ShownSchedule | null> {
   const { id, tenant, cron, timeZone, overlap, channel, input, terms, dueAtMs } = schedule;
   const [row] = await runner.run<ShownSchedule>(PUT_SCHEDULE, [
-    ...[...nameValues(schedule), id, cron, timeZone, overlap, channel],
-    ...[runner.cipher.seal(input, tenant), JSON.stringify(terms), dueAtMs, scope && JSON.stringify(scope)],
+    ...nameValues(schedule),
+    id,
+    cron,
+    timeZone,
+    overlap,
+    channel,
+    runner.cipher.seal(input, tenant),
+    JSON.stringify(terms),
+    dueAtMs,
+    scope && JSON.stringify(scope),
   ]);
   return row ?? null;
 }

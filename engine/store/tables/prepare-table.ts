@@ -78,20 +78,21 @@ export async function prepareTable(database: Database, setup: StoreSetup): Promi
   const own = onlyRow(await database.run<Identity>(READ_DATABASE_IDENTITY, []));
   const target = targetOf(setup, own);
   const connecting = new PgConnector(target, defaultTimeouts).connect('sutra-store', own.name);
-  const { client } = await doing(`its URL ${OWN_DATABASE}, and no connection could be had`, connecting);
+  const { client } = await failingAs(`its URL ${OWN_DATABASE}, and no connection could be had`, connecting);
   try {
     const [other] = (
-      await doing('its connection failed', client.query<Identity>(READ_DATABASE_IDENTITY.text))
+      await failingAs('its connection failed', client.query<Identity>(READ_DATABASE_IDENTITY.text))
     ).rows;
     if (other?.server !== own.server || other.name !== own.name)
       throw new StoreUnusable(`its URL ${OWN_DATABASE}, and it names another server`);
-    await doing('the lock for its migrations was not free', begin(client, target));
-    for (const { path, sql } of setup.migrations) await doing(`${path} failed`, client.query(sql));
+    await failingAs('the lock for its migrations was not free', begin(client, target));
+    for (const { path, sql } of setup.migrations) await failingAs(`${path} failed`, client.query(sql));
     const table =
-      setup.labels && (await doing('data_store cannot be used', grantTable(client, own.role, setup.labels)));
-    await doing('its migrations failed', client.query('COMMIT'));
+      setup.labels &&
+      (await failingAs('data_store cannot be used', grantTable(client, own.role, setup.labels)));
+    await failingAs('its migrations failed', client.query('COMMIT'));
     if (table !== null)
-      await doing(
+      await failingAs(
         `the role ${own.role} cannot use data_store`,
         tryStatements(table, (text, values) => database.run({ name: '', text }, values)),
       );
@@ -163,7 +164,7 @@ async function tryStatements(
     );
 }
 
-async function doing<Result>(what: string, work: Promise<Result>): Promise<Result> {
+async function failingAs<Result>(what: string, work: Promise<Result>): Promise<Result> {
   try {
     return await work;
   } catch (error) {

@@ -65,7 +65,7 @@ const readyTasks = (priorities: string, moreColumns = ''): string => `
     ORDER BY t.priority DESC, t.visible_at, t.id
     LIMIT level.wanted + 1`;
 
-const ASKED = `
+const REQUEST = `
 pair (channel, deployment_id, wanted, queue) AS (
   SELECT unnest($4::text[]), unnest($5::text[]), unnest($6::integer[]), unnest($14::integer[])
 ),
@@ -195,7 +195,7 @@ granted AS (
 )`;
 
 /** Selects the claim's result: the granted tasks, the picked tasks that were not granted, and each queue's leftover count. */
-const answer = (moreColumns: string, left: string): string => `
+const selectResult = (moreColumns: string, left: string): string => `
 SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::integer AS "leftoverQueue",
   false AS "isExpired", g.channel, g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
   g.deployment_id AS "deploymentId", g.process_id AS "processId", g.element_id AS "elementId",
@@ -231,23 +231,23 @@ FROM (
  * variant leaves out shared queues and their terms.
  */
 export const CLAIM = `
-WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_WHOLE},${WEIGHED},${GRANTED}${answer('', WEIGHED_ROWS)}`;
+WITH RECURSIVE${REQUEST},${oldestAs('candidate')},${OFFERED_WHOLE},${WEIGHED},${GRANTED}${selectResult('', WEIGHED_ROWS)}`;
 
 /** This claim also supports shared queues and terms for single channels. It takes four more parameters than `CLAIM`. */
 export const CLAIM_IN_FULL = `
-WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_IN_SHARES},${WEIGHED},${GRANTED}${answer('', WEIGHED_ROWS)}`;
+WITH RECURSIVE${REQUEST},${oldestAs('candidate')},${OFFERED_IN_SHARES},${WEIGHED},${GRANTED}${selectResult('', WEIGHED_ROWS)}`;
 
 const LIMITED = `${withinAllowance('$19', '$20')},${OFFERED_IN_SHARES},${WEIGHED},${GRANTED}`;
 
 /** This claim also applies the limits of services. It takes two more parameters than `CLAIM_IN_FULL`. */
 export const CLAIM_WITHIN_LIMITS = `
-WITH RECURSIVE${ASKED},${oldestAs('found')},${LIMITED}${answer('', allFound(''))}`;
+WITH RECURSIVE${REQUEST},${oldestAs('found')},${LIMITED}${selectResult('', allFound(''))}`;
 
 const NEXT_KEY = `(array_agg(w.key ORDER BY w.priority DESC, w.visible_at) FILTER (WHERE w.key IS NOT NULL))[1]`;
 
 /** Uses `external_task_fair`. The next claim starts at the first fairness key whose task was left over. */
 const fairClaim = (hasKeyLimits: boolean): string => `
-WITH RECURSIVE${ASKED},${fairCandidates({ isReady, isDue, readyTasks, maxLevels, nextKeys: '$21', hasKeyLimits })},${LIMITED}${answer(
+WITH RECURSIVE${REQUEST},${fairCandidates({ isReady, isDue, readyTasks, maxLevels, nextKeys: '$21', hasKeyLimits })},${LIMITED}${selectResult(
   ', NULL::text AS "nextKey"',
   `,\n  ${NEXT_KEY}${allFound(', f.key')}`,
 )}`;

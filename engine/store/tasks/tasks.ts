@@ -118,7 +118,7 @@ const NEW_TASKS_WITH_VALUES = new RowParameters<NewTask>({
 });
 
 /** SQL for the columns that link a new task to its large values, which must be written first. Uses `instance_value_pkey`. */
-const OF_VALUES = `, r.value_bytes,
+const VALUE_COLUMNS = `, r.value_bytes,
     (SELECT array_agg(v.tag)
       FROM instance_value AS v
       WHERE v.instance_id = r.instance_id AND v.id = ANY (string_to_array(r.value_keys, ',')))`;
@@ -145,7 +145,7 @@ WITH parked AS (
         now() + interval '1 millisecond'
         * COALESCE(r.lock_ms, (r.policy ->> 'lockDurationMs')::double precision, $${tasks.parameterCount + 1}::double precision))
       ELSE now()
-    END${tasks === NEW_TASKS ? '' : OF_VALUES}
+    END${tasks === NEW_TASKS ? '' : VALUE_COLUMNS}
   FROM ${tasks.text(form).rows} AS r
   CROSS JOIN LATERAL (
     SELECT r.lock_owner IS NOT NULL

@@ -31,7 +31,7 @@ export interface OpenCounts {
 }
 
 /** Builds the query for the tasks of one priority level that meet the condition `visibility`. */
-const part = (priorities: string, visibility: string): string => `
+const tasksOfLevel = (priorities: string, visibility: string): string => `
     SELECT t.visible_at, t.lock_owner IS NOT NULL AS is_locked,
       t.visible_at <= now() AND (t.deadline IS NULL OR t.deadline > now()) AS is_open
     FROM external_task AS t
@@ -54,7 +54,7 @@ pair (channel, deployment_id, queue, wanted) AS (
 seen AS (
   SELECT level.channel, task.visible_at, task.is_locked, task.is_open
   FROM level
-  CROSS JOIN LATERAL (${part('=', 'AND t.visible_at <= now()')}
+  CROSS JOIN LATERAL (${tasksOfLevel('=', 'AND t.visible_at <= now()')}
     ORDER BY t.visible_at
     LIMIT $3::integer
   ) AS task
@@ -62,7 +62,7 @@ seen AS (
   UNION ALL
   SELECT level.channel, task.visible_at, task.is_locked, task.is_open
   FROM level
-  CROSS JOIN LATERAL (${part('=', 'AND t.visible_at > now()')}
+  CROSS JOIN LATERAL (${tasksOfLevel('=', 'AND t.visible_at > now()')}
     ORDER BY t.visible_at
     LIMIT $3::integer
   ) AS task
@@ -70,7 +70,7 @@ seen AS (
   UNION ALL
   SELECT level.channel, task.visible_at, task.is_locked, task.is_open
   FROM level
-  CROSS JOIN LATERAL (${part('<=', '')}
+  CROSS JOIN LATERAL (${tasksOfLevel('<=', '')}
     ORDER BY t.priority DESC, t.visible_at
     LIMIT 2 * $3::integer
   ) AS task

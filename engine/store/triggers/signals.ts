@@ -262,12 +262,12 @@ interface DueSignalRow {
 /** Reads at most `limit` deliveries and about `maxBytes` of payload, oldest first. `excludedKeys` names deliveries and instances. */
 export async function dueSignalDeliveries(
   runner: StatementRunner,
-  away: readonly string[],
+  excludedKeys: readonly string[],
   limit: number,
   maxBytes: number,
 ): Promise<readonly DueSignal[]> {
-  const statement = away.length === 0 ? DUE_SIGNAL_DELIVERIES : DUE_SIGNAL_DELIVERIES_EXCEPT;
-  const rows = await runner.run<DueSignalRow>(statement, [away, limit, maxBytes]);
+  const statement = excludedKeys.length === 0 ? DUE_SIGNAL_DELIVERIES : DUE_SIGNAL_DELIVERIES_EXCEPT;
+  const rows = await runner.run<DueSignalRow>(statement, [excludedKeys, limit, maxBytes]);
   return rows.map((row) => ({
     id: row.id,
     tenant: row.tenant,

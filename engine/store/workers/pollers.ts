@@ -7,7 +7,7 @@ import { returningNothing, returningRows } from '../driver/returning.ts';
 export const PRESENT_SECONDS = 60;
 
 /** Builds the SQL condition that a contact at this time is recent enough for its worker to count as present. */
-export const isLately = (at: string): string => `${at} > now() - interval '${PRESENT_SECONDS} seconds'`;
+export const isRecent = (at: string): string => `${at} > now() - interval '${PRESENT_SECONDS} seconds'`;
 
 export interface Poller {
   readonly channels: readonly string[];
@@ -50,7 +50,7 @@ DELETE FROM poller
 WHERE id = ANY (ARRAY(
   SELECT id
   FROM poller
-  WHERE NOT (${isLately('last_contact_at')})
+  WHERE NOT (${isRecent('last_contact_at')})
   FOR UPDATE SKIP LOCKED))`,
 };
 
@@ -62,7 +62,7 @@ export const READ_POLLERS: Statement = {
   text: `
 SELECT DISTINCT channels, access
 FROM poller
-WHERE ${isLately('last_contact_at')}
+WHERE ${isRecent('last_contact_at')}
   AND lock_owner NOT IN (SELECT id::text FROM worker WHERE revoked_at IS NOT NULL)`,
 };
 
