@@ -9,7 +9,7 @@
  */
 import { messageOf, isError } from '../errors.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
-import type { SendRequest } from './node-http.ts';
+import type { Cancellation, SendRequest } from './node-http.ts';
 
 export type HeaderSource =
   | Readonly<Record<string, string>>
@@ -89,13 +89,14 @@ export class HttpCaller {
 
   async call(request: HttpCall): Promise<HttpAnswer | NoAnswer> {
     const { timeoutMs, signal } = request;
-    const controller = new AbortController();
+    const cancellation: Cancellation = { isCancelled: false };
     let cancelTimer = (): void => {};
     let onAbort = (): void => {};
     const ended = new Promise<NoAnswer>((resolve) => {
       const end = (isAborted: boolean, message: string): void => {
         resolve({ kind: 'none', isAborted, message });
-        controller.abort(new Error(message));
+        cancellation.isCancelled = true;
+        cancellation.cancel?.(new Error(message));
       };
       cancelTimer = startTimer(timeoutMs, () => end(false, `no complete answer within ${timeoutMs} ms`));
       onAbort = () => end(true, 'the call was given up');
@@ -103,32 +104,30 @@ export class HttpCaller {
     signal?.addEventListener('abort', onAbort);
     if (signal?.aborted === true) onAbort();
     try {
-      return await Promise.race([ended, this.#exchange(request, controller.signal)]);
+      return await Promise.race([ended, this.#exchange(request, cancellation)]);
     } finally {
       cancelTimer();
       signal?.removeEventListener('abort', onAbort);
     }
   }
 
-  async #exchange(request: HttpCall, signal: AbortSignal): Promise<HttpAnswer | NoAnswer> {
+  async #exchange(request: HttpCall, cancellation: Cancellation): Promise<HttpAnswer | NoAnswer> {
     try {
       const { headers: source, authorizer = null } = this.#options;
       const own = typeof source === 'function' ? await source() : source;
       const auth = authorizer === null ? null : { authorization: await authorizer.header() };
-      if (signal.aborted) return { kind: 'none', isAborted: true, message: 'the call was given up' };
+      if (cancellation.isCancelled)
+        return { kind: 'none', isAborted: true, message: 'the call was given up' };
       const sentAt = monotonicNow();
-      const response = await this.#send(request.url, {
-        method: request.method ?? 'POST',
-        headers: {
-          'content-type': 'application/json',
-          accept: 'application/json',
-          ...own,
-          ...auth,
-          ...request.headers,
-        },
-        body: request.body,
-        signal,
-      });
+      const { url, method = 'POST', body } = request;
+      const headers = {
+        'content-type': 'application/json',
+        accept: 'application/json',
+        ...own,
+        ...auth,
+        ...request.headers,
+      };
+      const response = await this.#send(url, { method, headers, body }, cancellation);
       const headersAt = monotonicNow();
       if (auth !== null && response.status === 401) authorizer?.refused(auth.authorization);
       request.onHeaders?.();
@@ -141,11 +140,14 @@ export class HttpCaller {
 }
 
 function sendBy(send: typeof fetch): SendRequest {
-  return async (url, request) => {
+  return async (url, request, cancellation) => {
+    const controller = new AbortController();
+    const { signal } = controller;
+    cancellation.cancel = (reason) => controller.abort(reason);
     // An engine redirects nothing; a login page would look like an answer.
-    const response = await send(url, { redirect: 'manual', ...request });
+    const response = await send(url, { redirect: 'manual', signal, ...request });
     const { status, headers } = response;
-    return { status, headers, readText: (maxBytes) => readText(response, maxBytes, request.signal) };
+    return { status, headers, readText: (maxBytes) => readText(response, maxBytes, signal) };
   };
 }
 

@@ -4,7 +4,13 @@ export interface RawRequest {
   readonly method: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | null;
-  readonly signal: AbortSignal;
+}
+
+/** Ends a request early. An AbortSignal would do the same, but it is costly to make and to listen to on Node 20. */
+export interface Cancellation {
+  isCancelled: boolean;
+  /** The function that sends the request sets this before it returns. */
+  cancel?: (reason: Error) => void;
 }
 
 export interface RawResponse {
@@ -15,16 +21,24 @@ export interface RawResponse {
 }
 
 /** Follows no redirect. */
-export type SendRequest = (url: string, request: RawRequest) => Promise<RawResponse>;
+export type SendRequest = (
+  url: string,
+  request: RawRequest,
+  cancellation: Cancellation,
+) => Promise<RawResponse>;
 
-interface NodeResponse extends AsyncIterable<Uint8Array> {
+interface NodeResponse {
   readonly statusCode: number;
   readonly headers: Readonly<Record<string, string | undefined>>;
+  on(name: 'data', listener: (chunk: Uint8Array) => void): void;
+  on(name: 'end' | 'error', listener: (error: Error) => void): void;
+  destroy(): void;
 }
 
 interface NodeRequest {
   on(name: 'error', listener: (error: Error) => void): NodeRequest;
   end(body: Uint8Array | undefined): void;
+  destroy(reason: Error): void;
 }
 
 interface NodeProcess {
@@ -34,20 +48,20 @@ interface NodeProcess {
   };
 }
 
+declare const Buffer: { from(text: string): Uint8Array; concat(chunks: readonly Uint8Array[]): Uint8Array };
+
 /** Returns null outside Node, because Deno and Bun have `node:http` only for compatibility. */
 export function nodeHttp(baseUrl: string): SendRequest | null {
   const { process } = globalThis as { readonly process?: NodeProcess };
   if ((process?.versions?.deno ?? process?.versions?.bun) !== undefined) return null;
   const http = process?.getBuiltinModule?.(baseUrl.startsWith('https:') ? 'node:https' : 'node:http');
   if (http === undefined) return null;
-  const encoder = new TextEncoder();
-  return (url, { method, headers, body, signal }) =>
+  return (url, { method, headers, body }, cancellation) =>
     new Promise((resolve, reject) => {
-      http
-        .request(url, { method, headers, signal }, (response) => resolve(responseOf(response)))
-        .on('error', reject)
-        // The body goes as bytes. With a string, Node would write the headers in UTF-8, whereas `fetch` writes Latin-1.
-        .end(body === null ? undefined : encoder.encode(body));
+      const request = http.request(url, { method, headers }, (response) => resolve(responseOf(response)));
+      cancellation.cancel = (reason) => request.destroy(reason);
+      // The body goes as bytes. With a string, Node would write the headers in UTF-8, whereas `fetch` writes Latin-1.
+      request.on('error', reject).end(body === null ? undefined : Buffer.from(body));
     });
 }
 
@@ -56,15 +70,19 @@ function responseOf(response: NodeResponse): RawResponse {
   return {
     status: response.statusCode,
     headers: { get, has: (name) => get(name) !== null },
-    readText: async (maxBytes) => {
-      const decoder = new TextDecoder();
-      let [text, sizeBytes] = ['', 0];
-      for await (const chunk of response) {
-        sizeBytes += chunk.byteLength;
-        if (sizeBytes > maxBytes) throw new Error(`the answer is longer than ${maxBytes} bytes`);
-        text += decoder.decode(chunk, { stream: true });
-      }
-      return text + decoder.decode();
-    },
+    readText: (maxBytes) =>
+      new Promise((resolve, reject) => {
+        const chunks: Uint8Array[] = [];
+        let sizeBytes = 0;
+        response.on('error', reject);
+        response.on('end', () => resolve(new TextDecoder().decode(Buffer.concat(chunks))));
+        response.on('data', (chunk) => {
+          chunks.push(chunk);
+          sizeBytes += chunk.byteLength;
+          if (sizeBytes <= maxBytes) return;
+          reject(new Error(`the answer is longer than ${maxBytes} bytes`));
+          response.destroy();
+        });
+      }),
   };
 }
