@@ -51,6 +51,8 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly webSocket?: OpenWebSocket;
   /** A stream keeps this much JSON of large variables, so that they are not sent again. 0 turns that off. Default: 16 MiB. */
   readonly valueCacheBytes?: number;
+  /** On a stream, a large variable in a task's body is a getter, which parses it when it is first read. Default: false. */
+  readonly lazyValues?: boolean;
   /** The id has 1 to 255 characters. By default it is random, so that no two processes share one. */
   readonly workerId?: string;
   /** This many tasks run at once, and no more are claimed. Default: 8. */
@@ -108,6 +110,8 @@ export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KE
   readonly retryFor?: string;
   /** With `auto`, a client on Node uses the faster `node:http`, unless the option `fetch` is given. Default: `fetch`. */
   readonly transport?: 'fetch' | 'auto';
+  /** Concurrent calls of `send` share a request, each with its own key, answer and error. Default: false. */
+  readonly batchSends?: boolean;
 }
 
 export interface ClientSettings extends Connection {
@@ -117,6 +121,7 @@ export interface ClientSettings extends Connection {
   readonly retryForMs: number;
   /** If this is null, requests go through `fetch`. */
   readonly send: SendRequest | null;
+  readonly batchesSends: boolean;
 }
 
 interface Connection {
@@ -143,6 +148,7 @@ interface StreamSettings {
   readonly stopsOnRejection: boolean;
   readonly webSocket: OpenWebSocket;
   readonly valueCacheBytes: number;
+  readonly hasLazyValues: boolean;
 }
 
 /** The options with their defaults; times in milliseconds. */
@@ -169,7 +175,7 @@ export interface Settings extends Connection, StreamSettings {
 }
 
 const CONNECTION_KEYS = ['baseUrl', 'auth', 'headers', 'fetch', 'tls', 'parseJson', 'stringify'] as const;
-const AUTO_KEYS = ['webSocket', 'valueCacheBytes'] as const;
+const AUTO_KEYS = ['webSocket', 'valueCacheBytes', 'lazyValues'] as const;
 const STREAM_KEYS = ['queries', 'reservedSlots', 'stopOnRejection', ...AUTO_KEYS] as const;
 /** The cache holds some hundred orders of 50 kB. Once parsed, they take about twice as much memory. */
 const VALUE_CACHE_BYTES = 16 * 1024 * 1024;
@@ -240,13 +246,22 @@ export function readOptions(options: unknown): Settings {
 /** @throws WorkerOptionsError */
 export function readClientOptions(options: unknown): ClientSettings {
   const reader = new OptionsReader(isObject(options) ? options : {});
-  reader.refuseUnknown([...CONNECTION_KEYS, 'callTimeout', 'retryFor', 'transport', 'tenant', 'module']);
+  reader.refuseUnknown([
+    ...CONNECTION_KEYS,
+    'callTimeout',
+    'retryFor',
+    'transport',
+    'batchSends',
+    'tenant',
+    'module',
+  ]);
   const [tenant, module] = [reader.name('tenant'), reader.name('module')];
   const connection = readConnection(reader);
   const callTimeoutMs = reader.duration('callTimeout', 1) ?? 40_000;
   const retryForMs = reader.duration('retryFor', 0) ?? 30_000;
   const mayUseNode =
     reader.oneOf('transport', ['fetch', 'auto']) === 'auto' && !reader.has('fetch') && !reader.has('tls');
+  const batchesSends = reader.batchSends();
   reader.finish();
   return {
     ...connection,
@@ -254,6 +269,7 @@ export function readClientOptions(options: unknown): ClientSettings {
     place: { ...(tenant !== null && { tenant }), ...(module !== null && { module }) },
     callTimeoutMs,
     retryForMs,
+    batchesSends,
     send: mayUseNode ? nodeHttp(connection.baseUrl) : null,
   };
 }
@@ -349,6 +365,7 @@ class OptionsReader {
         this.callable<OpenWebSocket>('webSocket') ??
         ((url, headers) => openWebSocket(url, headers, this.#values['tls'] ?? null)),
       valueCacheBytes: this.count('valueCacheBytes', 2 ** 30, 0) ?? VALUE_CACHE_BYTES,
+      hasLazyValues: this.flag('lazyValues') ?? false,
     };
   }
 
@@ -432,6 +449,16 @@ class OptionsReader {
     if (this.has('release')) return Object.fromEntries(given.map((key) => [key, this.name(key) ?? '']));
     for (const key of given) this.#fault(key, 'has an effect only together with release');
     return null;
+  }
+
+  batchSends(): boolean {
+    const isOn = this.flag('batchSends') ?? false;
+    if (isOn && typeof this.#values['headers'] === 'function')
+      this.#fault(
+        'batchSends',
+        'cannot be combined with a function as headers, because a batch shares its headers',
+      );
+    return isOn;
   }
 
   headers(): HeaderSource {

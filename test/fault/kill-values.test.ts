@@ -42,13 +42,15 @@ for (const target of postgresqlOnly()) {
       order.lines.length = 0;
       return elementId === 'change' ? orderOf(order.n, true) : {};
     };
-    const startWorker = (name, transport) => {
+    const startWorker = (name, transport, lazyValues?) => {
       const channels = { [stage.channel(name)]: handler };
       const times = { maxBackoff: 'PT0.1S', pollTimeout: 'PT2S' };
-      clients.push(new Worker({ baseUrl: engine.url, transport, channels, log: () => {}, ...times }));
+      clients.push(
+        new Worker({ baseUrl: engine.url, transport, lazyValues, channels, log: () => {}, ...times }),
+      );
       return clients.at(-1).start();
     };
-    await Promise.all([startWorker('streamed', 'stream'), startWorker('polled', 'poll')]);
+    await Promise.all([startWorker('streamed', 'stream', true), startWorker('polled', 'poll')]);
 
     const client = new Client({ baseUrl: engine.url, retryFor: 'PT5M' });
     let orderCount = 0;

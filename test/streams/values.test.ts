@@ -61,6 +61,23 @@ for (const target of anyDatabase()) {
       );
     });
 
+    it('lets a handler change, replace or freeze a lazy value, and read it after the worker has forgotten it', async () => {
+      const stage = await Stage.deploy(scene.a, { a: null }, calls(4));
+      const bodies = [];
+      const channels = { [stage.channel('a')]: ({ body }) => bodies.push(body) };
+      await scene.worker(scene.a, { channels, lazyValues: true });
+      const order = newOrder();
+      await run(stage, order);
+      await run(stage, newOrder());
+      const [changed, replaced, frozen, copied] = bodies;
+      assert.ok('get' in Object.getOwnPropertyDescriptor(changed, 'order'));
+      changed.order.lines.length = 0;
+      replaced.order = 1;
+      Object.freeze(frozen).order.id = 'kept';
+      assert.deepEqual([changed.order.lines, replaced, frozen.order.id], [[], { order: 1 }, 'kept']);
+      assert.deepEqual(structuredClone(copied), { order });
+    });
+
     it('sends only the part of a variable that the task has', async () => {
       const stage = await Stage.deploy(scene.a, { a: null }, calls(3, { order: '=order.inner' }));
       const { bodies, sent } = await worker(stage);

@@ -6,7 +6,7 @@
 import { isObject } from '../task.ts';
 
 interface Kept {
-  /** The text is kept until the value's second use, so a value that only one task has is parsed once and never copied. */
+  /** The text is null once `parsed` holds the value, of which tasks then get copies. */
   text: string | null;
   parsed: unknown;
   isUsed: boolean;
@@ -18,7 +18,16 @@ type Entries = Record<string, unknown>;
 export type FillIn = (answer: unknown) => void;
 
 export class KeptValues {
+  readonly maxBytes: number;
+  readonly #isLazy: boolean;
   readonly #kept = new Map<string, Kept>();
+  /** Until some value is used twice, a task gets the parsed value itself, which saves the copy. */
+  #hasSeenReuse = false;
+
+  constructor(maxBytes: number, isLazy: boolean) {
+    this.maxBytes = maxBytes;
+    this.#isLazy = isLazy;
+  }
 
   add(id: string, text: string): void {
     this.#kept.set(id, { text, parsed: undefined, isUsed: false });
@@ -36,25 +45,28 @@ export class KeptValues {
     }
     for (const id of forget) this.#kept.delete(String(id));
     return (answer) => {
-      for (const [keys, kept] of places) put(answer, keys.map(String), valueOf(kept));
+      for (const [keys, kept] of places) {
+        const [holder, key] = findPlace(answer, keys.map(String));
+        if (this.#isLazy) defineLazily(holder, key, () => this.#read(kept));
+        else holder[key] = this.#read(kept);
+      }
     };
   }
 
   clear(): void {
     this.#kept.clear();
   }
-}
 
-function valueOf(kept: Kept): unknown {
-  if (kept.text !== null) {
-    const parsed: unknown = JSON.parse(kept.text);
-    if (!kept.isUsed) {
-      kept.isUsed = true;
-      return parsed;
+  #read(kept: Kept): unknown {
+    this.#hasSeenReuse ||= kept.isUsed;
+    kept.isUsed = true;
+    if (kept.text !== null) {
+      const parsed: unknown = JSON.parse(kept.text);
+      if (!this.#hasSeenReuse) return parsed;
+      [kept.text, kept.parsed] = [null, parsed];
     }
-    [kept.text, kept.parsed] = [null, parsed];
+    return copyOf(kept.parsed);
   }
-  return copyOf(kept.parsed);
 }
 
 /** This copy is several times as fast as `JSON.parse` or `structuredClone`, because it shares strings. */
@@ -63,16 +75,29 @@ function copyOf(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(copyOf);
   // The spread makes every key an own one, so that assigning to `__proto__` sets no prototype.
   const copy: Entries = { ...value };
-  for (const key of Object.keys(copy)) {
+  for (const key in copy) {
     const entry = copy[key];
-    if (typeof entry === 'object' && entry !== null) copy[key] = copyOf(entry);
+    if (typeof entry === 'object' && entry !== null && Object.hasOwn(copy, key)) copy[key] = copyOf(entry);
   }
   return copy;
 }
 
-function put(node: unknown, [key = '', ...rest]: readonly string[], value: unknown): void {
+function findPlace(
+  node: unknown,
+  [key = '', ...rest]: readonly string[],
+): readonly [holder: Entries, key: string] {
   if (typeof node !== 'object' || node === null || !Object.hasOwn(node, key))
     throw new TypeError('a task has no place for its value');
-  if (rest.length > 0) put((node as Entries)[key], rest, value);
-  else (node as Entries)[key] = value;
+  return rest.length > 0 ? findPlace((node as Entries)[key], rest) : [node as Entries, key];
+}
+
+/** The property becomes an ordinary one at its first use. The getter also keeps the value, since a handler may freeze its body. */
+function defineLazily(holder: Entries, key: string, read: () => unknown): void {
+  let known: { readonly value: unknown } | null = null;
+  const set = (value: unknown): unknown => {
+    known = { value };
+    Reflect.defineProperty(holder, key, { value, writable: true });
+    return value;
+  };
+  Object.defineProperty(holder, key, { get: () => (known === null ? set(read()) : known.value), set });
 }

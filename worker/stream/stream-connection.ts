@@ -11,7 +11,7 @@ import { CallError } from '../errors.ts';
 import type { HttpAnswer, HttpCall, NoAnswer, Standing } from '../http/http-call.ts';
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
-import { KeptValues, type FillIn } from './kept-values.ts';
+import type { FillIn, KeptValues } from './kept-values.ts';
 import type { StreamSocket } from './web-socket.ts';
 
 export const PROTOCOL_VERSION = 1;
@@ -58,7 +58,7 @@ export class StreamConnection {
   readonly #socket: StreamSocket;
   readonly #listener: ConnectionListener;
   readonly #pending = new Map<number, (answer: Frame | string) => void>();
-  readonly #values = new KeptValues();
+  readonly #values: KeptValues;
   #onRegistered: () => void = () => {};
   #onEnded: (cause: Error | null) => void = () => {};
   #onClosed: () => void = () => {};
@@ -72,14 +72,10 @@ export class StreamConnection {
   #silentTicks = 0;
   #cancelTimer: () => void;
 
-  constructor(
-    socket: StreamSocket,
-    listener: ConnectionListener,
-    timeoutMs: number,
-    valueCacheBytes: number,
-  ) {
+  constructor(socket: StreamSocket, listener: ConnectionListener, timeoutMs: number, values: KeptValues) {
     this.#socket = socket;
     this.#listener = listener;
+    this.#values = values;
     this.ended = new Promise((resolve) => (this.#onEnded = resolve));
     this.closed = new Promise((resolve) => (this.#onClosed = resolve));
     this.registered = new Promise((resolve, reject) => {
@@ -102,7 +98,7 @@ export class StreamConnection {
       if (this.#state !== 'connecting') return;
       this.#state = 'registering';
       this.send(
-        { type: 'register', version: PROTOCOL_VERSION, valueCacheBytes },
+        { type: 'register', version: PROTOCOL_VERSION, valueCacheBytes: values.maxBytes },
         JSON.stringify(listener.registration()),
       );
     });
@@ -123,6 +119,7 @@ export class StreamConnection {
 
   send(head: Head, body?: string): void {
     if (this.#state === 'closed') return;
+    if (head['call'] === 'complete') this.#socket.joinWrites?.();
     this.#socket.send(body === undefined ? JSON.stringify(head) : `${JSON.stringify(head)}\n${body}`);
   }
 

@@ -12,6 +12,7 @@ import type { Authorizer } from '../http/auth.ts';
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';
 import { monotonicNow, sleep } from '../timing.ts';
+import { KeptValues } from './kept-values.ts';
 import { HandshakeError, refusalOf, StreamConnection, type ConnectionListener } from './stream-connection.ts';
 
 export interface SlotReadiness {
@@ -151,7 +152,10 @@ export class Stream {
       this.#options,
       timeoutMs,
       // Another parser must see each body whole, and what it makes cannot be copied.
-      settings.parseJson === JSON.parse ? settings.valueCacheBytes : 0,
+      new KeptValues(
+        settings.parseJson === JSON.parse ? settings.valueCacheBytes : 0,
+        settings.hasLazyValues,
+      ),
     );
     this.#connection = connection;
     this.#connections.add(connection);

@@ -7,12 +7,24 @@ export interface StreamSocket {
   close(): void;
   /** The package `ws` has this method, which closes without waiting for the other side. */
   terminate?(): void;
+  /** Holds frames back until the microtasks that are already queued have run, so that they leave in one system call. */
+  joinWrites?(): void;
   addEventListener(name: 'open' | 'close' | 'error' | 'message', listener: (event: unknown) => void): void;
 }
 
 export type OpenWebSocket = (url: string, headers: Readonly<Record<string, string>>) => StreamSocket;
 
-type SocketClass = new (url: string, options: object) => StreamSocket;
+interface Corkable {
+  cork(): void;
+  uncork(): void;
+}
+
+type SocketClass = new (
+  url: string,
+  options: object,
+) => StreamSocket & {
+  once?(name: 'upgrade', listener: (response: { readonly socket: Corkable }) => void): void;
+};
 
 interface Runtime {
   readonly WebSocket?: SocketClass;
@@ -58,5 +70,12 @@ export function openWebSocket(
     throw new Error('this runtime has no WebSocket; install the package ws, or pass the option webSocket', {
       cause,
     });
-  return new Ws(url, { headers, maxPayload: MAX_FRAME_BYTES, perMessageDeflate: false, ...tls });
+  const webSocket = new Ws(url, { headers, maxPayload: MAX_FRAME_BYTES, perMessageDeflate: false, ...tls });
+  webSocket.once?.('upgrade', ({ socket }) => {
+    webSocket.joinWrites = () => {
+      socket.cork();
+      void Promise.resolve().then(() => socket.uncork());
+    };
+  });
+  return webSocket;
 }
