@@ -5,6 +5,7 @@ import { consoleRoutes } from './console/console-routes.ts';
 import { hideSensitive } from './hide-sensitive.ts';
 import type { Route } from './http/route.ts';
 import { erasureRoutes } from './rest/erasure-routes.ts';
+import { messageBatchRoute } from './rest/message-batch.ts';
 import { operationRoutes } from './rest/operations/routes.ts';
 import { serve, type RestRoute, type ServedRoute } from './rest/rest-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
@@ -81,6 +82,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     queryRoute(services),
     ...userTaskRoutes,
     ...startRoutes,
+    messageBatchRoute(services),
     evaluateRoute,
     ...runRoutes(services),
     ...scheduleRoutes(services),

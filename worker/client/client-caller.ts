@@ -6,6 +6,7 @@ import { HttpCaller, type HttpAnswer, type NoAnswer } from '../http/http-call.ts
 import { readClientOptions, type ClientSettings } from '../options.ts';
 import { isObject } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
+import { PASSING_STATUSES, SendBatches } from './send-batches.ts';
 
 export interface ClientCall {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -15,16 +16,18 @@ export interface ClientCall {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: unknown;
   readonly signal?: AbortSignal | undefined;
+  /** The call sends a message to a channel, so it may join a batch. */
+  readonly isMessage?: true;
 }
 
 /** An instance's variables can be this large on an engine with a large heap. */
 const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
 const MAX_WAIT_MS = 5_000;
-const PASSING_STATUSES: readonly number[] = [408, 429, 502, 503, 504];
 
 export class ClientCaller {
   readonly #settings: ClientSettings;
   readonly #http: HttpCaller;
+  readonly #batches: SendBatches | null;
 
   /** @throws WorkerOptionsError */
   constructor(options: unknown) {
@@ -37,6 +40,7 @@ export class ClientCaller {
       headers,
       authorizer: auth === null ? null : new Authorizer(auth, fetch),
     });
+    this.#batches = settings.batchesSends ? new SendBatches(this.#http, settings.baseUrl) : null;
   }
 
   get place(): ClientSettings['place'] {
@@ -52,7 +56,15 @@ export class ClientCaller {
   }
 
   /** Returns an answer with a status of 2xx. @throws CallError, or the signal's reason */
-  async call({ method, path, query = {}, headers = {}, body, signal }: ClientCall): Promise<HttpAnswer> {
+  async call({
+    method,
+    path,
+    query = {},
+    headers = {},
+    body,
+    signal,
+    isMessage,
+  }: ClientCall): Promise<HttpAnswer> {
     const { baseUrl, callTimeoutMs: timeoutMs, retryForMs, stringify, auth } = this.#settings;
     const search = new URLSearchParams(
       Object.entries(query).flatMap(([name, value]): [string, string][] =>
@@ -66,12 +78,14 @@ export class ClientCaller {
       headers,
       body: body === undefined ? null : stringify(body),
       timeoutMs,
+      maxAnswerBytes: MAX_ANSWER_BYTES,
       ...(signal === undefined ? {} : { signal }),
     };
+    const batches = isMessage === true ? this.#batches : null;
     const backoff = new Backoff({ maxMs: MAX_WAIT_MS, now: monotonicNow, random: Math.random });
     const until = monotonicNow() + retryForMs;
     for (let isFirst = true; ; isFirst = false) {
-      const answer = await this.#http.call({ maxAnswerBytes: MAX_ANSWER_BYTES, ...request });
+      const answer = await (batches?.send(path, request) ?? this.#http.call(request));
       signal?.throwIfAborted();
       if (answer.kind === 'answer' && answer.status >= 200 && answer.status < 300) return answer;
       const mayRenew = isFirst && auth !== null && typeof auth !== 'string';

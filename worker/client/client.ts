@@ -36,9 +36,16 @@ export class Client {
     if (!path.startsWith('/'))
       throw new TypeError('send takes the path of a channel, such as "/channels/orders"');
     checkOptions('send', options);
-    const given = Object.fromEntries(new Headers(options.headers));
+    const given = options.headers === undefined ? {} : Object.fromEntries(new Headers(options.headers));
     const headers = { ...given, ...keyHeader(options.idempotencyKey ?? usableKey(given['idempotency-key'])) };
-    const answer = await this.#caller.call({ method: 'POST', path, headers, body, signal: options.signal });
+    const answer = await this.#caller.call({
+      method: 'POST',
+      path,
+      headers,
+      body,
+      signal: options.signal,
+      isMessage: true,
+    });
     const value = isJsonType(answer.headers.get('content-type') ?? '')
       ? this.#caller.parse(answer.text)
       : answer.text;

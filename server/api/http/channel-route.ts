@@ -53,7 +53,7 @@ function withoutKey(call: Call): HttpIntakeRequest {
 }
 
 /** The path of another tenant or module is unknown to the caller. @throws EngineError SUTRA.AUTH.FORBIDDEN for a channel without a grant */
-function isVisible(binding: PathBinding, scope: Scope): boolean {
+export function isVisible(binding: PathBinding, scope: Scope): boolean {
   if (scope === null) return true;
   // Its refusal would name the modules that share the path.
   if (binding.kind === 'ambiguous') return false;

@@ -36,7 +36,7 @@ export function hasBody(request: IncomingMessage): boolean {
   return request.headers['transfer-encoding'] !== undefined || (announcedBytes(request) ?? 0) > 0;
 }
 
-function tooLarge(maxBytes: number): EngineError {
+export function bodyTooLarge(maxBytes: number): EngineError {
   return new EngineError('SUTRA.HTTP.BODY_TOO_LARGE', `the body exceeds the cap of ${maxBytes} bytes`, {
     attributes: { limitBytes: maxBytes },
   });
@@ -57,7 +57,7 @@ export async function readBody(
     );
   }
   const announced = announcedBytes(request);
-  if (announced !== null && announced > maxBytes) throw tooLarge(maxBytes);
+  if (announced !== null && announced > maxBytes) throw bodyTooLarge(maxBytes);
   if (!hasBody(request)) return Buffer.alloc(0);
   if (isContinueExpected(request)) response.writeContinue();
   // Node tells of a request before it has parsed the body, which mostly came with the head, and is there after this.
@@ -84,7 +84,7 @@ function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
     };
     const onData = (chunk: Buffer): void => {
       size += chunk.length;
-      const refused = size > maxBytes ? tooLarge(maxBytes) : arriving.grow(size);
+      const refused = size > maxBytes ? bodyTooLarge(maxBytes) : arriving.grow(size);
       if (refused === null) {
         chunks.push(chunk);
         if (chunks.length - joinedCount === JOINED_CHUNKS)

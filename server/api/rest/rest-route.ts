@@ -94,7 +94,7 @@ export function jsonBody<Body>(
 /** These options let a caller leave out a body whose fields are all optional. */
 export const OPTIONAL: BodyOptions = { whenEmpty: {} };
 
-function fieldRefusal({ field: given, reason, isUnknown }: FieldError): EngineError {
+export function fieldRefusal({ field: given, reason, isUnknown }: FieldError): EngineError {
   const field = given === '' && isUnknown !== true ? 'the body' : given;
   const options = { attributes: { field } };
   return isUnknown === true

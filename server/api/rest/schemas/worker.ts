@@ -142,6 +142,11 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
   }),
   CompleteTasksAnswer: verdicts('CompleteAnswer'),
   FailTasksAnswer: verdicts('FailureAnswer'),
+  SendMessagesAnswer: object({
+    tenant: text,
+    module: text,
+    answers: listOf(object({ status: count, headers: stringMap, body: text })),
+  }),
   RefusedTask: object({
     taskId: { ...orNull(uuid), description: 'Null: the request does not name the task by a UUID.' },
     error: { ...schemaRef('Problem'), description: 'What the call for this task alone would have answered.' },

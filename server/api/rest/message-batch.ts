@@ -1,0 +1,120 @@
+/** Takes several messages for one HTTP channel in one request. Each runs through the channel's own route, with its checks. */
+import { z } from 'zod';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+import { problemOf } from '../errors/problem.ts';
+import { jsonAnswer, type Answer } from '../http/answer.ts';
+import { channelRoute, hasOwnAuth, isVisible } from '../http/channel-route.ts';
+import { isOverload, isOverTenantLimit } from '../http/held-refusals.ts';
+import { nativeProtocol } from '../http/protocol.ts';
+import { bodyTooLarge } from '../http/read-body.ts';
+import type { Call, Route } from '../http/route.ts';
+import { isReservedPath } from '../http/router.ts';
+import type { Services } from '../services.ts';
+import { list, object, text } from './request-fields.ts';
+import { defineRoute, fieldRefusal, jsonBody, jsonDoc, type RestRoute } from './rest-route.ts';
+
+const MAX_MESSAGES = 100;
+
+const message = object({
+  idempotencyKey: z.string().regex(/^[!-~]{1,255}$/, 'must be 1 to 255 visible ASCII characters'),
+  body: z
+    .string()
+    .describe('The JSON of the message, as a string.')
+    .transform((json) => Buffer.from(json)),
+});
+const batch = object({ path: text(2_000), messages: list(message, MAX_MESSAGES) });
+
+type BatchCall = Call<unknown, unknown, z.output<typeof batch>>;
+
+export function messageBatchRoute(services: Services): RestRoute {
+  const single = channelRoute(services.httpChannel, 'messages:send');
+  return defineRoute({
+    method: 'POST',
+    path: '/sutra/messages/batch',
+    concerns: { places: ['answer'] },
+    grant: 'messages:send',
+    isHot: true,
+    operationId: 'sendMessages',
+    tag: 'instances',
+    summary:
+      "Sends many messages to an HTTP channel's path, each with the answer of a single request, in the same order.",
+    body: jsonBody('SendMessagesRequest', batch),
+    answers: { 200: jsonDoc('An answer or a problem for each message.', 'SendMessagesAnswer') },
+    codes: [
+      'SUTRA.HTTP.ROUTE_UNKNOWN',
+      'SUTRA.INTAKE.CAPACITY',
+      'SUTRA.TENANT.RATE_EXCEEDED',
+      'SUTRA.TENANT.INSTANCES_FULL',
+    ],
+    handle: (call) => sendBatch(services, single, call),
+  });
+}
+
+async function sendBatch(services: Services, single: Route, call: BatchCall): Promise<Answer> {
+  const { caller, scope } = call;
+  const { path } = call.body;
+  const binding = services.httpChannel.match(path);
+  if (binding === null || isReservedPath(path) || !isVisible(binding, scope))
+    throw nativeProtocol.noRoute('POST', path, []);
+  if (binding.kind === 'ambiguous' || hasOwnAuth(binding)) {
+    const reason = 'has its own auth or belongs to several modules; send its messages one by one';
+    throw fieldRefusal({ field: 'path', reason });
+  }
+  const results = await Promise.allSettled(sendEach(services, single, call));
+  const errors = results
+    .filter((result) => result.status === 'rejected')
+    .map(({ reason }): unknown => reason);
+  // The pipeline holds such a refusal back, which slows the sender down. An accepted message is never held with it.
+  if (errors.length === results.length && (errors.every(isOverload) || errors.every(isOverTenantLimit)))
+    throw errors[0];
+  const answers = results.map((result) => {
+    if (result.status === 'fulfilled') return answerView(result.value);
+    services.ceilingUse.refused(
+      { scope, principalId: caller.principal?.id ?? null, workerId: undefined },
+      result.reason,
+    );
+    const { problem, headers } = problemOf(result.reason, services.log);
+    return answerView({ headers, ...nativeProtocol.refuse(problem, path) });
+  });
+  const { tenant, module } = binding.endpoint;
+  return jsonAnswer(200, { tenant, module, answers });
+}
+
+/** The batch gives up its room in the heap when its last message does, so it holds none while it waits for a worker. */
+function sendEach({ identity }: Services, single: Route, call: BatchCall): Promise<Answer>[] {
+  const { caller, scope, signal } = call;
+  const { path, messages } = call.body;
+  const sharedHeaders = { 'idempotency-key': '', ...call.headers };
+  const unreleased = new Map(messages.map(({ body }, index) => [index, body]));
+  return messages.map(({ idempotencyKey }, index) => {
+    const headers = { ...sharedHeaders, 'idempotency-key': idempotencyKey };
+    const readBody = async (maxBytes: number): Promise<Buffer> => {
+      const body = unreleased.get(index) ?? Buffer.alloc(0);
+      if (body.length > maxBytes) throw bodyTooLarge(maxBytes);
+      return body;
+    };
+    const releaseBody = (): void => {
+      if (unreleased.delete(index) && unreleased.size === 0) call.releaseBody();
+    };
+    const own = {
+      caller,
+      scope,
+      signal,
+      headers,
+      params: { path },
+      query: {},
+      body: undefined,
+      readBody,
+      releaseBody,
+    };
+    return identity.audit.handle(single, own, { path, query: '' }).finally(releaseBody);
+  });
+}
+
+function answerView({ status, headers, body }: Answer): unknown {
+  const [contentType, content] =
+    body.kind === 'bytes'
+      ? [body.contentType, new TextDecoder().decode(body.bytes)]
+      : ['application/json', body.kind === 'json' ? toPlainJson(body.value) : ''];
+  return { status, headers: { 'content-type': contentType, ...headers }, body: content };
+}

@@ -1,0 +1,198 @@
+/** Concurrent sends of a client share a request, and each is treated as if it had come alone. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { Client } from '../../worker/index.ts';
+import { anyDatabase } from '../support/database.ts';
+import { principalWith, startSecured } from '../support/principals.ts';
+
+const BATCH = '/sutra/messages/batch';
+const RATE = 'SUTRA.TENANT.RATE_EXCEEDED';
+
+const packageOf = (tenant) => ({
+  'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '1' }`,
+  'channels.yaml': `channels:
+  - { name: orders, transport: http, bind: POST /${tenant}, ack-mode: on-persist, payload-cap-bytes: 100 }
+  - { name: quotes, transport: http, bind: POST /${tenant}/quotes }
+  - { name: hook, transport: http, bind: POST /${tenant}/hook, ack-mode: on-persist, auth: { kind: bearer, reference: 'env:HOOK' } }
+  - { name: idle, transport: pull }`,
+  'flows/order.yaml': 'steps: [{ start: orders, variable: order }, { call: idle }]',
+  'flows/hook.yaml': 'steps: [{ start: hook }, { call: idle }]',
+  'flows/quote.yaml': 'steps: [{ start: quotes, variable: quote }, { reply: "={ price: quote.n * 3 }" }]',
+});
+
+const sendMany = (client, path, count) =>
+  Promise.all(Array.from({ length: count }, (_, n) => client.send(path, { n }).catch((error) => error)));
+
+for (const target of anyDatabase()) {
+  describe(`batches of messages, on ${target.name}`, () => {
+    let admin, producer;
+    before(async () => {
+      const env = {
+        SUTRA_TENANTS_MAX_MESSAGES_PER_MINUTE: 'slow=3',
+        SUTRA_SECRETS_ALLOW: 'env:HOOK',
+        HOOK: 'hook-token',
+      };
+      admin = await startSecured({ database: await target.open(), env });
+      for (const tenant of ['acme', 'slow']) await admin.deploy(packageOf(tenant));
+      producer = await principalWith(admin, [{ role: 'producer' }]);
+    });
+    after(() => admin.stop());
+
+    /** Returns a client that has sent its first message to the path, and the list of its later requests. */
+    async function clientOf(path, options = {}, onResponse = (_line) => {}) {
+      const requests = [];
+      const watched = async (url, init) => {
+        const response = await fetch(url, init);
+        requests.push(`${new URL(url).pathname} ${response.status}`);
+        onResponse(requests.at(-1));
+        return response;
+      };
+      const client = new Client({
+        baseUrl: admin.url,
+        auth: producer.key,
+        batchSends: true,
+        retryFor: 'PT0S',
+        fetch: watched,
+        ...options,
+      });
+      await client.send(path, { n: 0 });
+      requests.length = 0;
+      return { client, requests };
+    }
+
+    const postBatch = (caller, path, count = 1) =>
+      caller.post(BATCH, {
+        path,
+        messages: Array.from({ length: count }, (_, n) => ({
+          idempotencyKey: `raw-${n}`,
+          body: `{"n":${n}}`,
+        })),
+      });
+
+    it('gives each message its own key, answer and error', async () => {
+      const { client, requests } = await clientOf('/acme');
+      const earlier = await client.send('/acme', {}, { idempotencyKey: 'earlier' });
+      const [fresh, repeated] = await Promise.all([
+        client.send('/acme', { note: 'ü"\n😀' }),
+        client.send('/acme', {}, { idempotencyKey: 'earlier' }),
+        assert.rejects(client.send('/acme', { note: 'x'.repeat(100) }), {
+          code: 'SUTRA.HTTP.BODY_TOO_LARGE',
+          status: 413,
+        }),
+        assert.rejects(client.send('/acme', { note: '\0' }), { code: 'SUTRA.CODEC.TEXT_INVALID' }),
+      ]);
+      assert.deepEqual(requests, ['/acme 202', `${BATCH} 200`]);
+      assert.deepEqual(repeated, { ...earlier, duplicate: true });
+      const { body } = await admin.get(`/sutra/instances/${fresh.instanceId}`);
+      assert.deepEqual(body.variables.order, { note: 'ü"\n😀' });
+    });
+
+    it('splits more messages than a batch may have', async () => {
+      const { client, requests } = await clientOf('/acme');
+      const sent = await sendMany(client, '/acme', 102);
+      assert.equal(new Set(sent.map(({ instanceId }) => instanceId)).size, 102);
+      assert.deepEqual(requests, [`${BATCH} 200`, `${BATCH} 200`]);
+      assert.equal((await postBatch(producer, '/acme', 101)).body.code, 'SUTRA.HTTP.FIELD_INVALID');
+    });
+
+    it('sends a message alone if it has headers, a signal or an unusual key, or waits for a reply', async () => {
+      const { client, requests } = await clientOf('/acme');
+      const options = [
+        {},
+        { headers: { a: 'b' } },
+        { signal: new AbortController().signal },
+        { idempotencyKey: 'clé' },
+      ];
+      await Promise.all(options.map((each) => client.send('/acme', {}, each)));
+      await sendMany(client, '/acme/quotes', 1);
+      await sendMany(client, '/acme/quotes', 2);
+      assert.deepEqual(requests, [...Array(4).fill('/acme 202'), ...Array(3).fill('/acme/quotes 200')]);
+      assert.throws(
+        () => new Client({ baseUrl: admin.url, batchSends: true, headers: () => ({}) }),
+        /shares its headers/,
+      );
+    });
+
+    it('passes on the replies of a channel that has begun to hold its requests', async () => {
+      const { client, requests } = await clientOf('/acme');
+      const files = packageOf('acme');
+      const channels = files['channels.yaml'].replace('/acme,', '/other,').replace('/acme/quotes', '/acme');
+      const deploy = (version, changes) =>
+        admin.deploy({
+          ...files,
+          'package.yaml': files['package.yaml'].replace("'1'", `'${version}'`),
+          ...changes,
+        });
+      await deploy(2, { 'channels.yaml': channels });
+      const sent = await sendMany(client, '/acme', 2);
+      await sendMany(client, '/acme', 2);
+      await deploy(3, {});
+      assert.deepEqual(
+        sent.map(({ reply }) => reply),
+        [{ price: 0 }, { price: 3 }],
+      );
+      assert.deepEqual(requests, [`${BATCH} 200`, '/acme 200', '/acme 200']);
+    });
+
+    it('repeats the messages of a batch whose answer is lost, and starts nothing twice', async () => {
+      let lostCount = 0;
+      const { client } = await clientOf('/acme', { retryFor: 'PT1M' }, (line) => {
+        if (line.startsWith(BATCH) && lostCount++ === 0) throw new Error('the connection was reset');
+      });
+      assert.deepEqual(
+        (await sendMany(client, '/acme', 2)).map(({ duplicate }) => duplicate),
+        [true, true],
+      );
+    });
+
+    it("counts each message against its tenant's rate, and refuses a batch of which none fits as a whole", async () => {
+      const { client, requests } = await clientOf('/slow');
+      const codes = async () => (await sendMany(client, '/slow', 10)).filter(({ code }) => code === RATE);
+      assert.deepEqual([(await codes()).length, (await codes()).length], [8, 10]);
+      assert.deepEqual(requests, [`${BATCH} 200`, `${BATCH} 429`]);
+    });
+
+    it("keeps to the caller's tenant and channels", async () => {
+      const local = await principalWith(admin, [{ role: 'producer', tenant: 'acme', channels: ['quotes'] }]);
+      for (const path of ['/slow', '/slow/hook', '/nowhere'])
+        assert.equal((await postBatch(local, path)).body.code, 'SUTRA.HTTP.ROUTE_UNKNOWN');
+      assert.equal((await postBatch(local, '/acme')).body.code, 'SUTRA.AUTH.FORBIDDEN');
+    });
+
+    it('falls back to single requests for a channel with its own auth', async () => {
+      assert.equal((await postBatch(producer, '/acme/hook')).body.code, 'SUTRA.HTTP.FIELD_INVALID');
+      const { client, requests } = await clientOf('/acme/hook', { auth: 'hook-token' });
+      await sendMany(client, '/acme/hook', 2);
+      await sendMany(client, '/acme/hook', 2);
+      assert.deepEqual(requests, [`${BATCH} 401`, ...Array(4).fill('/acme/hook 202')]);
+    });
+
+    it("records each of an operator's messages in the audit log", async () => {
+      const operator = await principalWith(admin, [{ role: 'operator' }]);
+      const { answers } = (await postBatch(operator, '/acme', 2)).body;
+      const { entries } = (await admin.get(`/admin/audit?actor=${operator.id}`)).body;
+      assert.deepEqual(
+        new Set(entries.map(({ tenant, target, detail }) => [tenant, target, detail.instanceId])),
+        new Set([
+          ['acme', BATCH, undefined],
+          ...answers.map(({ body }) => ['acme', '/acme', JSON.parse(body).instanceId]),
+        ]),
+      );
+    });
+  });
+
+  it(`refuses each message of a batch for which the engine has no room, on ${target.name}`, async (t) => {
+    const env = { SUTRA_INTAKE_MAX_IN_FLIGHT: '2', SUTRA_SECRETS_ALLOW: 'env:HOOK', HOOK: 'hook-token' };
+    const admin = await startSecured({ database: await target.open(), env });
+    t.after(() => admin.stop());
+    await admin.deploy(packageOf('acme'));
+    const producer = await principalWith(admin, [{ role: 'producer' }]);
+    const messages = ['a', 'b', 'c'].map((idempotencyKey) => ({ idempotencyKey, body: '{}' }));
+    const { answers } = (await producer.post(BATCH, { path: '/acme', messages })).body;
+    assert.deepEqual(
+      answers.map(({ body }) => JSON.parse(body).code),
+      [undefined, undefined, 'SUTRA.INTAKE.CAPACITY'],
+    );
+    assert.ok(Number(answers[2].headers['retry-after']) > 0);
+  });
+}

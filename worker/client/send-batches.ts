@@ -1,0 +1,123 @@
+/**
+ * Joins the messages that a client sends to one path at the same moment into one request. Each gets the answer that it would
+ * get alone, and the caller repeats each by itself.
+ *
+ * A batch is answered as a whole. So messages are joined only for a path that has answered at its commit, and has never held
+ * a request for a reply. If a batch is refused as such, as by an older engine or a proxy, its messages are sent one by one.
+ */
+import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
+import { isObject, objectOf } from '../task.ts';
+import { monotonicNow } from '../timing.ts';
+
+type Answer = HttpAnswer | NoAnswer;
+
+interface Message {
+  readonly request: HttpCall;
+  readonly resolve: (answer: Answer | Promise<Answer>) => void;
+}
+
+/** The engine takes no larger batch. */
+const MAX_MESSAGES = 100;
+/** A full batch of such bodies is usually below 1 MB, which is nginx's default limit. */
+const MAX_BODY_LENGTH = 8_192;
+/** HTTP trims or refuses some other keys, and a key must be the same in a batch as in a header. */
+const PLAIN_KEY = /^[!-~]{1,255}$/;
+/** After a refusal, batches are tried again this much later, because the engine may have been upgraded. The time is a guess. */
+const PAUSE_MS = 60_000;
+/** A call that gets one of these statuses may succeed later. */
+export const PASSING_STATUSES: readonly number[] = [408, 429, 502, 503, 504];
+
+const { setImmediate: defer = queueMicrotask } = globalThis as { setImmediate?: (run: () => void) => void };
+
+export class SendBatches {
+  readonly #http: HttpCaller;
+  readonly #baseUrl: string;
+  readonly #waiting = new Map<string, Message[]>();
+  /** Each path that has accepted a message may get batches from this time on, in monotonic milliseconds. */
+  readonly #batchesFrom = new Map<string, number>();
+
+  constructor(http: HttpCaller, baseUrl: string) {
+    this.#http = http;
+    this.#baseUrl = baseUrl;
+  }
+
+  async send(path: string, request: HttpCall): Promise<Answer> {
+    if (path.includes('?') || !fitsBatch(request)) return this.#http.call(request);
+    const isBatched = monotonicNow() >= (this.#batchesFrom.get(path) ?? Infinity);
+    const answer = await (isBatched ? this.#join(path, request) : this.#http.call(request));
+    if (answer.kind === 'none') return answer;
+    const wasHeld = answer.status === 200 || (answer.status === 202 && answer.headers.has('location'));
+    if (wasHeld) this.#batchesFrom.set(path, Infinity);
+    // Every channel answers a buffered message at once, so that answer says nothing about the next.
+    else if (answer.status === 202 && !this.#batchesFrom.has(path) && !('buffered' in objectOf(answer.text)))
+      this.#batchesFrom.set(path, 0);
+    return answer;
+  }
+
+  #join(path: string, request: HttpCall): Promise<Answer> {
+    if (this.#waiting.size === 0) defer(() => this.#flush());
+    const messages = this.#waiting.get(path) ?? [];
+    this.#waiting.set(path, messages);
+    return new Promise((resolve) => messages.push({ request, resolve }));
+  }
+
+  #flush(): void {
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
+    for (const [path, messages] of waiting) {
+      while (messages.length > 0) void this.#sendTogether(path, messages.splice(0, MAX_MESSAGES));
+    }
+  }
+
+  async #sendTogether(path: string, messages: readonly Message[]): Promise<void> {
+    const answers = await this.#postBatch(
+      path,
+      messages.map(({ request }) => request),
+    );
+    messages.forEach(({ request, resolve }, index) => resolve(answers?.[index] ?? this.#http.call(request)));
+  }
+
+  /** Returns null if the messages must be sent one by one. */
+  async #postBatch(path: string, requests: readonly HttpCall[]): Promise<readonly Answer[] | null> {
+    const [first] = requests;
+    if (first === undefined || requests.length === 1) return null;
+    const messages = requests.map(({ headers, body }) => ({
+      idempotencyKey: headers?.['idempotency-key'],
+      body,
+    }));
+    const url = `${this.#baseUrl}/sutra/messages/batch`;
+    const answer = await this.#http.call({
+      ...first,
+      url,
+      headers: {},
+      body: JSON.stringify({ path, messages }),
+    });
+    if (answer.kind === 'none' || PASSING_STATUSES.includes(answer.status)) return requests.map(() => answer);
+    const { answers } = objectOf(answer.text);
+    if (Array.isArray(answers) && answers.length === requests.length && answers.every(isObject))
+      return answers.map((entry) => readAnswer(entry, answer));
+    this.#batchesFrom.set(path, Math.max(this.#batchesFrom.get(path) ?? 0, monotonicNow() + PAUSE_MS));
+    return null;
+  }
+}
+
+function fitsBatch({ body, signal, headers = {} }: HttpCall): boolean {
+  const hasOnlyKey = Object.keys(headers).length === 1 && PLAIN_KEY.test(headers['idempotency-key'] ?? '');
+  return hasOnlyKey && signal === undefined && typeof body === 'string' && body.length <= MAX_BODY_LENGTH;
+}
+
+function readAnswer(
+  { status, headers, body }: Readonly<Record<string, unknown>>,
+  batch: HttpAnswer,
+): HttpAnswer {
+  const get = (name: string): string | null => {
+    const value = isObject(headers) ? headers[name] : null;
+    return typeof value === 'string' ? value : null;
+  };
+  return {
+    ...batch,
+    status: Number(status),
+    headers: { get, has: (name) => get(name) !== null },
+    text: String(body),
+  };
+}
