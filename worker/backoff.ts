@@ -1,10 +1,10 @@
 /**
- * How long to wait after a failure before the next try.
+ * Computes how long to wait after a failure before the next try.
  *
- * B1 Waits begin at 100 ms and double, with jitter, so that many workers do not come back in one wave.
- * B2 While a fault is young (two minutes), no wait is longer than a second: that a worker is at work again within two
- *    seconds of the fault's end rests on it. Only then do waits grow, to `maxMs`.
- * B3 A server that says when to come back is obeyed, up to `maxMs`.
+ * - Waits begin at 100 ms and double, with jitter, so that many workers do not come back in one wave.
+ * - In the first two minutes of an outage no wait exceeds a second, so that a worker resumes within two seconds of its end.
+ * Only then do waits grow, to `maxMs`.
+ * - A server that says when to come back is obeyed, up to `maxMs`.
  */
 
 const FIRST_MS = 100;

@@ -1,8 +1,4 @@
-/**
- * Events of a worker.
- *
- * V1 What a listener throws, or rejects with, reaches neither the worker nor the other listeners; it is logged.
- */
+/** Emits a worker's events. A listener's error is logged, and reaches neither the worker nor the other listeners. */
 import { messageOf } from './errors.ts';
 
 export type Listener<Payload> = (payload: Payload) => unknown;

@@ -1,9 +1,8 @@
 /**
- * Whether a worker can fetch, as it tells others.
+ * Tracks and reports whether a worker can fetch.
  *
- * A1 It is not healthy from the moment on at which fetches have failed for `unhealthyAfterMs` without one that succeeded
- *    between them, until one does.
- * A2 `onUnhealthy` and `onHealthy` are told in turn, each once for a change.
+ * A worker becomes unhealthy when all its fetches have failed for `unhealthyAfterMs`, and healthy again when one succeeds.
+ * `onUnhealthy` and `onHealthy` are called alternately, once for each change.
  */
 import { parseDuration } from './duration.ts';
 import { messageOf, WaitTimeoutError } from './errors.ts';
@@ -75,7 +74,7 @@ export class HealthRecord {
     this.#lastError = messageOf(error);
   }
 
-  /** The engine has refused the worker's stream permanently. Before its first registration that ends the wait for it. */
+  /** Notes that the engine has refused the worker's stream permanently. Before the first registration, `ready` then rejects. */
   rejected(error: Error): void {
     this.#rejection = error;
     for (const { reject } of this.#waiting) reject(error);

@@ -1,8 +1,4 @@
-/**
- * The options of a worker and of a client, read once.
- *
- * O1 A wrong option is refused with a message that names it, all of them at once. Nothing is lowered or guessed.
- */
+/** Reads the options of a worker and of a client. One error names all wrong options, and no value is lowered or guessed. */
 import type { Classify } from './attempt/outcome.ts';
 import type { Place } from './client/client-types.ts';
 import { parseDuration } from './duration.ts';
@@ -203,7 +199,7 @@ const KEYS = [
   'log',
 ] as const satisfies readonly (keyof WorkerOptions)[];
 const CHANNEL_KEYS = ['handler', 'schema', 'lockDuration', 'maxTasks'] as const;
-/** The first three are required. */
+/** The fields of client credentials, of which the first three are required. */
 const CLIENT_KEYS = ['tokenUrl', 'clientId', 'clientSecret', 'scope', 'audience'] as const;
 const MAX_NAME_LENGTH = 255;
 const MAX_CHANNELS = 100;
@@ -289,7 +285,7 @@ function readConnection(reader: OptionsReader): Connection {
 }
 
 export function logToConsole(line: string): void {
-  // A worker that cannot work and says nothing looks fine: silence is what must be asked for.
+  // Logging is on by default, because a worker that fails silently would look healthy.
   // oxlint-disable-next-line no-console
   console.error(`sutra worker: ${line}`);
 }

@@ -12,7 +12,7 @@ export interface Query<Input = unknown> {
   readonly variables: Readonly<Record<string, unknown>>;
 }
 
-/** Its result is sent as JSON. It should change nothing. */
+/** A query handler should change nothing. Its result is sent as JSON. */
 // The type is that of a method, so that a handler may annotate its input.
 export type QueryHandler = { handle(query: Query): unknown }['handle'];
 

@@ -1,8 +1,8 @@
 /**
- * Which tasks run, and for how many more there is room.
+ * Tracks the running tasks, and the room for more.
  *
  * S1 A slot is a member of a set, not a count: it is free when its run is not in the set, so none can leak or be freed twice.
- * S2 What is wished for is never more than there is room for, in all and on each channel.
+ * S2 A fetch never asks for more tasks than there is room for, in total and on each channel.
  * S3 A run whose handler is done needs no slot to report its result, so the next fetch does not wait for that commit. All runs
  *    together are at most twice the slots: a worker whose results are not taken stops fetching.
  */

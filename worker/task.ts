@@ -1,4 +1,4 @@
-/** A task as a handler sees it, what a handler may do with it, and how it came off the wire. */
+/** Defines the task and context that a handler gets, and reads a task from the engine's JSON. */
 import { decodeBase64 } from './http/body.ts';
 
 export interface Task<Body = unknown> {
@@ -24,7 +24,7 @@ export interface Task<Body = unknown> {
   readonly retries: number;
   /** Tasks with a higher priority go first. */
   readonly priority: number;
-  /** RFC 3339, by the engine's clock. */
+  /** The time is in RFC 3339, by the engine's clock. */
   readonly createdAt: string;
   /** Nobody wants the result after this time, if there is one. It is in RFC 3339, by the engine's clock. */
   readonly deadline: string | null;
@@ -51,9 +51,9 @@ export interface TaskContext {
    */
   extend(duration: string): Promise<void>;
   /**
-   * Shows a note to operators: any JSON of at most 4,096 bytes. False: the engine gave no answer within `callTimeout`; a
-   * note that gets lost is no reason for the work to fail.
-   * @throws CallError when the engine refuses it: it is too long, or the lock is lost.
+   * Shows a note to operators: any JSON of at most 4,096 bytes. Returns false if the engine gave no answer within `callTimeout`,
+   * because a lost note is no reason for the work to fail.
+   * @throws CallError if the note is too long, or the lock is lost
    */
   progress(value: unknown): Promise<boolean>;
   /**
@@ -64,8 +64,8 @@ export interface TaskContext {
 }
 
 /**
- * Does the work of one task. What it returns is the result: JSON, a `Uint8Array` for bytes, a `TaskResult` for another
- * content type; undefined: none, and the process goes on with the body that the task had.
+ * Does the work of one task, and returns its result: JSON, a `Uint8Array` for bytes, or a `TaskResult` for another content type.
+ * If it returns undefined, the completion has no result, and a process goes on with the task's own body.
  */
 export type Handler<Body = unknown> = (task: Task<Body>, context: TaskContext) => unknown;
 

@@ -1,9 +1,9 @@
 /**
- * Time as a worker measures it: the monotonic clock, and waits that end early.
+ * The worker's monotonic clock, and waits that can end early.
  *
- * T1 Nothing compares this machine's wall clock with another's, and a wall clock that is set changes nothing here.
- * T2 Waits of any length are kept: timers of the runtimes go off at once beyond 2^31 - 1 ms.
- * T3 The timers keep the process alive, on purpose: a worker that waits is at work. Nobody who has stopped leaves one.
+ * Setting the wall clock changes nothing here. Waits may have any length, although the runtimes' own timers fire at once beyond
+ * 2^31 - 1 ms. The timers keep the process alive on purpose, because a waiting worker is still at work. A worker that has stopped
+ * leaves no timer.
  */
 
 const MAX_TIMER_MS = 2_147_483_647;

@@ -1,12 +1,12 @@
 /**
  * A worker: fetches tasks of its channels, runs their handlers, and tells the engine how they ended.
  *
- * I1 It fetches while it has room, for ever: no fault of the network, the engine, a handler, a listener or the credentials ends
- *    that. `stop` does; and the worker stops itself when its registration is revoked or its fixed token is about to expire.
- * I2 A slot is taken by a run and freed by the same run: by its result, or else its end.
- * I3 What is locked for this worker is run, or given back.
- * I4 A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
- * I5 `stop` always resolves, within the drain time, the graces and one call's time; then no timer and no call is left.
+ * - It fetches while it has room, for ever: no fault of the network, the engine, a handler, a listener or the credentials ends
+ *   that. `stop` does; and the worker stops itself when its registration is revoked or its fixed token is about to expire.
+ * - A slot is taken by a run and freed by the same run: by its result, or else its end.
+ * - Every task that is locked for this worker is run or given back.
+ * - A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
+ * - `stop` always resolves, within the drain time, the graces and one call's time; then no timer and no call is left.
  */
 import type { Receipt, RunEnd } from './attempt/run-end.ts';
 import { TaskRun } from './attempt/task-run.ts';
@@ -39,7 +39,7 @@ export interface WorkerEvents {
     readonly outcome: 'ACCEPTED' | 'DUPLICATE';
     readonly receipt?: Receipt;
   };
-  /** A failure was reported. `UNKNOWN`: its answer was lost, and all that is known is that the attempt is over. */
+  /** A failure was reported. The status is `UNKNOWN` if the answer was lost, and the worker knows only that the attempt is over. */
   failed: {
     readonly task: Task;
     readonly error: unknown;
@@ -64,7 +64,7 @@ export interface WorkerEvents {
   rejected: { readonly error: CallError };
   unhealthy: { readonly reason: string; readonly since: Date };
   healthy: Readonly<Record<string, never>>;
-  /** `reason`: the worker stopped itself, because its registration was revoked, its stream rejected, or its token is about to expire. */
+  /** There is a `reason` if the worker stopped itself: its registration was revoked, its stream rejected, or its token expires. */
   stopped: { readonly reason?: Error };
 }
 
@@ -164,8 +164,8 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   }
 
   /**
-   * Ends it: the fetch under way is given up, handlers may finish within `drainTimeout`, then their signals are aborted, and
-   * what has not ended within `abortGrace` is given back. May be called at any time, and again.
+   * Stops the worker, and may be called at any time and repeatedly. Fetching ends, and handlers get `drainTimeout` to finish.
+   * Their signals are then aborted, and tasks that have not ended within `abortGrace` are given back.
    */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop(this.#settings.drainTimeoutMs, null);
@@ -318,7 +318,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
 
   #overdueAt(): number {
     if (this.#state !== 'running' || this.#loop === null) return Number.POSITIVE_INFINITY;
-    // Room without a fetch: a release that the loop has not heard of, or a loop that has ended.
+    // The loop is overdue if it has ended, or is idle although a slot is free.
     if (this.#loop.state === 'stopped') return 0;
     if (this.#loop.state === 'idle') return this.#slots.wish() === null ? Number.POSITIVE_INFINITY : 0;
     return this.#loop.overdueAt;

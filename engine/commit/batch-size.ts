@@ -1,10 +1,10 @@
 /**
  * Bounds the memory of a batch: hundreds of turns of large instances do not fit into the heap together.
  *
- * Z1 A batch of several turns that grows too large is split.
- * Z2 One turn cannot be split. Its first instance is not counted, so that an instance of any size can be repaired. If its
- *    other instances and its records are too large, it is refused. So it is if they, the first instance and its own
- *    data are too large together.
+ * - A batch of several turns that grows too large is split.
+ * - One turn cannot be split. Its first instance is not counted, so that an instance of any size can be repaired. If its
+ *   other instances and its records are too large, it is refused. It is also refused if they, the first instance and its own
+ *   data are too large together.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
@@ -19,7 +19,7 @@ import type { TurnRequest } from '../turns/turn.ts';
 
 const SMALL_BYTES = 16_384;
 
-/** So much text fits into a batch whatever it holds: `{},` takes 21 times its length when it is decoded. */
+/** JSON of this length always fits into a batch. The worst case, `{},`, takes 21 times its length when it is decoded. */
 const UNMEASURED_BYTES = heapLimits.batchBytes / 21;
 
 /** The batch is rolled back. Several turns run again in two halves. */
@@ -54,13 +54,13 @@ export class BatchSize {
   #bytes = 0;
   #ownBytes: number | null = null;
 
-  /** @param turn the batch's first, if its own data is to be counted */
+  /** @param turn the batch's first turn, if its own data is to be counted */
   constructor(turnCount: number, turn?: TurnRequest) {
     this.#canSplit = turnCount > 1;
     this.#turn = turn;
   }
 
-  /** Adds what a turn has made. @throws BatchTooLarge */
+  /** Counts the growth of a turn's instance, and its effects. @throws BatchTooLarge */
   addTurn(
     before: Snapshot | null,
     { snapshot, effects }: Extract<AdvanceResult, { kind: 'advanced' }>,
@@ -84,7 +84,7 @@ export class BatchSize {
     return true;
   }
 
-  /** @param instanceId whose data it is, if anyone's @throws BatchTooLarge */
+  /** @param instanceId the instance that owns the data, if there is one @throws BatchTooLarge */
   add(bytes: number, instanceId: string | null): void {
     if (instanceId !== null && this.#isUncounted(instanceId)) this.#firstBytes += bytes;
     else this.#bytes += bytes;

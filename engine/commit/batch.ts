@@ -7,7 +7,7 @@
  *    fails its neighbours.
  * B3 A constant number of statements, whatever the number of turns.
  * B4 An unexpected error of the database re-runs the turns one by one; an unreachable database answers
- *    all of them as retryable, for what a lost connection committed is unknown.
+ *    all of them as retryable, because a lost connection may or may not have committed.
  * B5 A batch that remembers its rows has them confirmed instead of read, and goes on without waiting: it is one round trip.
  *    Nothing is written or answered, not even a refusal, unless they hold. Otherwise it runs again, and reads.
  * B6 A batch that paused for so long that the database rolled it back runs again with a longer limit. If it exceeds that
@@ -52,19 +52,19 @@ import type { DirectSinks } from './write/outgoing.ts';
 import { WriteConflict } from './write/write-conflict.ts';
 import { allAnswered, writeBatch, type WriteOptions, type Written } from './write/write.ts';
 
-/** How often a batch runs again because another commit took a key; each time it sees one more. */
+/** A batch runs again at most this often because another commit took one of its keys. Each run sees one more such key. */
 const maxConflicts = 5;
 
 /**
- * How often a batch of several turns is applied, each time with more of what they need: a turn that reads one
- * record after the other needs as many passes. A guess.
+ * A batch of several turns is applied at most this often, each time with more rows. A turn that reads records one after another
+ * needs a pass for each. The number is a guess.
  */
 const maxPasses = 16;
 
-/** JSON of many small objects takes so much more memory than its text. */
+/** Decoded JSON of many small objects takes this many times the memory of its text. */
 const DECODED_BYTES_PER_BYTE = 8;
 
-/** These turns still lack something after `maxPasses`: they are carried alone, and do not hold up the rest. */
+/** Names the turns that still lack rows after `maxPasses`. They then run alone, so that they do not delay the others. */
 class CarriedAlone extends Error {
   override readonly name = 'CarriedAlone';
   readonly indexes: ReadonlySet<number>;
@@ -98,7 +98,7 @@ interface Attempt {
   readonly known: Known;
   readonly state: BatchState;
   readonly options: BatchOptions;
-  /** Gets what is parked. */
+  /** Collects the writes of transactional sinks, which must be told how the commit ended. */
   readonly parkings: Parking[];
 }
 
@@ -115,7 +115,7 @@ interface Outcome {
   readonly warned: readonly InstanceWork[];
 }
 
-/** Runs the batch to its end. Answers in the order of `turns`; never rejects. */
+/** Runs the batch to its end, and returns the answers in the order of `turns`. It never rejects. */
 export async function runBatch(
   turns: readonly TurnRequest[],
   options: BatchOptions,
@@ -228,7 +228,7 @@ async function failed(
   options: BatchOptions,
 ): Promise<readonly TurnAnswer[]> {
   const { tableRefusals = [] } = options;
-  // The same turn again: now the element that uses the table fails, and the instance is kept with an incident.
+  // The turn runs again. This time the element that uses the table fails, and the instance is kept with an incident.
   if (error instanceof TableRefusal && turns.length === 1 && tableRefusals.length < maxConflicts)
     return runBatch(turns, { ...options, tableRefusals: [...tableRefusals, error] });
   const isTooSlow = hasIdledTooLong(error);
@@ -265,7 +265,7 @@ async function failed(
 
 async function carryRead(attempt: Attempt): Promise<Outcome> {
   const { transaction, known, state } = attempt;
-  // One round trip: the instances that the turns are known to reach are locked behind what the turns settle.
+  // One round trip locks the rows that the turns settle, and then the instances that they are known to reach.
   const [locked] = await Promise.all([
     lockSettlements(transaction, known.settlements),
     state.readInbox(known.keys, known.resultIds),
@@ -341,7 +341,7 @@ function revokedDeploymentIds({ receipts }: LockedSettlements): string[] {
     .flatMap(({ tokenHash, deploymentId }) => (tokenHash === null ? [] : (deploymentId ?? [])));
 }
 
-/** Applies, looks up what turned out to be missing, and applies again until nothing is. */
+/** Applies the turns, reads the rows that were missing, and repeats that until none is missing. */
 async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): Promise<Applied> {
   const { instanceIds, aliasKeys, deploymentIds, migrationTargetIds, parts, bufferPlans, placeKeys } =
     readSetOf(ready);

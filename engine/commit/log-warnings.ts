@@ -5,7 +5,7 @@ import type { InstanceWork } from '../turns/instance-work.ts';
 
 export const NAME_MISSING = 'condition.name-missing';
 
-/** Every instance may meet the same faulty condition, so each log remembers this many that it has warned of. */
+/** Every instance may meet the same faulty condition, so each log remembers this many warnings and does not repeat them. */
 const MAX_REMEMBERED = 1_000;
 const remembered = new WeakMap<Log, Set<string>>();
 

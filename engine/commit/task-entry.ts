@@ -5,12 +5,12 @@ import { workerIdOf } from '../store/tasks/lock-owner.ts';
 import type { AttemptEnd } from '../tasks/end-attempt.ts';
 import type { JournalEntry } from '../turns/instance-work.ts';
 
-/** An error message is a line or two; more is in the task while it is there. */
+/** The history keeps this much of an error message. The task's row has more for as long as it exists. */
 const MAX_ERROR_CHARACTERS = 500;
 
 const EVENTS = { completed: 'taskCompleted', bpmnError: 'taskBpmnError', callFailed: 'taskFailed' } as const;
 
-/** Half of a surrogate pair at the cut would be no JSON. */
+/** Cuts an error message, and replaces half a surrogate pair at the cut, which could not be stored. */
 function cutText(text: string): string {
   return text.slice(0, MAX_ERROR_CHARACTERS).toWellFormed();
 }

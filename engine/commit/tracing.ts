@@ -1,10 +1,10 @@
 /**
  * Carries an instance's trace to all that it sends, and records the spans of a batch.
  *
- * T1 An instance keeps the first trace that it gets, in its snapshot. A later message of another trace becomes a link.
- * T2 Without a tracer the sender's context is passed on unchanged. With one, the instance's first span takes its place.
- * T3 A `traceparent` header that the model sets is left alone.
- * T4 Spans end only after the commit, so a batch that is rolled back or run again exports none.
+ * - An instance keeps the first trace that it gets, in its snapshot. A later message of another trace becomes a link.
+ * - Without a tracer the sender's context is passed on unchanged. With one, the instance's first span takes its place.
+ * - A `traceparent` header that the model sets is left alone.
+ * - Spans end only after the commit, so a batch that is rolled back or run again exports none.
  */
 import { partsOf, type TraceContext } from '../../base/trace-context.ts';
 import type { SendEffect } from '../core/state/effect.ts';

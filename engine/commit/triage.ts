@@ -1,10 +1,10 @@
 /**
- * The turns of a batch between their locks and their answers: does what a turn settles hold, what must
- * be applied, and what became of it.
+ * Decides which turns of a batch can be applied once their rows are locked, and afterwards works out
+ * the answer of each.
  *
- * G1 Every turn has exactly one answer.
- * G2 A row is settled only for a turn that was applied, or whose message was recorded before; a refused
- *    completion leaves its task where it is.
+ * - Every turn has exactly one answer.
+ * - A row is settled only for a turn that was applied, or whose message was recorded before; a refused
+ *   completion leaves its task where it is.
  */
 import type { EngineError } from '../../base/engine-error.ts';
 import { outcomeOf } from '../ports/task-completion.ts';
@@ -34,7 +34,7 @@ import { holdsTrigger, isTrigger, TriggerOutcomes, triggerText } from './read/tr
 import { taskEntry } from './task-entry.ts';
 import type { SettledRows } from './write/write.ts';
 
-/** Refusals of a timer that say that its row has no meaning any more. */
+/** With these refusals, a timer's wait has gone and its row is obsolete. */
 const waitGoneCodes: ReadonlySet<string> = new Set([
   'SUTRA.CORE.WAIT_GONE',
   'SUTRA.CORE.INSTANCE_ENDED',
@@ -50,9 +50,9 @@ export class Triage {
   readonly #ends = new Map<number, AttemptEnd>();
   readonly #answers = new Map<number, TurnAnswer>();
   readonly #rejected: string[] = [];
-  /** Tasks already taken by an earlier turn of this batch: one completion each. */
+  /** Earlier turns of this batch have taken these tasks. A batch decides only one call for each task. */
   readonly #takenTasks = new Set<string>();
-  /** Instances that an earlier turn of this batch may migrate: a task of theirs was read as that of the old model. */
+  /** An earlier turn of this batch may migrate these instances, whose tasks were read under the old model. */
   readonly #migrated = new Set<string>();
   /** Earlier turns of this batch have taken these stored messages, each of which may be taken only once. */
   readonly #takenMessages = new Set<string>();
@@ -94,7 +94,7 @@ export class Triage {
       isBroadcast: turn.isBroadcast,
       dedup: turn.dedup,
       settlesOnly: false,
-      // A stored message is no delivery of a call: what it answers is withdrawn as for any other.
+      // A stored message is not a call's own delivery, so the request that it answers must still be withdrawn.
       settlesDelivery: settles !== null && !isStoredMessage(settles),
       partId:
         settles?.kind === 'timer' ? (this.#locked.timers.get(timerText(settles))?.partId ?? null) : null,
@@ -124,7 +124,7 @@ export class Triage {
     );
   }
 
-  /** How the row that a turn settles is named among those that are locked, and whether it is one of them. */
+  /** Returns the key of the row that a turn settles, and whether this batch has locked that row. */
   #rowOf(settles: Exclude<Settlement, TaskSettlement>): { readonly key: string; readonly holds: boolean } {
     if (isTrigger(settles)) return { key: triggerText(settles), holds: holdsTrigger(settles, this.#locked) };
     if (settles.kind === 'outbox') return { key: settles.id, holds: this.#locked.outboxIds.has(settles.id) };

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import { aliasText } from '../core/data/aliases.ts';
 
-/** 132 bits. */
+/** The digest has 132 bits. */
 function digest(parts: readonly unknown[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('base64url').slice(0, 22);
 }

@@ -52,7 +52,7 @@ export function channelBufferPlan(
   };
 }
 
-/** Alias names with their values. An instance whose send is echoed has its id under no name. */
+/** Returns the alias names and values that a later wait could match. The instance id of an echoed send has the name null. */
 function laterKeys(
   route: ChannelRoute,
   message: InboundMessage,

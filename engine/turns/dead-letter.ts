@@ -11,7 +11,7 @@ import type { DeadLetterWrite } from '../store/dead-letters.ts';
 import { startsOf } from './message-targets.ts';
 import type { SignalSettlement, StartTimerSettlement } from './turn.ts';
 
-/** A failure of the engine's own must not cost a start or a signal. */
+/** Tells whether a refusal is permanent. The engine's own failure never is, so that it loses no start or signal. */
 export function isForGood(error: EngineError): boolean {
   return error.attributes['retryable'] === false && error.code !== 'SUTRA.INTAKE.TURN_FAILED';
 }
@@ -19,7 +19,7 @@ export function isForGood(error: EngineError): boolean {
 /** A channel would repeat these refusals for any sender. A body that is too large to read is also too large to keep. */
 const refusedByChannel = /^SUTRA\.(?:CODEC|INBOUND)\./;
 
-/** Does the message go to the dead letters, if its channel keeps them? */
+/** Tells whether a refused message becomes a dead letter, if its channel keeps them. */
 export function isMessageForGood(error: EngineError): boolean {
   if (error.attributes['retryable'] !== undefined) return isForGood(error);
   return refusedByChannel.test(error.code) && error.code !== 'SUTRA.CODEC.PAYLOAD_TOO_LARGE';

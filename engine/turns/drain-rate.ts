@@ -10,10 +10,10 @@ const memoryMs = 1_000;
 export class DrainRate {
   #turns = 0;
   #ms = 0;
-  /** When turns were taken and others stayed behind; null: none stayed. */
+  /** The last time at which turns were taken and others kept waiting. It is null if the queue ran empty. */
   #since: number | null = null;
 
-  /** Turns were taken just now, and others stay behind or do not. */
+  /** Notes that `count` turns have just left the queue, and whether others still wait. */
   left(count: number, hasMore: boolean, nowMs: number): void {
     if (!hasMore) {
       this.#turns = 0;
@@ -27,7 +27,7 @@ export class DrainRate {
     this.#since = hasMore ? nowMs : null;
   }
 
-  /** How long one would wait behind `count` others; 0 while that is not known. */
+  /** Estimates how long a turn would wait after `count` others. Returns 0 while the rate is unknown. */
   waitMs(count: number): number {
     return this.#turns === 0 ? 0 : (count * this.#ms) / this.#turns;
   }

@@ -13,7 +13,7 @@ export function instanceOfKey(key: string): string | null {
   return implicitKey.exec(key)?.[1] ?? null;
 }
 
-/** The part of the instance's snapshot from which the key's call or send came; null: none. */
+/** Returns the part of the snapshot from which the key's call or send came, or null. */
 export function partOfKey(key: string): number | null {
   if (!key.includes('.')) return null;
   const digits = implicitKey.exec(key)?.[2];
@@ -21,7 +21,7 @@ export function partOfKey(key: string): number | null {
   return partId !== null && partId <= MAX_PART_ID ? partId : null;
 }
 
-/** The called instance in which the key's call or send was made; 0: the root. */
+/** Returns the called instance in which the key's call or send was made, or 0 for the root instance. */
 export function callOfKey(key: string): number {
   return Number(/^[-0-9a-f]{36}:[0-9.]*in([0-9]{1,10})-/.exec(key)?.[1] ?? 0);
 }

@@ -2,8 +2,8 @@
  * The parts of one instance within a batch: those that were read, those that its turns created, and the resulting writes.
  * Source: S6 of `engine/core/state/snapshot.ts`.
  *
- * P1 A part that was given to no turn is unchanged, whether or not it was read.
- * P2 Only changes are written. A part that is created and removed within the batch causes no write.
+ * - A part that was given to no turn is unchanged, whether or not it was read.
+ * - Only changes are written. A part that is created and removed within the batch causes no write.
  */
 import { encodePart } from '../core/state/snapshot-codec.ts';
 import type { Part, Snapshot } from '../core/state/snapshot.ts';
@@ -34,14 +34,14 @@ export interface PartWrites {
 const nothingRead: PartsRead = { parts: new Map(), areAll: false };
 
 export class InstanceParts {
-  /** No part of the instance is stored that is not here. */
+  /** Every stored part of the instance has been read. */
   readonly areAllKnown: boolean;
   readonly #read: ReadonlyMap<number, StoredPart>;
   readonly #mayBeStored: boolean;
-  /** Null until there is one. */
+  /** The current parts by id. The map is null until it gets its first part. */
   #present: Map<number, Part> | null = null;
 
-  /** `snapshot` null: the instance is started by this batch, so none of its parts is stored. */
+  /** The snapshot is null if this batch starts the instance, which then has no stored parts. */
   constructor(snapshot: Snapshot | null, read: PartsRead | null) {
     const { parts, areAll } = read ?? nothingRead;
     this.#mayBeStored = snapshot !== null && hasParts(snapshot);
@@ -73,12 +73,12 @@ export class InstanceParts {
     (this.#present ??= new Map()).set(part.id, part);
   }
 
-  /** The instance has ended and something may be stored of it. */
+  /** The database may hold parts of the instance, which must be deleted when it ends. */
   get mayBeStored(): boolean {
     return this.#mayBeStored || this.#read.size > 0;
   }
 
-  /** Some were read or made. */
+  /** The batch has read or created at least one part. */
   get areAny(): boolean {
     return (this.#present?.size ?? 0) + this.#read.size > 0;
   }
@@ -98,7 +98,7 @@ export class InstanceParts {
   }
 }
 
-/** A token waits for frames that are parts. */
+/** Tells whether one of the snapshot's loops keeps its iterations in parts. */
 export function hasParts({ tokens }: Snapshot): boolean {
   return tokens.some((token) => token.loop?.isParted === true);
 }

@@ -44,7 +44,7 @@ type MigratedCallEffect = Extract<Effect, { readonly kind: 'callMigrated' }>;
 export class InstanceWork {
   /** The origin follows the deployment of the snapshot, which a migration changes. */
   origin: InstanceOrigin;
-  /** Null for an instance that this batch starts. */
+  /** The snapshot as it was read, or null if this batch starts the instance. */
   readonly readSnapshot: Snapshot | null;
   readonly readTurn: number;
   snapshot: Snapshot | null;
@@ -63,7 +63,7 @@ export class InstanceWork {
   timersSet: Map<number, { elementId: string; dueAtMs: number; partId: number | null }> | null = null;
   timersCleared: Set<number> | null = null;
   readonly aliases: AliasEffect[] = [];
-  /** Other deployments whose processes it has called. */
+  /** The other deployments whose processes the instance has called. */
   calls: Set<string> | null = null;
   /** This maps the call id of each called instance that has changed to its change. */
   calledInstances: Map<number, CalledInstanceEffect> | null = null;
@@ -75,7 +75,7 @@ export class InstanceWork {
   inboundTraces: Map<number, TraceContext> | null = null;
   /** An operator has cancelled the instance, so its undelivered rows are withdrawn, including sends that await no answer. */
   isCancelled = false;
-  /** The first reply of this batch; an earlier turn's reply stays (the writes see to it). */
+  /** The instance's first reply in this batch. The writes do not replace the reply of an earlier commit. */
   reply: StoredReply | null = null;
 
   constructor(
@@ -110,7 +110,7 @@ export class InstanceWork {
     return this.snapshot === null || parts.length === 0 ? this.snapshot : { parts, ...this.snapshot };
   }
 
-  /** Takes one applied turn in. `cause` says what brought it, for the journal; `choice` what it was given. */
+  /** Adds an applied turn. The journal records its `cause`, and `choice` names the parts that the turn was given. */
   apply(
     snapshot: Snapshot,
     effects: readonly Effect[],
@@ -127,10 +127,7 @@ export class InstanceWork {
     this.journal.push({ turn: this.turn, entries });
   }
 
-  /**
-   * A call's answer came through another door than its own delivery: what is left of the delivery, an
-   * outbox row or a parked task, is no longer wanted. To be called before `apply`.
-   */
+  /** Withdraws a call's outbox row or task when its answer has come another way, such as by a message. Call this before `apply`. */
   withdrawAnswered(stimulus: Stimulus): void {
     if (stimulus.kind !== 'message' || stimulus.key === null) return;
     const { key } = stimulus;
@@ -139,18 +136,18 @@ export class InstanceWork {
     if (this.snapshot?.waits.some(isCall) === true || part?.waits.some(isCall) === true) this.#withdraw(key);
   }
 
-  /** To be called after `apply`. The answer to a call is part of the instance's own trace, and brings none. */
+  /** Notes the sender's trace; call it after `apply`. The answer to a call belongs to the instance's own trace. */
   noteTrace(stimulus: Stimulus): void {
     const { kind } = stimulus;
     if (kind !== 'start' && kind !== 'signal' && (kind !== 'message' || stimulus.key !== null)) return;
     const message = kind === 'signal' ? null : stimulus.message;
     const given = kind === 'message' ? undefined : stimulus.trace;
-    // A CloudEvent may have it as an attribute.
+    // A CloudEvent may carry the trace as an attribute.
     const trace = given ?? (message && (traceOf(message.headers) ?? traceOf(message.event)));
     if (trace !== null) (this.inboundTraces ??= new Map()).set(this.turn, trace);
   }
 
-  /** To be called after `apply`: nothing is sent after a cancellation but the jobs of `canceling` task listeners. */
+  /** Drops the instance's sends, except the jobs of `canceling` task listeners. Call it after `apply`. */
   cancel(): void {
     this.isCancelled = true;
     const spared = this.sends.filter((send) => send.idempotencyKey.includes('canceling-'));
@@ -206,10 +203,10 @@ export class InstanceWork {
         this.signals.push(effect);
         return;
       case 'recordWritten':
-        // Records belong to the tenant, not to the instance: the batch's `RecordView` has taken it.
+        // Records belong to the tenant and not to the instance, so the batch's `RecordView` handles this effect.
         return;
       case 'publicationReceived':
-        // The batch's `Publication` has taken it.
+        // The batch's `Publication` handles this effect.
         return;
       case 'reply':
         this.#reply(effect);
@@ -220,7 +217,7 @@ export class InstanceWork {
           (this.warnings ??= []).push(effect);
         return;
       case 'statusChanged':
-        // The snapshot carries the status; the effect is for readers of effects alone.
+        // The snapshot already has the status. This effect serves only code that reads no snapshot.
         return;
     }
   }

@@ -149,7 +149,7 @@ export function keyedTargets(route: ChannelRoute, message: InboundMessage, budge
 }
 
 /**
- * Null when no alias of the channel's waits has a value in this message.
+ * Returns null if no alias of the channel's waits has a value in this message.
  * @param fallback stands for the value of an alias that gives null
  */
 export function aliasTarget(

@@ -34,14 +34,14 @@ export function orderValuesOf(
       );
       return key.kind === 'text' ? [{ name, value: key.text }] : [];
     } catch (error) {
-      // The aliases of waits need not fit a start, and its own are judged by its turn.
+      // The aliases of waits need not fit a start's message, and the turn reports errors in the start's own aliases.
       if (error instanceof EngineError) return [];
       throw error;
     }
   });
 }
 
-/** Digests without spaces, each once. */
+/** Returns a digest for each distinct alias value. The digests have no spaces. */
 export function orderKeysOf(
   { tenant, module, channel }: ChannelName,
   values: readonly AliasValue[],

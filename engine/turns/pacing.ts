@@ -4,11 +4,11 @@
  * A place at the head of a batch is not enough for a completion: its worker also waits for the thread, several times for
  * each task. If the thread takes in every message that it can, tasks pile up and few are done.
  *
- * P1 Messages are paced only while three things hold: they have queued for a while, the engine is saturated, and
- *    continuing turns keep coming. So time that absent or slow workers leave unused still goes to messages.
- * P2 An instance that ends makes room for one message. Any other continuing turn makes room for a fraction of one, so that
- *    messages also get in beside instances that never end.
- * P3 A message that has waited for twice `maxWaitMs` is not held back.
+ * - Messages are paced only while three things hold: they have queued for a while, the engine is saturated, and
+ *   continuing turns keep coming. So time that absent or slow workers leave unused still goes to messages.
+ * - An instance that ends makes room for one message. Any other continuing turn makes room for a fraction of one, so that
+ *   messages also get in beside instances that never end.
+ * - A message that has waited for twice `maxWaitMs` is not held back.
  */
 import type { TurnAnswer } from './turn.ts';
 
@@ -20,7 +20,7 @@ export interface PacingOptions {
   readonly busyShare: () => number;
 }
 
-/** A shorter wait is a burst, or clients that wait for their answers. A guess: ten batches under load. */
+/** A shorter wait only shows a burst, or clients that wait for their answers. It is a guess: ten batches under load. */
 const QUEUED_MS = 100;
 /**
  * The engine is saturated if its thread is full. If the database fills first, the thread is only half busy, but many
@@ -37,7 +37,7 @@ const MEMORY_MS = 50;
 const RETURN_MS = 250;
 const ROOM_PER_STEP = 1 / 8;
 
-/** The function answers how much of the time since its last call the thread was busy: 0 to 1. */
+/** Returns a function that gives the share of time, from 0 to 1, that the thread was busy since its last call. */
 export function eventLoopShare(): () => number {
   let last = performance.eventLoopUtilization();
   return () => {
@@ -61,7 +61,7 @@ export class Pacing {
     this.#options = options;
   }
 
-  /** How many messages the next batch may take. @param waitMs of the oldest one */
+  /** Returns how many messages the next batch may take. @param waitMs how long the oldest message has waited */
   room(waitMs: number, nowMs: number): number {
     if (waitMs <= QUEUED_MS || waitMs >= 2 * this.#options.maxWaitMs) return Infinity;
     const isContinued = this.#continuingCount > 0 || nowMs - this.#continuedAt < RETURN_MS;
@@ -98,7 +98,7 @@ export class Pacing {
   }
 }
 
-/** An instance that ends in the turn that starts it was no earlier work. */
+/** Tells whether the turn has ended an instance that an earlier commit started. */
 function endsInstance(answer: TurnAnswer | undefined): boolean {
   return (
     answer?.kind === 'applied' && answer.instances.some(({ isNew, status }) => !isNew && status !== 'running')

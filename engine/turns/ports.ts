@@ -48,9 +48,9 @@ export interface SentPort {
 
 export interface LoopbackPort {
   /**
-   * The delivery of a call's request is given up: if the call has `q:retry`, the row goes, and the call has another
-   * attempt or its instance the failure.
-   * @returns false: nobody takes it over, and the row is untouched
+   * Gives up the delivery of a call's request. If the call has `q:retry`, the row is deleted, and the call gets another attempt
+   * or its instance gets the failure.
+   * @returns false if no call takes the failure, in which case the row is unchanged
    */
   failFromOutbox(delivery: Delivery, failure: CallFailure): Promise<boolean>;
   /**

@@ -12,7 +12,7 @@ export function instanceTarget(
   return { kind: 'instance', instanceId, scope: null, stimulus };
 }
 
-/** @throws EngineError of a refused turn. */
+/** @throws EngineError if the turn was refused */
 export function settledTurn(answer: TurnAnswer): SettledTurn {
   switch (answer.kind) {
     case 'applied':

@@ -8,7 +8,7 @@ export interface DryTurn {
   readonly before: Snapshot;
   readonly after: Snapshot;
   readonly effects: readonly Effect[];
-  /** Joins that would wait in vain. */
+  /** These joins would wait for a token that cannot come. */
   readonly deadJoins: readonly string[];
 }
 
@@ -20,7 +20,7 @@ export interface TurnPreview {
   readonly waits: readonly WaitPreview[];
   /** The turn would open these of the `waits`. */
   readonly newWaits: readonly WaitPreview[];
-  /** Waits that are there now and would be over: of calls the task or the delivery goes with them. */
+  /** The turn would end these waits. A call's task or delivery would be withdrawn with its wait. */
   readonly endedWaits: readonly WaitPreview[];
   readonly sends: readonly { readonly elementId: string; readonly channel: string }[];
   readonly signals: readonly { readonly elementId: string; readonly name: string }[];
@@ -38,7 +38,7 @@ interface Change {
   readonly name: string | null;
 }
 
-/** These have a field of their own in the preview, or only record a change. Any other, also a future one, is among `changes`. */
+/** These effects have their own field in the preview, or only record a change. Every other kind is listed in `changes`. */
 const SHOWN_EFFECTS: ReadonlySet<Effect['kind']> = new Set([
   'send',
   'signalThrown',

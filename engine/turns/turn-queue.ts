@@ -27,18 +27,18 @@ import { isFollower, isQueued, isRetriedByLoop, type TurnAnswer, type TurnReques
 import { WaitingTurns, type Batch } from './waiting-turns.ts';
 
 export interface TurnQueueOptions {
-  /** Batches that commit at the same time. */
+  /** At most this many batches commit at the same time. */
   readonly maxConcurrent: number;
-  /** A batch begins beside another one at once only when so many turns wait. */
+  /** A batch begins at once beside another only if this many turns wait. */
   readonly minBeside: number;
   /** Pacing begins only when more messages wait, or one is refused. Fewer can come from one client's connection pool. Default: `maxBatch`. */
   readonly maxUnpaced?: number;
-  /** Turns a batch: past a few hundred a larger batch only adds latency. */
+  /** A batch has at most this many turns. Beyond a few hundred, a larger batch only adds latency. */
   readonly maxBatch: number;
   readonly maxInFlight: number;
   readonly maxWaitMs: number;
   readonly run: (turns: readonly TurnRequest[]) => Promise<readonly TurnAnswer[]>;
-  /** Called for each turn that Q3 or Q6 refuses. Default: nobody. */
+  /** This is called for each turn that is refused for lack of capacity (Q3, Q6). */
   readonly refused?: (refusal: TurnRefusal) => void;
   /** Default: this process's monotonic clock. */
   readonly nowMs?: () => number;
@@ -65,16 +65,16 @@ const maxBusy = 20;
 const maxBusyDelayMs = 250;
 
 /**
- * The longest wait for the end of a round of I/O events. While requests come faster than they are refused, a round does
- * not end for up to 48 times 1,024 events (libuv asks for more before anything else has its turn): seconds. A guess.
+ * A batch waits at most this long for the end of a round of I/O events; the time is a guess. Under a flood of requests a round
+ * can take seconds, because libuv polls up to 48 times for 1,024 events before it runs anything else.
  */
 const maxRoundMs = 5;
 
-/** Guesses: a commit on a local disk takes less than the first; above the second, statements are what is short, not time. */
+/** Both are guesses. A commit on a local disk is quicker, and a busier thread has no time for a second batch's statements. */
 const besideAfterMs = 5;
 const maxBusyShare = 0.5;
 
-/** A guess: short against the time over which `Pacing` averages. */
+/** Paced messages are checked again after this long. It is a guess, and short beside the time over which `Pacing` averages. */
 const lookAgainMs = 2;
 
 export class TurnQueue implements Service {
@@ -89,9 +89,9 @@ export class TurnQueue implements Service {
   readonly #refusals = new Map<string, EngineError>();
   /** At this time the next batch was deferred to the end of the round of I/O events. It is null if none is deferred. */
   #scheduledAt: number | null = null;
-  /** Looks whether a small batch is to begin beside the one under way. */
+  /** This timer checks whether a second, small batch should begin. */
   #besideTimer: NodeJS.Timeout | null = null;
-  /** Looks again at messages that are held back. */
+  /** This timer checks again whether paced messages may enter a batch. */
   #pacingTimer: NodeJS.Timeout | null = null;
   #refusedAt = -Infinity;
   #inFlight = 0;
@@ -115,7 +115,7 @@ export class TurnQueue implements Service {
     return this.#inFlight;
   }
 
-  /** How long the oldest message has waited for its place in a batch; 0: none does. */
+  /** Returns how long the oldest message has waited for its place in a batch, or 0 if none waits. */
   get newWaitMs(): number {
     return this.#waiting.newWaitMs(this.#nowMs());
   }
@@ -223,7 +223,7 @@ export class TurnQueue implements Service {
     });
   }
 
-  /** Called by each message that comes, so that a flood of them drives the queue that it would otherwise hold up. */
+  /** Begins an overdue batch. Each arriving message calls this, so that a flood of messages cannot delay the batch. */
   #beginOverdue(): void {
     if (this.#scheduledAt !== null && this.#nowMs() - this.#scheduledAt > maxRoundMs) this.#begin();
   }
@@ -271,7 +271,7 @@ export class TurnQueue implements Service {
     }, lookAgainMs);
   }
 
-  /** Begins a small batch beside the one under way, should that one still be under way then and the thread idle. */
+  /** Starts a second, small batch after a short wait, if the first is still committing and the thread is idle. */
   #considerBeside(): void {
     if (this.#besideTimer !== null || this.#batchCount === 0 || this.#waiting.count === 0) return;
     const besides = this.#finishedCount;
@@ -336,7 +336,7 @@ export class TurnQueue implements Service {
   }
 }
 
-/** A turn that settles something, or an operator's command to an instance: whatever a message from outside is not. */
+/** Tells whether a turn continues accepted work, as a completion, a timer or an operator's command does. */
 function isOfBegunWork({ settles, targets }: TurnRequest): boolean {
   if (settles !== null) return !isQueued(settles);
   const [first] = targets;

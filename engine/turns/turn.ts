@@ -17,7 +17,7 @@ import type { ItemKey, SettledItem } from '../store/operations/items.ts';
 import type { JournalEntry } from './instance-work.ts';
 import type { DryTurn } from './turn-preview.ts';
 
-/** Start one new instance under an id that was drawn before the batch. */
+/** This target starts a new instance, whose id was chosen before the batch. */
 export interface StartTarget {
   readonly kind: 'start';
   readonly instanceId: string;
@@ -32,18 +32,18 @@ export interface StartTarget {
   readonly refusal?: EngineError;
 }
 
-/** Give the stimulus to an instance that exists. */
+/** This target gives the stimulus to an existing instance. */
 export interface InstanceTarget {
   readonly kind: 'instance';
   readonly instanceId: string;
-  /** A key from outside reaches only instances of the sender's module; null: any, an operator's command. */
+  /** A key from outside reaches only instances of the sender's module. With null, as for an operator's command, any is reached. */
   readonly scope: { readonly tenant: string; readonly module: string } | null;
   readonly stimulus: Exclude<Stimulus, { kind: 'start' }>;
   /** The turn is refused as busy unless the instance has had exactly this many turns. */
   readonly atTurn?: number;
 }
 
-/** Give the message to whoever registered one of these alias values. */
+/** This target gives the message to the instances that have registered one of these alias values. */
 export interface AliasTarget {
   readonly kind: 'alias';
   readonly keys: readonly AliasKey[];
@@ -76,7 +76,7 @@ export interface OutboxSettlement {
   readonly id: string;
 }
 
-/** A signal on its way. */
+/** The row of a signal's delivery to one receiver. */
 export interface SignalSettlement {
   readonly kind: 'signal';
   readonly id: number;
@@ -88,7 +88,7 @@ export interface SignalStart extends LetterStart {
   readonly tenant: string;
   readonly module: string;
   readonly name: string;
-  /** An encoded value. */
+  /** The payload is a value in its stored encoding. */
   readonly payload: string;
 }
 
@@ -158,7 +158,7 @@ export type Settlement =
   | SentSettlement
   | WaitingSettlement;
 
-/** A new message that the database keeps in order. If it is not taken, its own loop tries it again. */
+/** Tells whether the turn takes a new message that the database has queued. Its own loop retries such a message. */
 export function isQueued(settles: Settlement | null): boolean {
   return settles?.kind === 'sent' || settles?.kind === 'waiting';
 }
@@ -171,7 +171,7 @@ export function isRetriedByLoop(settles: Settlement | null): boolean {
 
 export interface BufferPlan {
   readonly message: BufferedMessage;
-  /** How long to keep a message that has just arrived. Zero: it is not kept. */
+  /** A message that has just arrived is buffered for this long. With zero, it is not buffered. */
   readonly keepMs: number;
   /** This is the message's place in the buffer, or null if it has just arrived. */
   readonly position: number | null;
@@ -180,11 +180,11 @@ export interface BufferPlan {
 }
 
 export interface TurnRequest {
-  /** Decides the shard: turns of one instance meet in one, so that they never contend. */
+  /** Turns with the same key run in order, so that the turns of one instance never contend for its lock. */
   readonly shardKey: string;
   readonly dedup: InboxKey | null;
   readonly settles: Settlement | null;
-  /** Alternatives in order; the first that is not refused for want of a wait is taken. */
+  /** The targets are tried in order, and the next is tried only if a target has no matching wait. */
   readonly targets: readonly Target[];
   /** All start targets are taken together: a broadcast. */
   readonly isBroadcast: boolean;
@@ -209,9 +209,9 @@ export interface InstanceAfterTurn {
   readonly status: 'running' | 'completed' | 'terminated' | 'failed';
   readonly failure: { readonly code: string; readonly message: string } | null;
   readonly reply: StoredReply | null;
-  /** The commit started it. */
+  /** This commit has started the instance. */
   readonly isNew: boolean;
-  /** The instance had so many turns before the commit, and has `turn` after it. */
+  /** The instance had this many turns before the commit, and has `turn` after it. */
   readonly readTurn: number;
   readonly turn: number;
 }
@@ -229,7 +229,7 @@ export type TurnAnswer =
   | {
       readonly kind: 'applied';
       readonly instances: readonly InstanceAfterTurn[];
-      /** The called instance, in the first of them, that has received the message. */
+      /** The id of the called instance that has received the message, within the first of `instances`. */
       readonly callId?: number;
       readonly task: TaskFacts | null;
     }
@@ -241,11 +241,11 @@ export type TurnAnswer =
     }
   /** A receipt says that this very completion was accepted before. */
   | { readonly kind: 'replayed'; readonly task: TaskFacts }
-  /** A dry turn: what it would have done. */
+  /** A dry turn is answered with the changes that it would have made. */
   | { readonly kind: 'previewed'; readonly turn: DryTurn }
   /** The row that the turn would settle has already gone. */
   | { readonly kind: 'gone' }
-  /** Locked elsewhere: try again later. */
+  /** A row that the turn needs is locked elsewhere, so the turn must be tried again later. */
   | { readonly kind: 'busy' }
   | { readonly kind: 'refused'; readonly error: EngineError };
 

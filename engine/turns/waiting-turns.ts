@@ -35,8 +35,8 @@ export interface Batch<Turn> {
 const minNew = 32;
 
 /**
- * How long continuing turns count as being there after the last was taken: a worker's way from one completion over a
- * fetch to the next, with room. Shorter, and new turns fill a batch whenever the workers are all on their way.
+ * Continuing turns count as present for this long after the last was taken, which covers a worker's time from one completion to
+ * its next. With a shorter time, new turns would fill a batch whenever all workers are between calls.
  */
 const continuedMs = 250;
 
@@ -50,7 +50,7 @@ interface Entry<Turn> {
 interface Lane<Turn> {
   readonly key: string;
   readonly waiting: Line<Entry<Turn>>;
-  /** The batch that has the key. */
+  /** The batch that currently holds the lane's key. */
   batch: Batch<Turn> | null;
 }
 
@@ -81,7 +81,7 @@ class Line<Item> {
     if (link === null) return null;
     this.#first = link.next;
     if (link.next === null) this.#last = null;
-    // A link that has grown old would keep all turns behind it alive until the next full collection.
+    // A link in the heap's old generation would keep all later turns alive until the next full garbage collection.
     link.next = null;
     return link.item;
   }
@@ -108,7 +108,7 @@ export class WaitingTurns<Turn extends WaitingTurn> {
   }
 
   /**
-   * How long the oldest new turn has waited for its place; 0: none does. One that waits for its key is not counted: a
+   * Returns how long the oldest new turn has waited, or 0 if none waits. A turn that waits for its key is not counted, because a
    * single busy instance is no overload.
    */
   newWaitMs(nowMs: number): number {
@@ -116,7 +116,7 @@ export class WaitingTurns<Turn extends WaitingTurn> {
     return first === null ? 0 : nowMs - first.since;
   }
 
-  /** How long a new turn would wait that came now: by those before it, and how fast they leave. */
+  /** Estimates how long a new turn would wait if it came now, from the queue's length and its drain rate. */
   nextNewWaitMs(nowMs: number): number {
     return Math.max(this.newWaitMs(nowMs), this.#newRate.waitMs(this.#new.count));
   }
@@ -135,7 +135,7 @@ export class WaitingTurns<Turn extends WaitingTurn> {
     lines.count += 1;
   }
 
-  /** At most `max` turns, of which `maxNew` are new. Fewer where the others' keys are in other batches; their keys until `release`. */
+  /** Takes up to `max` turns whose keys are in no other batch, at most `maxNew` of them new. It holds the keys until `release`. */
   take(max: number, nowMs: number, maxNew = Infinity): Batch<Turn> {
     const batch: Batch<Turn> = { turns: [], lanes: new Set() };
     const isContinued = this.#continuing.count > 0 || nowMs - this.#continuedAt < continuedMs;
@@ -145,7 +145,7 @@ export class WaitingTurns<Turn extends WaitingTurn> {
     const newRoom = Math.min(maxNew, isContinued ? Math.max(minNew, continuing) : max);
     this.#pick(this.#new, batch, Math.min(max, continuing + newRoom));
     this.#newRate.left(newBefore - this.#new.count, this.#new.count > 0, nowMs);
-    // Places that no new turn could take.
+    // Continuing turns fill the places that no new turn could take.
     const before = batch.turns.length;
     this.#pick(this.#continuing, batch, max);
     if (continuing > 0 || batch.turns.length > before) this.#continuedAt = nowMs;
@@ -166,7 +166,7 @@ export class WaitingTurns<Turn extends WaitingTurn> {
     return turn.isContinuing ? this.#continuing : this.#new;
   }
 
-  /** Until the batch has `max`. */
+  /** Adds turns of one kind until the batch has `max` turns. */
   #pick({ arrived, freed }: Lines<Turn>, batch: Batch<Turn>, max: number): void {
     while (batch.turns.length < max) {
       const lane = freed.shift();
@@ -182,7 +182,7 @@ export class WaitingTurns<Turn extends WaitingTurn> {
     }
   }
 
-  /** All of one kind at the lane's head: they came before whatever else waits, and share the batch that has the key. */
+  /** Takes the skipped turns of one kind from the lane's head. They came before all other waiting turns, and share one batch. */
   #takeAside(lane: Lane<Turn>, batch: Batch<Turn>, max: number): void {
     const isContinuing = lane.waiting.first?.turn.isContinuing;
     for (;;) {

@@ -24,7 +24,7 @@ _PAUSE_SECONDS = 1
 
 @dataclass(frozen=True)
 class ClientCredentials:
-    """For the OAuth 2.0 client credentials grant."""
+    """The SDK gets its tokens with these, by the OAuth 2.0 client credentials grant."""
 
     token_url: str
     client_id: str
@@ -65,7 +65,7 @@ class Authorizer:
 
     @property
     def ends_at(self) -> float:
-        """When calls will begin to fail. Never, while renewals succeed."""
+        """Returns the time at which calls will begin to fail. It is infinite while renewals succeed."""
         held = self._held
         return held.expires_at if held is not None and (self.is_fixed or self._has_failed) else inf
 
@@ -101,7 +101,7 @@ class Authorizer:
                     held = _Held(_request_token(auth, self._tls))
                 else:
                     held = _Held(auth if isinstance(auth, str) else auth())
-                # The same token again expires when it did before.
+                # If the provider returns the same token, its expiry has not moved, so the renewal has failed.
                 self._held, self._has_failed = held, old is not None and held.header == old.header
             return held
         except Exception as error:

@@ -37,7 +37,7 @@ class Listener:
     on_cancel: Callable[[str, CallError], None]
     on_late_reply: Callable[[bytes], None]
     answer: Callable[[str, bytes], bytes]
-    """Gives the result of a query, by its name and request."""
+    """Returns the result of a query, by its name and request."""
 
 
 class Connection:
@@ -171,7 +171,7 @@ class Connection:
             kind, body = "query-result", self._listener.answer(name, request)
             if len(body) > self.max_body_bytes:
                 raise ValueError(f"the result has more than {self.max_body_bytes} bytes")
-        # Also SystemExit: every query must be answered.
+        # This catches SystemExit too, because every query must be answered.
         except BaseException as error:
             kind, body = "query-failure", dumps({"message": (str(error) or type(error).__name__)[:1_000]}).encode()
         self.send({"type": kind, "queryId": query_id}, body)

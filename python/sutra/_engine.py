@@ -87,7 +87,7 @@ class Engine:
         raise error_of(answer, self.fields_of(answer))
 
     def headers(self) -> dict[str, str]:
-        """Those of every call, with names in lower case."""
+        """Returns the headers that every call gets, with names in lower case."""
         try:
             own = self._headers() if callable(self._headers) else self._headers
         except Exception as error:
@@ -96,7 +96,7 @@ class Engine:
         return {name.lower(): text for name, text in {**own, **auth}.items()}
 
     def fields_of(self, answer: Answer) -> Json:
-        """Empty if the answer is no JSON object."""
+        """Returns the answer's JSON object, or an empty one if the answer is anything else."""
         try:
             value = self.parse_json(answer.body)
         except (ValueError, RecursionError):

@@ -28,7 +28,7 @@ class Fetcher:
     call_timeout: float
     max_backoff: float
     registration: Json | None
-    """The request, until it has been made."""
+    """The request that registers the worker, or None once no registration is needed."""
     max_tasks: int = 10_000
     _is_registered: bool = False
 
@@ -82,7 +82,7 @@ class Fetcher:
         left = lock_end - server_now
         duration = self.lock_duration or (floor(left) if left >= 2 else max(left / 3, 0.1))
         deadline = min(inf if at is None else timestamp(at) for at in (task.deadline, task.attempt_deadline))
-        # A lock that the deadline has cut says nothing about the time between them.
+        # If the deadline has shortened the lock, only the answer's date tells how much time is left.
         until_deadline = deadline - server_now if deadline <= lock_end else duration + deadline - lock_end
         lock = self._lock_of(wire)
         lock.duration, lock.has_contract = duration, task.effect is not None
@@ -94,7 +94,7 @@ class Fetcher:
         return Lock(self.engine, self.worker_id, wire["id"], wire["lockToken"], self.call_timeout, self.max_backoff)
 
     def _learn_ceiling(self, error: CallError) -> bool:
-        """The size of a fetch, and a wait that nobody asked for, keep to the engine's ceilings."""
+        """Lowers the size of a fetch, and the default wait, to the engine's ceilings."""
         field, limit = error.attributes.get("field"), error.attributes.get("limit")
         if not is_refusal(error):
             return False

@@ -1,4 +1,4 @@
-"""HTTP calls that end in time whatever the peer does: the timeout covers the whole answer, not each read."""
+"""HTTP calls that end in time whatever the server does: the timeout covers the whole answer, not each read."""
 
 import io
 import selectors
@@ -138,6 +138,6 @@ def _read(response: HTTPResponse) -> bytes:
 
 
 def _interrupt(sock: socket.socket) -> None:
-    # The plain socket's method, because that of a TLS socket is not safe beside a read in another thread.
+    # This uses the plain socket's method, because a TLS socket's is not safe while another thread reads.
     with suppress(OSError):
         socket.socket.shutdown(sock, socket.SHUT_RDWR)

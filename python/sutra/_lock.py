@@ -11,7 +11,7 @@ from ._engine import REVOKED, Engine, Json, is_refusal, strange
 from ._time import Backoff, Signal, iso
 from .errors import AbortedError, CallError, DeadlineError, LockLostError, WhyGone, WithdrawnError
 
-# The code decides the class. Its reason counts with an engine before 0.3.0, which gives none.
+# Maps a refusal's code to its error. The reason is used with an engine before 0.3.0, which gives none.
 _LOSSES: dict[str | None, tuple[type[AbortedError], WhyGone]] = {
     "SUTRA.EXTERNAL_TASK.LOCK_LOST": (LockLostError, "lost"),
     "SUTRA.EXTERNAL_TASK.LOCK_HELD": (LockLostError, "lost"),
@@ -29,7 +29,7 @@ _MAX_REPEAT_SECONDS = 900
 
 
 def loss_of(error: CallError) -> AbortedError | None:
-    """None: the error says nothing about the lock."""
+    """Returns the reason to stop the work, or None if the error says nothing about the lock."""
     loss = _LOSSES.get("SUTRA.EXTERNAL_TASK.WITHDRAWN" if error.attributes.get("cancelRequested") else error.code)
     if loss is None or not is_refusal(error):
         return None
@@ -40,7 +40,7 @@ def loss_of(error: CallError) -> AbortedError | None:
 
 @dataclass
 class Lock:
-    """Its times are reckoned on our own monotonic clock, from the moment at which a call was made."""
+    """A lock's times are computed on the worker's monotonic clock, from the moment at which a call was made."""
 
     engine: Engine
     worker_id: str
@@ -103,7 +103,7 @@ class Lock:
             if now >= end:
                 return on_lost(LockLostError("the lock ran out before it was extended"))
             if now < due:
-                # At most a second, because a handler may shorten the lock meanwhile.
+                # The wait is at most a second, because a handler may shorten the lock meanwhile.
                 stop.wait(min(due - now, 1))
                 continue
             try:
@@ -114,7 +114,7 @@ class Lock:
                 if (loss := loss_of(error)) and not stop.is_set():
                     return on_lost(loss)
                 if error.code == "SUTRA.EXTERNAL_TASK.REQUEST_INVALID":
-                    # A channel's own duration is known only nearly, and may be over the ceiling by that.
+                    # The worker only estimates a channel's own duration, which may exceed the ceiling.
                     self.duration = max(self.duration / 2, 1)
                 not_before = monotonic() + (self._capacity_wait(error, refusals) or backoff.next(error.retry_after))
                 refusals += 1

@@ -34,7 +34,7 @@ def report_of(
         if inspect.isawaitable(result):
             result = asyncio.run(_until_aborted(result, aborted))
         return Report("complete", {"completionId": _completion_id(task), **_result_fields(result)})
-    # Also SystemExit and a cancellation: every attempt must have an end.
+    # This catches SystemExit and a cancellation too, because every attempt must have an end.
     except BaseException as error:
         failure = _classified(error, classify)
         if not isinstance(failure, BpmnError):
@@ -57,7 +57,7 @@ def failure_report(task: Task, failure: TaskError, error: BaseException, sends_s
         # The engine keeps less, and marks what it cut.
         errorMessage=(str(failure) or type(error).__name__)[:10_000],
         errorDetails=details[:200_000] or None,
-        # An id gets a failure a receipt, which costs the engine a turn. So only tasks with a contract send one.
+        # A failure with an id gets a receipt, which costs a turn. So only tasks with a contract send the id.
         completionId=task.effect and _completion_id(task),
         outcome=failure.outcome,
         code=failure.code,

@@ -21,7 +21,7 @@ from .errors import CallError
 _PATH = "/sutra/streams"
 # A connection that ends sooner counts as a failure, so that nothing makes the loop spin.
 _STEADY_SECONDS = 1
-# After the drain time, for queries that are still running.
+# After the drain time, queries that are still running get this much longer.
 _FLUSH_SECONDS = 5
 
 
@@ -36,21 +36,21 @@ class Stream:
     on_failed: Callable[[Exception], None]
     _connection: Connection | None = None
     _failure: Exception | None = None
-    """Of the last attempt to connect."""
+    """The error of the last attempt to connect, if it failed."""
     _is_started: bool = False
     _is_draining: bool = False
     _closing: Signal = field(default_factory=Signal)
     _changed: threading.Condition = field(default_factory=threading.Condition)
 
     def start(self) -> None:
-        """It may be called again."""
+        """A second call has no effect."""
         with self._changed:
             if not self._is_started:
                 self._is_started = True
                 spawn("stream", self._keep_connected)
 
     def call(self, head: Json, body: bytes, timeout: float, cancel: Signal | None) -> Answer | None:
-        """None: the call must go over HTTP."""
+        """Returns None if the call must go over HTTP."""
         is_fetch = head["type"] == "fetch"
         if is_fetch:
             self.start()

@@ -98,7 +98,7 @@ class Backoff:
 
 
 def spawn(name: str, work: Callable[[], object]) -> threading.Thread:
-    """A daemon thread, so that a handler that never ends cannot keep the process alive after a stop."""
+    """Starts a daemon thread, so that a handler that never ends cannot keep the process alive after a stop."""
     thread = threading.Thread(target=work, name=f"sutra-{name}", daemon=True)
     thread.start()
     return thread

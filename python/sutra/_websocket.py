@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 _ACCEPT_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 _CONTINUATION, _TEXT, _PING, _PONG = 0x0, 0x1, 0x9, 0xA
 _FINAL = _MASKED = 0x80
-# As much as the answer to a fetch over HTTP may have.
+# A message may be as large as the answer to a fetch over HTTP.
 _MAX_MESSAGE_BYTES = 256 * 2**20
 
 
@@ -57,7 +57,7 @@ class WebSocket:
             length = bytes([_MASKED | 126]) + size.to_bytes(2, "big")
         else:
             length = bytes([_MASKED | 127]) + size.to_bytes(8, "big")
-        # As one integer, because a loop over the bytes is slow.
+        # The payload is masked as one integer, because a loop over the bytes is slow.
         masked = int.from_bytes(payload, "big") ^ int.from_bytes((key * (size // 4 + 1))[:size], "big")
         if not self._writer.is_closing():
             self._writer.write(bytes([_FINAL | opcode]) + length + key + masked.to_bytes(size, "big"))
@@ -82,7 +82,7 @@ class WebSocket:
                     return bytes(message)
 
     async def close(self, timeout: float) -> None:
-        """What was sent before gets `timeout` seconds to leave."""
+        """Frames that were already sent get `timeout` seconds to leave."""
         self._writer.close()
         try:
             await asyncio.wait_for(self._writer.wait_closed(), timeout)

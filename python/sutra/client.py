@@ -1,4 +1,4 @@
-"""For programs that make work: it sends messages, starts processes, enqueues jobs, and waits for their results."""
+"""The client sends messages, starts processes, enqueues jobs, and waits for their results."""
 
 import base64
 import json
@@ -28,10 +28,10 @@ _EMPTY: Json = {}
 @dataclass(frozen=True)
 class Sent:
     instance_id: str | None
-    """None: the message is buffered until an instance waits for it."""
+    """The id is None if the message is buffered until an instance waits for it."""
     duplicate: bool
     status: str | None = None
-    """Set if the channel waits for the instance, and that has not replied."""
+    """The status is set if the channel waits for the instance, and the instance has not replied."""
     reply: Any = None
     """A JSON value, or the bytes of any other type."""
 
@@ -100,7 +100,7 @@ class Client:
         return sent
 
     def in_transaction(self, transaction: object, *, schema: str | None = None) -> TransactionClient:
-        """Makes work through psycopg or SQLAlchemy: it begins if their transaction commits, and otherwise never."""
+        """Returns a client whose messages and jobs exist only if this transaction of psycopg or SQLAlchemy commits."""
         return TransactionClient(transaction, schema, self._own_place, self._engine.stringify)
 
     def start(
@@ -292,7 +292,7 @@ class Client:
         return self._json(f"/sutra/schedules?{urlencode(query)}")
 
     def delete_schedule(self, name: str, *, tenant: str | None = None, module: str | None = None) -> bool:
-        """False: there is no such schedule. The jobs that it has added go on."""
+        """Returns False if there is no such schedule. The jobs that it has added go on."""
         path = f"/sutra/schedules/{quote(name, '')}?{urlencode(self._place(tenant, module))}"
         return bool(self._json(path, None, "DELETE")["deleted"])
 

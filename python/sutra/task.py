@@ -1,4 +1,4 @@
-"""A task as a handler sees it, what a handler may do with it, and what a worker tells of it."""
+"""Defines the task and context that a handler gets, and the events that a worker emits."""
 
 import base64
 import threading
@@ -19,9 +19,9 @@ class Task:
     content_type: str
     headers: Mapping[str, str] = field(repr=False)
     idempotency_key: str
-    """The same for all attempts. Pass it to any service that must not act twice."""
+    """The key is the same for all attempts. Pass it to any service that must not act twice."""
     attempts: int
-    """This one included."""
+    """The count includes this attempt, so it begins at 1."""
     retries: int
     priority: int
     tenant: str
@@ -35,7 +35,7 @@ class Task:
     deadline: str | None
     attempt_deadline: str | None
     effect: Literal["unknown", "idempotent", "once"] | None
-    """None: the channel has no contract."""
+    """The effect is None if the task has no contract."""
     undoable: bool = False
     """Compensation can undo this call, so the engine takes its outcome even after it has asked the handler to stop."""
 
@@ -84,7 +84,7 @@ class Context(Protocol):
 
     @property
     def reason(self) -> AbortedError | None:
-        """Why it should stop."""
+        """The reason why the handler should stop, or None."""
 
     def raise_if_aborted(self) -> None:
         """Raises `reason`, if there is one."""
@@ -93,7 +93,7 @@ class Context(Protocol):
         """Makes the lock last that long from now. Call it before native code that holds the interpreter's lock."""
 
     def progress(self, value: object) -> bool:
-        """Shows operators a JSON value of at most 4,096 bytes. False: the engine gave no answer."""
+        """Shows operators a JSON value of at most 4,096 bytes. Returns False if the engine gave no answer."""
 
     def credential(self, slot: str) -> str:
         """Fetches the secret of a slot in the channel's `credentials`. Never log it."""
@@ -107,9 +107,9 @@ Handler = Callable[[Task, Context], object]
 class Query:
     instance_id: str
     input: Any = field(repr=False)
-    """The body of the request. None: it had none."""
+    """The body of the request, or None if it had none."""
     variables: Mapping[str, Any] = field(repr=False)
-    """Those of the process itself, without the sensitive ones."""
+    """The variables of the process itself, without the sensitive ones."""
 
 
 QueryHandler = Callable[[Query], object]

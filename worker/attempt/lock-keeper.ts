@@ -1,12 +1,11 @@
 /**
  * Keeps the lock of one task while its handler works.
  *
- * L1 The lock's end is reckoned on the monotonic clock, from the moment at which a call was made that took or extended
- *    it, and its duration. Neither clock of the server is compared with one of ours.
- * L2 It is extended when a third of its duration has passed. An extension without an answer is tried again until the lock
- *    has run out; then `onLost` is told.
- * L3 A verdict that the lock is gone is told at once. `onLost` is told once, and never after `stop`.
- * L4 One extension at a time, each with a timeout that ends with the lock.
+ * The lock's end is computed on the monotonic clock, from its duration and the time of the call that took or extended it. The
+ * server's clock is never compared with the worker's. The lock is extended when a third of its duration has passed, by one call
+ * at a time, whose timeout ends with the lock. An unanswered extension is repeated until the lock has run out.
+ *
+ * `onLost` is called then, or as soon as the engine says that the lock is gone. It is called once, and never after `stop`.
  */
 import { Backoff, type BackoffOptions } from '../backoff.ts';
 import { formatDuration } from '../duration.ts';
@@ -27,7 +26,7 @@ export interface LockKeeperOptions {
   readonly log: (line: string) => void;
 }
 
-/** A refused duration is halved down to this. */
+/** If the engine refuses a lock's duration, the worker halves it, but not below this minimum. */
 const MIN_DURATION_MS = 1_000;
 
 export class LockKeeper {

@@ -4,7 +4,7 @@ import { describe, REVOKED, type RefusedReply, type UnansweredReply } from '../h
 
 type Meaning = readonly [kind: typeof LockLostError | typeof WithdrawnError, why: WhyGone, message: string];
 
-/** The code decides the class. Its `why` counts with an engine before 0.3.0, which gives no `reason`. */
+/** Maps a refusal's code to its error. The `why` is used with an engine before 0.3.0, which gives no `reason`. */
 const MEANINGS: Readonly<Record<string, Meaning>> = {
   'SUTRA.EXTERNAL_TASK.LOCK_LOST': [LockLostError, 'lost', 'the lock ran out or was released'],
   'SUTRA.EXTERNAL_TASK.LOCK_HELD': [

@@ -136,7 +136,7 @@ export function jobFields(options: EnqueueOptions): object {
   };
 }
 
-/** A call's own tenant and module go before those of its client. */
+/** A call's own tenant and module override those of its client. */
 export function placeOf(options: Place, ofClient: Place): Record<keyof Place, string | undefined> {
   return { tenant: options.tenant ?? ofClient.tenant, module: options.module ?? ofClient.module };
 }

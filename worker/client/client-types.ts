@@ -1,7 +1,7 @@
 /** These types are the options and results of a `Client`. Times are RFC 3339, and durations ISO 8601. */
 
 export interface CallOptions {
-  /** Ends the call. What the engine has accepted by then stays accepted. */
+  /** Ends the call. Work that the engine has accepted by then stays accepted. */
   readonly signal?: AbortSignal;
 }
 
@@ -10,14 +10,14 @@ export interface KeyedOptions extends CallOptions {
   readonly idempotencyKey?: string;
 }
 
-/** These default to the client's own, and then to the only ones that the name and the caller's grants leave. */
+/** The tenant and module default to the client's own, and then to the only ones that the name and the caller's grants allow. */
 export interface Place {
   readonly tenant?: string;
   readonly module?: string;
 }
 
 export interface SendOptions extends KeyedOptions {
-  /** They become the message's headers. */
+  /** These headers become the message's headers. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 
@@ -73,7 +73,7 @@ export interface RunPage extends Run {
   readonly nextCursor: string | null;
 }
 
-/** A number of attempts, a preset, or settings. Those that are left out come from the channel. */
+/** A retry policy is a number of attempts, a preset, or settings. Settings that are left out come from the channel. */
 export type Retry =
   | number
   | RetryPreset

@@ -27,7 +27,7 @@ export class Client {
     this.#caller = new ClientCaller(options);
   }
 
-  /** Sends a JSON message. @param path that the HTTP channel is bound to, such as `/channels/orders` */
+  /** Sends a JSON message. @param path the path that the HTTP channel is bound to, such as `/channels/orders` */
   async send<Reply = unknown>(
     path: string,
     body: unknown,
@@ -65,7 +65,7 @@ export class Client {
     return sent as unknown as T.Sent<Reply>;
   }
 
-  /** Makes work through a transaction on the engine's database: it begins if that commits, and otherwise never. */
+  /** Returns a client that works in a transaction on the engine's database. Its messages and jobs exist only if that commits. */
   inTransaction(transaction: AnyTransaction, options: TransactionOptions = {}): TransactionClient {
     return new TransactionClient(transaction, options, this.#caller);
   }

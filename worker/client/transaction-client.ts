@@ -16,7 +16,7 @@ const SEND = 'sutra_send($1::text, $2::text::jsonb, $3::text, $4::text::jsonb, $
 const ENQUEUE = 'sutra_enqueue($1::text::jsonb, $2::text, $3::text)';
 const SELECT_TRANSACTION_ID = 'SELECT pg_current_xact_id()::text AS xid';
 
-/** Its methods reject with the driver's own error, after which PostgreSQL only lets the transaction roll back. */
+/** The methods of this client reject with the driver's own error, after which PostgreSQL only lets the transaction roll back. */
 export class TransactionClient {
   readonly #run: RunSql;
   readonly #prefix: string;
@@ -33,7 +33,7 @@ export class TransactionClient {
     this.#client = client;
   }
 
-  /** Sends a message when the transaction commits. @param channel its name, such as `orders` */
+  /** Sends a message when the transaction commits. @param channel the channel's name, such as `orders` */
   async send(
     channel: string,
     body: unknown,

@@ -9,7 +9,7 @@ import { Client as UntypedClient } from './client.ts';
 import type { AnyTransaction, SqlTransaction } from './sql-libraries.ts';
 import type { TransactionClient, TransactionOptions } from './transaction-client.ts';
 
-/** A job that remembers the type of its result. The property is never there. */
+/** A job that carries the type of its result. The property does not exist at run time. */
 interface Job<Result> extends T.StepReference {
   readonly '~result'?: Result;
 }

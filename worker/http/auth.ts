@@ -1,9 +1,9 @@
 /**
  * The `Authorization` header of calls to the engine: a fixed key or token, or a token that is renewed.
  *
- * A1 A token is renewed after half of its life, in the background. Calls wait only when there is no usable token.
- * A2 One renewal runs at a time. After a failed one the old token is used until it expires.
- * A3 No error message contains a key, a token, a secret or the response of the token endpoint.
+ * - A token is renewed after half of its life, in the background. Calls wait only when there is no usable token.
+ * - One renewal runs at a time. After a failed one the old token is used until it expires.
+ * - No error message contains a key, a token, a secret or the response of the token endpoint.
  */
 import { messageOf } from '../errors.ts';
 import { isObject, objectOf } from '../task.ts';
@@ -50,7 +50,7 @@ export class Authorizer {
   #renewedAt = -Infinity;
   #hasRenewalFailed = false;
 
-  /** @param send for the token endpoint @throws Error when a fixed key cannot be sent in a header */
+  /** @param send makes the requests to the token endpoint @throws Error when a fixed key cannot be sent in a header */
   constructor(auth: Auth, send: typeof fetch) {
     if (typeof auth === 'string') this.#held = hold(auth);
     if (typeof auth === 'object') this.#obtain = () => requestToken(auth, send);

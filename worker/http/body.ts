@@ -5,7 +5,7 @@ import { wholeJson } from './whole-json.ts';
 
 /** A result with a content type of its own. */
 export class TaskResult {
-  /** Bytes go as they are; a text goes as text; anything else as JSON. */
+  /** Bytes are sent as they are, a string with a text type as text, and anything else as JSON. */
   readonly body: unknown;
   readonly contentType: string;
 
@@ -81,7 +81,7 @@ export function encodeBase64(bytes: Uint8Array): string {
   return text;
 }
 
-/** @throws when it is no base64. */
+/** @throws if the text is not base64 */
 export function decodeBase64(text: string): Uint8Array {
   return Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
 }

@@ -1,9 +1,9 @@
 /**
- * The calls of the external task surface, each made once.
+ * Makes the calls of the external task API, without repeating them.
  *
- * C1 Only an engine's own word counts: a 200 with the fields that it must have, or a problem document with a `SUTRA.` code and one
- *    of the statuses of a verdict. A proxy's page, a cut body, 401, 429 and 5xx are no answer: the call may be repeated.
- * C2 Every call about a lock carries its token, so that two processes of one worker id never act on each other's locks.
+ * Only the engine's own answer counts: a 200 with the required fields, or a problem document with a `SUTRA.` code and the status
+ * of a final refusal. A proxy's page, a cut body, 401, 429 and 5xx count as no answer, so the call may be repeated. Every call
+ * about a lock carries its token, so that two processes with one worker id never act on each other's locks.
  */
 import { parseHttpDate, retryAfterMs } from '../backoff.ts';
 import { isObject } from '../task.ts';

@@ -1,11 +1,9 @@
 /**
- * One HTTP call that always ends: with an answer that was read to its end, or with the reason why there is none.
+ * Makes one HTTP call, and returns either a complete answer or the reason why there is none. It never throws.
  *
- * H1 It ends within its timeout, whatever happens: a connection that stays silent, a body that never ends, credentials
- *    that never come, a `fetch` that ignores its signal.
- * H2 What is given up is aborted for real, its body included: no socket is left behind.
- * H3 An answer is read up to `maxAnswerBytes`; a longer one is no answer.
- * H4 It never throws.
+ * The call ends within its timeout, even if the connection stays silent, the body never ends, the credentials never come, or a
+ * `fetch` ignores its signal. An abandoned request is aborted with its body, so no socket is left open. An answer that is longer
+ * than `maxAnswerBytes` counts as no answer.
  */
 import { messageOf, isError } from '../errors.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
@@ -45,7 +43,7 @@ export interface HttpCall {
     | { readonly type: 'fetch' }
     | { readonly type: 'call'; readonly call: string; readonly taskId: string }
     | undefined;
-  /** The answer has begun. */
+  /** This is called when the answer's headers have arrived. */
   readonly onHeaders?: () => void;
   /** This is set for a fetch that a stream may keep open after its first tasks. HTTP ignores it. */
   readonly standing?: Standing<HttpAnswer> | undefined;
@@ -54,7 +52,7 @@ export interface HttpCall {
 export interface Standing<Answer> {
   /** Returns the number of tasks that the fetch may get in all, including those that it already has. */
   total(): number;
-  /** Gets tasks that do not end the fetch. False ends it. */
+  /** Receives tasks while the fetch stays open. It returns false to end the fetch. */
   onTasks(answer: Answer): boolean;
 }
 

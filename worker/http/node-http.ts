@@ -16,11 +16,11 @@ export interface Cancellation {
 export interface RawResponse {
   readonly status: number;
   readonly headers: Pick<Headers, 'get' | 'has'>;
-  /** @throws Error if the body is longer, or is cut off */
+  /** @throws Error if the body is longer than `maxBytes`, or is cut off */
   readText(maxBytes: number): Promise<string>;
 }
 
-/** Follows no redirect. */
+/** Sends one request, and follows no redirect. */
 export type SendRequest = (
   url: string,
   request: RawRequest,

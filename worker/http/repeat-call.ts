@@ -1,8 +1,8 @@
 /**
  * Repeats a call until the engine has answered it.
  *
- * R1 It is made at least once, and never again after `until`: when a lock has ended there is nothing left to report under it.
- * R2 The bytes are the same each time, so that a call that was taken before its answer was lost is recognised.
+ * - It is made at least once, and never again after `until`: when a lock has ended there is nothing left to report under it.
+ * - The bytes are the same each time, so that a call that was taken before its answer was lost is recognised.
  */
 import { Backoff, type BackoffOptions } from '../backoff.ts';
 import { sleep } from '../timing.ts';

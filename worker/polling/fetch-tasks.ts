@@ -1,11 +1,11 @@
 /**
- * One fetch: what is asked for, and what of the answer is ours to run.
+ * Makes one fetch, and selects the tasks of its answer that the worker can run.
  *
- * F1 What was locked for us and cannot be run (not asked for, over what was asked for, or not understood) is given back at once.
- * F2 How long a new lock lasts is reckoned from the answer's beginning, or from the last moment at which the event loop was
- *    certainly free, if it has been blocked since.
- * F3 On a stream a fetch that waits is a standing one: it stays open, and may get a task for each slot that becomes free.
- *    That needs all channels to share the slots, so a worker with a `maxTasks` for one channel fetches each time.
+ * A task that was not asked for, exceeds the request or cannot be read is unlocked at once. A new lock's time counts from the
+ * answer's beginning or, if the event loop was blocked, from the last moment at which it was certainly free.
+ *
+ * On a stream, a fetch that waits is a standing fetch: it stays open, and may get a task for each slot that becomes free. That
+ * needs all channels to share the slots, so a worker with a `maxTasks` for one channel fetches each time.
  */
 import { callErrorOf } from '../attempt/verdict.ts';
 import { formatDuration, parseDuration } from '../duration.ts';
@@ -42,7 +42,7 @@ const CEILINGS = ['maxTasks', 'asyncResponseTimeout'] as const;
 
 export class TaskFetcher {
   readonly #options: TaskFetcherOptions;
-  /** F3 applies. */
+  /** The worker may use a stream and no channel has its own limit, so standing fetches are possible. */
   readonly #sharesSlots: boolean;
   #maxTasks = Number.POSITIVE_INFINITY;
   #pollTimeoutMs: number;
@@ -109,7 +109,7 @@ export class TaskFetcher {
   #take(reply: TakenReply, { maxTasks, channels }: Wish, lastFreeAtStart: number): PollOutcome {
     const { onTasks, onUnwanted, lastFreeAt } = this.#options;
     const values = reply.body['tasks'] as readonly unknown[];
-    // The answer may have come any time since then.
+    // If the event loop was blocked, the answer may have arrived at any time since it was last free.
     const takenAt = Math.max(reply.sentAt, lastFreeAtStart, Math.min(reply.headersAt, lastFreeAt()));
     const room = new Map(channels.map(({ name, maxTasks: most }) => [name, most]));
     const tasks: FetchedTask[] = [];
@@ -145,7 +145,7 @@ export class TaskFetcher {
     );
     let deadlineAt: number | null = null;
     if (Number.isFinite(deadlineMs)) {
-      // A lock that the deadline has cut says nothing about the time between them; the answer's own date does.
+      // If the deadline has shortened the lock, only the answer's date tells how much time is left.
       const isCut = deadlineMs <= lockExpiresAtMs;
       const leftMs = isCut ? deadlineMs - serverNowMs : lockDurationMs + deadlineMs - lockExpiresAtMs;
       deadlineAt = takenAt + leftMs;
@@ -185,8 +185,8 @@ function channelEntries(wish: Wish, { channels }: Settings, maxTasks: number): r
 }
 
 /**
- * A channel's own duration from the lock's end and the answer's date, both of the server's side. The date is cut to seconds,
- * so the difference is up to a second too long; what is meant is mostly whole seconds.
+ * Estimates a channel's lock duration from the lock's end and the answer's date, both by the server's clock. The date is cut to
+ * seconds, so the difference is up to a second too long, and most durations are whole seconds.
  */
 function estimate(differenceMs: number): number {
   const seconds = Math.floor(differenceMs / 1_000);

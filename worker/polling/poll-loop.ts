@@ -2,20 +2,20 @@
  * The loop that fetches tasks.
  *
  *            room for a task              an answer
- *    idle ─────────────────────► polling ──────────► (looks for room again)
+ *   idle ─────────────────────► polling ──────────► (looks for room again)
  *     ▲  ◄─────────────────────┐    │  ▲
  *     │       no room          │    │  │ the wait is over
  *     └────────────────────────┘    ▼  │
  *                              backing-off             any ──stop──► stopped
  *
- * P1 At most one fetch is under way, it asks for no more than there is room for, and there is none without room.
- * P2 It ends by `stop` and by nothing else: whatever a step throws is a failed fetch.
- * P3 Each state has a time by which it must have moved on (`overdueAt`), except idle without room, which a released slot
- *    ends. The watchdog holds it to that.
- * P4 The first fetch, and each after a failure, looks once and does not wait: so it is known at once whether fetching works.
- * P5 An answer without tasks that did not wait for any (a server that shuts down, `pollTimeout` PT0S) is followed by a pause
- *    that grows: nothing makes the loop spin.
- * P6 Room on a channel that the fetch under way did not ask for ends that fetch; it is made anew, and counts as no failure.
+ * - At most one fetch is under way, it asks for no more than there is room for, and there is none without room.
+ * - It ends by `stop` and by nothing else: whatever a step throws is a failed fetch.
+ * - Each state has a time by which it must have moved on (`overdueAt`), except idle without room, which a released slot
+ *   ends. The watchdog holds it to that.
+ * - The first fetch, and each after a failure, does not wait for tasks, so the worker knows at once whether fetching works.
+ * - An answer without tasks that did not wait for any (a server that shuts down, `pollTimeout` PT0S) is followed by a pause
+ *   that grows: nothing makes the loop spin.
+ * - Room on a channel that the fetch under way did not ask for ends that fetch; it is made anew, and counts as no failure.
  */
 import { Backoff, type BackoffOptions } from '../backoff.ts';
 import { messageOf, isError } from '../errors.ts';
@@ -27,7 +27,7 @@ export type LoopState = 'idle' | 'polling' | 'backing-off' | 'stopped';
 /** An outcome says how a fetch went. Its tasks have already been handed on. */
 export type PollOutcome =
   | { readonly kind: 'answered'; readonly taskCount: number }
-  /** Nothing was fetched and nothing failed, as after P6 or `stop`. The loop goes on at once. */
+  /** The loop has aborted the fetch, to stop or to add a channel. That is no failure, so no pause follows. */
   | { readonly kind: 'given-up' }
   | { readonly kind: 'failed'; readonly error: Error; readonly retryAfterMs: number | null };
 
@@ -36,7 +36,7 @@ export interface Poll {
   /** A patient fetch waits for tasks, and any other returns at once. */
   readonly isPatient: boolean;
   readonly signal: AbortSignal;
-  /** From here on it is not given up for P6: tasks are on their way. */
+  /** Call this when the answer begins. Tasks are then on their way, so the loop no longer aborts the fetch to add a channel. */
   readonly onHeaders: () => void;
 }
 
@@ -45,7 +45,7 @@ export interface PollLoopOptions {
   /** Resolves when a slot was released, or the signal aborts. */
   readonly released: (signal: AbortSignal) => Promise<void>;
   readonly poll: (poll: Poll) => Promise<PollOutcome>;
-  /** A fetch that asks for so many channels needs no watch for P6. Default: unknown. */
+  /** The number of the worker's channels, if known. A fetch that asks for all of them is never aborted to add one. */
   readonly channelCount?: number;
   /** The longest that `poll` may take, in milliseconds. */
   readonly maxPollMs: number;
@@ -90,7 +90,7 @@ export class PollLoop {
     return this.#overdueAt;
   }
 
-  /** Resolves when it has stopped. Never rejects. */
+  /** Resolves when the loop has stopped. It never rejects. */
   async run(): Promise<void> {
     const { signal } = this.#stopping;
     while (!signal.aborted) {

@@ -1,11 +1,11 @@
 /**
- * Holds the poll loop to its time, from a timer of its own.
+ * Checks on its own timer that the poll loop keeps moving.
  *
- * The loop is built so that it cannot stand still; should it all the same, it is given up and another takes its place.
+ * The loop should never stall. If it does, the worker replaces it.
  *
- * W1 `onStalled` is told only when the loop was overdue at several ticks in a row: after work that blocked the event loop,
- *    everything looks late for one.
- * W2 A tick that throws does not end the ticks.
+ * - `onStalled` is called only when the loop was overdue at several ticks in a row: after work that blocked the event loop,
+ *   everything looks late for one tick.
+ * - A tick that throws does not end the ticks.
  */
 import { monotonicNow } from '../timing.ts';
 
@@ -47,8 +47,8 @@ export class Watchdog {
   }
 
   /**
-   * The last moment at which the event loop was certainly free, in monotonic milliseconds: what is seen only now may
-   * have come any time after it. Now, when it has not been blocked for longer than a tick or two.
+   * Returns the last moment at which the event loop was certainly free, in monotonic milliseconds. An event that is seen now may
+   * have come at any time since. Unless the loop was blocked for more than a tick or two, it is the current time.
    */
   lastFreeAt(): number {
     const now = monotonicNow();

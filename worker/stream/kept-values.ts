@@ -1,7 +1,7 @@
 /**
  * The large values that the engine has sent on one stream, and leaves out of later tasks. The engine says which to forget.
  *
- * K1 Each task gets a copy of its own, so no handler sees what another has changed.
+ * - Each task gets a copy of its own, so no handler sees what another has changed.
  */
 import { isObject } from '../task.ts';
 

@@ -1,10 +1,10 @@
 /**
  * One WebSocket to the engine, from its registration to its end. docs/reference/external-tasks.md has the frames.
  *
- * N1 Every call ends: with its reply, at its timeout, or with the connection.
- * N2 A frame that is not understood ends the connection, because a reply or a cancellation may have been in it.
- * N3 A fetch that is given up still waits for its reply, so that the tasks in it can be given back.
- * N4 The engine hears of a standing fetch's new total with the next call, or by `announceRoom`.
+ * - Every call ends: with its reply, at its timeout, or with the connection.
+ * - A frame that is not understood ends the connection, because a reply or a cancellation may have been in it.
+ * - A fetch that is given up still waits for its reply, so that the tasks in it can be given back.
+ * - The engine hears of a standing fetch's new total with the next call, or by `announceRoom`.
  */
 import { parseDuration } from '../duration.ts';
 import { CallError } from '../errors.ts';
@@ -37,7 +37,7 @@ interface StandingFetch {
   readonly id: number;
   readonly standing: Standing<HttpAnswer>;
   readonly sentAt: number;
-  /** The last total that was sent; infinite once it is being ended. */
+  /** The last total that the engine was told. It is infinite once the fetch is being ended. */
   toldTotal: number;
 }
 
@@ -51,9 +51,9 @@ const NO_TASKS = '{"tasks":[]}';
 export class StreamConnection {
   /** Rejects with a `CallError` if the engine refuses the stream. */
   readonly registered: Promise<void>;
-  /** Resolves when it takes no more calls: with null if the engine has asked for a new stream. */
+  /** Resolves with the cause when the connection takes no more calls, or with null if the engine has asked for a new stream. */
   readonly ended: Promise<Error | null>;
-  /** Resolves when its socket is given up. */
+  /** Resolves when the worker has closed the socket. */
   readonly closed: Promise<void>;
   readonly #socket: StreamSocket;
   readonly #listener: ConnectionListener;
@@ -160,7 +160,7 @@ export class StreamConnection {
     });
   }
 
-  /** A slot may have become free. */
+  /** Tells the engine if the standing fetch has room for more tasks. */
   announceRoom(): void {
     const total = this.#newTotal();
     if (total !== undefined) this.send({ type: 'room', total });
@@ -292,7 +292,7 @@ function answerOf({ head, text, fillIn }: Frame, sentAt: number): HttpAnswer {
   };
 }
 
-/** Its code is null unless `text` is a problem document of an engine. */
+/** Builds the error for a refused stream. Its code is null unless `text` is a problem document of an engine. */
 export function refusalOf(status: number, text: string): CallError {
   const { code, detail, attributes } = objectOf(text);
   if (typeof code !== 'string' || code.split('.')[0] !== 'SUTRA')

@@ -1,10 +1,10 @@
 /**
  * Keeps a worker's stream connected, and makes the worker's calls on it.
  *
- * M1 It connects again after every end, until `close`. Each registration names the locks that the worker still holds.
- * M2 Only a fetch waits for the stream. A call about a task goes over HTTP while there is none, or if its body is too large.
- * M3 It is ready from its first registration on, except between a permanent rejection and the next registration.
- * M4 With `transport: 'auto'`, fetches go over HTTP too from a failed attempt to connect until the next registration.
+ * - It connects again after every end, until `close`. Each registration names the locks that the worker still holds.
+ * - Only a fetch waits for the stream. A call about a task goes over HTTP while there is none, or if its body is too large.
+ * - It is ready from its first registration on, except between a permanent rejection and the next registration.
+ * - With `transport: 'auto'`, fetches go over HTTP too from a failed attempt to connect until the next registration.
  */
 import { Backoff } from '../backoff.ts';
 import { CallError, messageOf, isError } from '../errors.ts';
@@ -104,7 +104,7 @@ export class Stream {
     await this.#running;
   }
 
-  /** Resolves with why the next attempt to connect has failed, or null. */
+  /** Waits for the next attempt to connect, and resolves with the reason for its failure, or with null. */
   #nextAttempt(signal: AbortSignal | undefined): Promise<string | null> {
     return new Promise((resolve) => {
       const settle = (failure: string | null): void => {
@@ -151,7 +151,7 @@ export class Stream {
       webSocket(url.replace(/^http/, 'ws'), headers),
       this.#options,
       timeoutMs,
-      // Another parser must see each body whole, and what it makes cannot be copied.
+      // A user's own parser must see each body whole, and its values cannot be copied.
       new KeptValues(
         settings.parseJson === JSON.parse ? settings.valueCacheBytes : 0,
         settings.hasLazyValues,
@@ -218,7 +218,7 @@ export class Stream {
     if (isNew) this.#options.onRejected(error);
   }
 
-  /** 426 is also what an engine answers that has come back between the handshake and the request that asks why. */
+  /** 426 is not permanent: an engine also answers it if it has come back between the handshake and the request that asks why. */
   #isPermanent({ code, status }: CallError): boolean {
     if (code === null || status === null || status >= 500 || status === 426 || status === 429) return false;
     const { settings, authorizer } = this.#options;

@@ -2,12 +2,12 @@
  * Applies the turns of a batch to the instances that the batch has locked. It is pure: its input was read earlier, and its
  * results are written later.
  *
- * A1 The turns of one instance are applied in queue order, each to the snapshot that the previous one left.
- * A2 A refused turn leaves its instances as the previous turn left them.
- * A3 Missing rows (an instance to lock, a unique value to look up, parts, records) are listed in `needs`. The caller
- *    reads them and applies the whole batch again.
- * A4 A dry run sees the results of earlier turns, and changes nothing itself.
- * A5 A turn of a sequence is applied only after all those before it, in this batch. Otherwise it is `busy`.
+ * - The turns of one instance are applied in queue order, each to the snapshot that the previous one left.
+ * - A refused turn leaves its instances as the previous turn left them.
+ * - Missing rows (an instance to lock, a unique value to look up, parts, records) are listed in `needs`. The caller
+ *   reads them and applies the whole batch again.
+ * - A dry run sees the results of earlier turns, and changes nothing itself.
+ * - A turn of a sequence is applied only after all those before it, in this batch. Otherwise it is `busy`.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
@@ -50,9 +50,9 @@ export interface LockedState extends AdvanceState {
   readonly snapshots: ReadonlyMap<string, Snapshot>;
   /** This holds the parts that were read of each locked instance, if any were. */
   readonly parts: ReadonlyMap<string, PartsRead>;
-  /** Ids that exist but are locked by another commit. */
+  /** These instances exist, but another commit has locked them. */
   readonly lockedElsewhere: ReadonlySet<string>;
-  /** The keys are made by `aliasText`. */
+  /** Maps the `aliasText` of each alias value to the instances that hold it. */
   readonly aliasHolders: ReadonlyMap<string, readonly string[]>;
   /** This maps the `aliasText` of a unique value to its holder, or to null if it was looked up and is free. */
   readonly uniqueHolders: ReadonlyMap<string, string | null>;
@@ -74,7 +74,7 @@ export interface Applied {
   readonly recordWrites: readonly RecordWrite[];
   readonly buffer: BufferWrites | null;
   readonly needs: MissingRows;
-  /** Indexes of the turns that had needs; of several with the same need, the first. */
+  /** The indexes of the turns that needed missing rows. If several need the same row, only the first is listed. */
   readonly lacking: ReadonlySet<number>;
 }
 
@@ -91,7 +91,7 @@ export function applyTurns(turns: readonly ReadyTurn[], state: LockedState): App
     const answer: AppliedTurn = isNext ? pass.apply(turn) : { kind: 'busy' };
     answers.set(turn.index, answer);
     if (pass.needs.count > needCount) lacking.add(turn.index);
-    // After a turn that lacks rows the batch is applied again, so the next turns may say now what they lack.
+    // The batch is applied again after a turn that lacks rows, so the next turns may already report their own missing rows.
     const goesOn = answer.kind === 'busy' ? lacking.has(turn.index) : answer.kind !== 'refused';
     if (sequence !== undefined && goesOn) nextIndexes.set(sequence.id, sequence.index + 1);
   }
@@ -169,7 +169,7 @@ class ApplyPass implements TurnSteps {
     return answer;
   }
 
-  /** The alternatives in order; a refusal for want of a wait gives the next one its chance. */
+  /** Tries the turn's targets in order. If one is refused because no wait matches, the next is tried. */
   #first(turn: ReadyTurn): AppliedTurn {
     let refusal: EngineError | null = null;
     for (const target of turn.targets) {
@@ -220,7 +220,7 @@ class ApplyPass implements TurnSteps {
     for (const key of target.keys) {
       const holders = this.holdersOf(key);
       const isMultiAlias = target.multiNames.has(key.name);
-      // Only so many holders were read. The message must reach all holders or none, so it is refused.
+      // Not all holders were read. The message must reach all holders or none, so it is refused.
       if (isMultiAlias && holders.length > MAX_ALIAS_HOLDERS)
         return { kind: 'refused', error: tooManyHolders(key.name) };
       for (const id of holders) ids.set(id, (ids.get(id) ?? true) && isMultiAlias);
@@ -308,7 +308,7 @@ class ApplyPass implements TurnSteps {
     return !called.some((id) => this.#state.models.get(id)?.identity.module === scope.module);
   }
 
-  /** A unique value that the turn registers and another instance has; null: none. */
+  /** Returns a unique alias value that the turn registers and another instance holds, or null. */
   #uniqueConflict(
     work: InstanceWork,
     result: Extract<AdvanceResult, { kind: 'advanced' }>,
@@ -421,7 +421,7 @@ class ApplyPass implements TurnSteps {
   }
 }
 
-/** The called instance that a message without a key has reached, by its entry in the history. */
+/** Returns the id of the called instance that a message without a key has reached, as the history records it. */
 function receiverOf(attempt: AcceptedAttempt | undefined): number | undefined {
   if (attempt?.stimulus.kind !== 'message' || attempt.stimulus.key !== null) return undefined;
   const entry = attempt.result.effects.find((effect) => effect.kind === 'history');
@@ -434,12 +434,12 @@ interface UniqueConflict {
   readonly holder: string;
 }
 
-/** A message can be refused and leave nothing; for anything else the element fails that cannot go on. */
+/** A message or start can be refused without a trace. For any other stimulus, the element that cannot go on fails. */
 function isRefusable(stimulus: Stimulus): boolean {
   return stimulus.kind === 'start' || stimulus.kind === 'message';
 }
 
-/** Other commands than `cancel` cancel an instance too, if they leave nothing in it. */
+/** A command other than `cancel` also cancels an instance if it leaves the instance empty. */
 function isCancellation(effect: Effect): boolean {
   return effect.kind === 'history' && effect.event === 'cancelled';
 }

@@ -1,7 +1,7 @@
 /**
  * Applies the turns whose message may be buffered or comes out of the buffer, and collects what they change in it.
  *
- * B1 A message never overtakes an older one of its queue. It is buffered behind it, even if an instance waits.
+ * B1 A message never overtakes an older one of its queue. It is buffered after it, even if an instance waits.
  * B2 A message that would exceed a ceiling is refused. The ceilings count the messages that no process has received.
  * B3 A repetition of a message that is still buffered is a duplicate.
  */
@@ -32,7 +32,7 @@ export interface BufferWrites {
   readonly deletedIds: readonly string[];
   /** Expired messages whose dedup key a new message takes. */
   readonly releasedIds: readonly string[];
-  /** The keys of publications; those of other messages are recorded with their turns. */
+  /** The inbox rows of publications. Other messages are recorded with their turns. */
   readonly inbox: readonly InboxRow[];
 }
 

@@ -2,8 +2,8 @@
  * The processes and decisions that calls reach, as the turns of one batch find them: by the models that the batch has
  * loaded, and by the deployments that were live as it began.
  *
- * T1 A process that was found stays found for the rest of the batch, whatever is deployed meanwhile.
- * T2 Calls never leave their tenant.
+ * - A process that was found stays found for the rest of the batch, whatever is deployed meanwhile.
+ * - Calls never leave their tenant.
  */
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
@@ -29,7 +29,7 @@ export class CallTargets implements CallDirectory {
   readonly #live: readonly LiveDeployment[];
   readonly #maxRetries: number;
 
-  /** `models` is the batch's own: what a call finds is added to it. */
+  /** The map `models` belongs to the batch, and gets each model that a call finds. */
   constructor(models: Map<string, PackageModel>, live: readonly LiveDeployment[], maxRetries: number) {
     this.#maxRetries = maxRetries;
     this.#models = models;
@@ -54,7 +54,7 @@ export class CallTargets implements CallDirectory {
     return found === undefined || decision === null ? null : { deploymentId: found.id, decision };
   }
 
-  /** The caller's own module comes first; of several others none is better than another, so none is taken. */
+  /** The caller's own module comes first. If only other modules match, and more than one does, nothing is found. */
   #find(kind: CalledKind, id: string, binding: CallBinding<string>, callerId: string): Found | undefined {
     const caller = this.#models.get(callerId);
     if (caller === undefined) return undefined;

@@ -6,7 +6,7 @@ export function aliasText(key: AliasKey): string {
   return JSON.stringify([key.tenant, key.module, key.name, key.value]);
 }
 
-/** No text that the database holds has a NUL. */
+/** NUL separates the fields, because no string in the database can contain it. */
 export function inboxText(key: InboxKey): string {
   return `${key.tenant}\0${key.module}\0${key.channel}\0${key.dedupKey}`;
 }

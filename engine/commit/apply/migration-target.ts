@@ -48,9 +48,9 @@ export function refusedTarget(
 }
 
 /**
- * Refuses a migration that the core has planned when a request is on its way, or with a worker, by a transport that the
- * channel does not have in the other deployment: who has it would never be asked, or never be heard. Likewise
- * when the channel has another contract there: the task keeps the one that it was parked with. Null: there is none.
+ * Refuses a planned migration if an open request uses a transport that its channel lacks in the other deployment, because the
+ * request would never be delivered or answered. It also refuses if the channel has another contract there, because a task keeps
+ * the contract that it was parked with. Otherwise it returns null.
  */
 export function refusedChannels(
   before: Snapshot,
@@ -98,7 +98,7 @@ export function refusedChannels(
   return { kind: 'refused', code, message, isRetryable: false, reasons: reasons.capped };
 }
 
-/** Names what differs; null: nothing, or the channel has a contract in neither model. */
+/** Names the difference between the channel's contracts in two models. Returns null if they are equal or both absent. */
 function contractChange(
   from: PackageModel | undefined,
   to: PackageModel | undefined,

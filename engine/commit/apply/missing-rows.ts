@@ -3,7 +3,7 @@ import type { AliasKey } from '../../store/instances/aliases.ts';
 import { recordText, type RecordRequest } from '../../store/instances/data-records.ts';
 
 export class MissingRows {
-  /** Instances to lock. */
+  /** These instances must be locked. */
   readonly instanceIds = new Set<string>();
   /** These unique alias values must be looked up. The keys are made by `aliasText`. */
   readonly uniqueKeys = new Map<string, AliasKey>();
@@ -11,7 +11,7 @@ export class MissingRows {
   readonly partsOf = new Set<string>();
   /** The tasks and outbox rows of these instances must be locked and read. */
   readonly requestsOf = new Set<string>();
-  /** The keys are made by `recordText`. */
+  /** These data store records must be read. The keys are made by `recordText`. */
   readonly records = new Map<string, RecordRequest>();
   /** A message is to be buffered, and it is not known whether there is room. */
   lacksBufferRoom = false;

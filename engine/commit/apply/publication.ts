@@ -1,11 +1,11 @@
 /**
  * Correlates a Camunda 8 publication. Source: the Camunda 8 manual, "Messages", message cardinality.
  *
- * P1 Each process, known by its id, receives the message at most once. Of its waiting instances the oldest gets it.
- * P2 Waits come before start events: a process that has received the message at a wait is not started by it.
- * P3 A process is not started while an instance of it runs that was started with the same correlation key.
- * P4 A process that has yet to receive an older buffered message with the same key does not get this one.
- * P5 The publication reaches all its receivers in one commit, or none.
+ * - Each process, known by its id, receives the message at most once. Of its waiting instances the oldest gets it.
+ * - Waits come before start events: a process that has received the message at a wait is not started by it.
+ * - A process is not started while an instance of it runs that was started with the same correlation key.
+ * - A process that has yet to receive an older buffered message with the same key does not get this one.
+ * - The publication reaches all its receivers in one commit, or none.
  */
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { MessageGroup } from '../../store/buffer/messages.ts';
@@ -28,7 +28,7 @@ export class Publication {
   /** This maps a process id to the refusal of a failed instance that waits for the message. */
   readonly #failed = new Map<string, EngineError>();
 
-  /** @param older the groups of its queue that begin before it */
+  /** @param older the groups of buffered messages that are ahead of this publication in its queue */
   constructor(steps: TurnSteps, turn: ReadyTurn, plan: BufferPlan, older: readonly MessageGroup[]) {
     this.#steps = steps;
     this.#turn = turn;
@@ -37,7 +37,7 @@ export class Publication {
     this.receivedBy = new Set(plan.message.receivedBy);
   }
 
-  /** Finds the receivers and changes nothing. Null: `attempts` can be committed. */
+  /** Finds the receivers and changes nothing. Returns null if `attempts` can be committed. */
   correlate(): Obstacle | null {
     const waits = this.#turn.targets.filter((target) => target.kind === 'alias');
     for (const target of waits) {
@@ -50,7 +50,7 @@ export class Publication {
       const obstacle = this.#toStart(start, waits);
       if (obstacle !== null) return obstacle;
     }
-    // A message that is kept waits for the repair. Any other would be lost to the failed instance without a word.
+    // A buffered message waits for the repair. Any other message is refused, because the failed instance would silently miss it.
     if (this.#plan.keepMs > 0 || this.#plan.position !== null) return null;
     const missed = [...this.#failed].find(([processId]) => !this.receivedBy.has(processId));
     return missed === undefined ? null : { kind: 'refused', error: missed[1] };

@@ -10,17 +10,17 @@ import type { InstanceWork, JournalEntry } from '../../turns/instance-work.ts';
 import type { DryTurn } from '../../turns/turn-preview.ts';
 import type { BufferedAnswer, InstanceTarget, StartTarget, Target, BufferPlan } from '../../turns/turn.ts';
 
-/** A turn whose settlement holds, with the targets that it turned out to have. */
+/** A turn that has locked the row that it settles, and whose targets are known. */
 export interface ReadyTurn {
   readonly index: number;
   readonly targets: readonly Target[];
   readonly isBroadcast: boolean;
-  /** Nobody listens: what the turn settles is all that it does. */
+  /** No instance gets a stimulus, so the turn only settles its row. */
   readonly settlesOnly: boolean;
   readonly dedup: InboxKey | null;
-  /** The delivery that the message answers goes by the turn's own settlement. */
+  /** The turn's own settlement removes the delivery that the message answers. */
   readonly settlesDelivery: boolean;
-  /** The part of the snapshot that the turn concerns, where its stimulus does not tell; null: none. */
+  /** The part of the snapshot that the turn concerns, if the stimulus does not name it. Otherwise it is null. */
   readonly partId: number | null;
   /** The journal records this as the cause of the turn. */
   readonly cause: JournalEntry | null;

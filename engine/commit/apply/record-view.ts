@@ -2,8 +2,8 @@
  * The data store records that turns see in one pass over a batch: the rows that were read, overlaid with the writes of
  * earlier turns.
  *
- * V1 A turn sees its own write as soon as it is accepted. Other turns see it once the turn is kept.
- * V2 A record is written only if this batch has read it for update.
+ * - A turn sees its own write as soon as it is accepted. Other turns see it once the turn is kept.
+ * - A record is written only if this batch has read it for update.
  */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { encodeValue, parseWithValues } from '../../../definitions/data/values/value-codec.ts';
@@ -19,7 +19,7 @@ import {
 } from '../../store/instances/data-records.ts';
 import type { TableRefusal } from '../../store/tables/table-records.ts';
 
-/** `here`: it can be had. `missing`: it must be read. `locked-elsewhere`: not before another commit is over. */
+/** A record is `here` if it can be used, `missing` if it must be read, and `locked-elsewhere` while another commit holds it. */
 export type Availability = 'here' | 'missing' | 'locked-elsewhere';
 
 /** A record as the batch has read it. */
@@ -27,7 +27,7 @@ export interface ReadRecord {
   readonly access: RecordState['access'];
   /** This is null if there is no such record, or if `decoded` holds its value. */
   readonly value: string | null;
-  /** Kept, because a loop may read one record many times. */
+  /** The decoded value is kept, because a loop may read one record many times. */
   decoded?: Value;
   readonly revision?: RecordState['revision'] | undefined;
   /** The row of a package's table holds no JSON that can be read. */
@@ -88,8 +88,8 @@ export class RecordView {
   }
 
   /**
-   * Takes the writes of an accepted attempt of the turn under way; answers the requests that stand in their
-   * way, and takes none of them then.
+   * Takes the record writes of an accepted attempt. If some records must first be read or locked, it takes no write and returns
+   * the requests for them.
    */
   accept(tenant: string, effects: readonly Effect[]): readonly RecordRequest[] {
     if (!effects.some(({ kind }) => kind === 'recordWritten')) return [];
@@ -108,16 +108,16 @@ export class RecordView {
     return [];
   }
 
-  /** The turn under way is applied. */
+  /** Keeps the writes of the current turn, so that later turns see them. */
   keep(): void {
     if (this.#pending.size === 0) return;
     for (const [text, write] of this.#pending) this.#kept.set(text, write);
     this.drop();
   }
 
-  /** The turn under way is not applied, or none has begun. */
+  /** Discards the writes of the current turn. */
   drop(): void {
-    // To clear a map makes a new table, also for an empty one.
+    // V8 allocates a new table when it clears a map, even an empty one.
     if (this.#pending.size > 0) this.#pending.clear();
   }
 

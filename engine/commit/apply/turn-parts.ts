@@ -2,7 +2,7 @@
 import type { Stimulus } from '../../core/state/stimulus.ts';
 import { partOfKey } from '../../turns/implicit-key.ts';
 
-/** The part that holds the call or send to which the key belongs, or the user task. */
+/** Returns the part of the snapshot that holds the call, send or user task that the stimulus is for. */
 export function partOfStimulus(stimulus: Stimulus): number | null {
   switch (stimulus.kind) {
     case 'message':

@@ -1,8 +1,8 @@
 /**
  * The current time for a batch's turns: the time of its transaction, by the database's clock. Many turns do not need it.
  *
- * T1 A caller that asks before the time was read gets a placeholder, and `isLacking` is set. Results that were computed
- *    from the placeholder are discarded.
+ * - A caller that asks before the time was read gets a placeholder, and `isLacking` is set. Results that were computed
+ *   from the placeholder are discarded.
  */
 export class TurnTime {
   /** This is null until the database has been asked for the time. */

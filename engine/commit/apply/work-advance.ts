@@ -1,9 +1,9 @@
 /**
  * Runs `advance` on one instance of a batch, with the parts and records that the turn needs.
  *
- * D1 A turn starts with at most the part that it concerns, and gets all parts if it asks for them.
- * D2 If it asks for a row that was not read, the row is added to the batch's needs and the answer is `busy`. No caller
- *    sees that answer, because the batch is applied again.
+ * - A turn starts with at most the part that it concerns, and gets all parts if it asks for them.
+ * - If it asks for a row that was not read, the row is added to the batch's needs and the answer is `busy`. No caller
+ *   sees that answer, because the batch is applied again.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
@@ -94,7 +94,7 @@ export class WorkAdvance {
     this.#needs = needs;
   }
 
-  /** `partId`: the part that the stimulus concerns, or null. */
+  /** @param partId the part of the snapshot that the stimulus concerns, or null */
   run(
     work: InstanceWork,
     stimulus: Stimulus,
@@ -115,7 +115,7 @@ export class WorkAdvance {
     }
   }
 
-  /** Says what must be read or locked before the turn can go on. */
+  /** Notes the records that must be read or locked before the turn can go on. */
   lack(requests: readonly RecordRequest[]): { readonly kind: 'busy' } {
     for (const request of requests) {
       // A record that another commit has locked is requested again when the turn is retried.

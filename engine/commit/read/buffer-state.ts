@@ -23,7 +23,7 @@ export class BufferState {
   readonly queues = new Map<string, MessageGroup[]>();
   /** The keys are made by `inboxText`. */
   readonly duplicates = new Map<string, BufferedDuplicate>();
-  /** How many more messages may wait. Null until a turn needs to know. */
+  /** This many more messages may be buffered. It is null until a turn needs to know. */
   room: number | null = null;
   readonly #runner: StatementRunner;
 

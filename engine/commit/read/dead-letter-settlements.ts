@@ -8,14 +8,14 @@ import {
   type DeadLetterWrite,
 } from '../../store/dead-letters.ts';
 
-/** A kind for each letter. */
+/** Each list has one entry for each dead letter, which is the letter's kind. */
 export interface LetterCounts {
   readonly kept: readonly DeadLetterKind[];
-  /** There was no room for them. */
+  /** These dead letters were dropped for lack of room. */
   readonly dropped: readonly DeadLetterKind[];
 }
 
-/** Sends its statements at once and waits for none. `replayedIds`: locked by this transaction. */
+/** Sends its statements without waiting for their answers. This transaction must have locked the rows of `replayedIds`. */
 export function writeLetters(
   runner: StatementRunner,
   replayedIds: readonly string[],

@@ -2,11 +2,11 @@
  * Large variable values, which are stored in their own rows and cached by this replica. A turn of an instance with a long
  * list thus reads or writes the list only if it uses it.
  *
- * V1 An id is the hash of the value's text, so a cached value is never stale. Other replicas, rollbacks and repairs need
- *    not invalidate the cache.
- * V2 Memory is bounded: the least recently used values are evicted first. A value also goes when its only instance
- *    has ended or dropped it.
- * V3 An instance has exactly the rows that its snapshot refers to.
+ * - An id is the hash of the value's text, so a cached value is never stale. Other replicas, rollbacks and repairs need
+ *   not invalidate the cache.
+ * - Memory is bounded: the least recently used values are evicted first. A value also goes when its only instance
+ *   has ended or dropped it.
+ * - An instance has exactly the rows that its snapshot refers to.
  */
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -36,7 +36,7 @@ import {
 import { valueBytes } from '../../store/tasks/bodies.ts';
 import type { BatchSize } from '../batch-size.ts';
 
-/** Characters of all texts together. A guess: what a replica at full load works on in some seconds. */
+/** The cached values have at most this many characters together. It is a guess at some seconds of a replica's full load. */
 const MAX_REMEMBERED = 32 * 1024 * 1024;
 
 /** Beyond this many large values in one instance, comparing them pairwise would cost more than hashing them. It is a guess. */
@@ -52,7 +52,7 @@ interface Remembered {
 
 export interface StoredText {
   readonly id: string;
-  /** The instance row's text. Null: it is long, and not read yet. */
+  /** The snapshot's text, or null if it is long and has not been read yet. */
   readonly snapshot: string | null;
 }
 
@@ -67,7 +67,7 @@ export interface WrittenSnapshot {
   readonly inserts: readonly ValueRow[];
   /** The snapshot referred to these values when it was read, and no longer does. */
   readonly deletes: readonly ValueKey[];
-  /** The ids of the values that it names. Null: there are none. */
+  /** The ids of the large values that the snapshot refers to, or null if there are none. */
   readonly values: ReadonlyMap<Value, string> | null;
 }
 
@@ -168,7 +168,7 @@ export class LargeValues {
     return [...known].find((id) => this.#remembered.get(id)?.value === value);
   }
 
-  /** Puts a remembered value among `values`; false when there is none. */
+  /** Adds a cached value to `values`. Returns false if the value is neither cached nor already there. */
   #find({ instanceId, id }: ValueKey, values: Map<string, Value>): boolean {
     const known = this.#remembered.get(id);
     if (known === undefined) return values.has(id);

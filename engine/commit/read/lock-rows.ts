@@ -4,15 +4,15 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 export interface Lockable<Key, Row, Present> {
   /** Skips the rows that are locked elsewhere. */
   readonly lock: (runner: StatementRunner, keys: readonly Key[]) => Promise<Iterable<Row>>;
-  /** Tells those from the rows that are gone. */
+  /** Finds the rows that exist, to tell a row that is locked elsewhere from a deleted one. */
   readonly find: (runner: StatementRunner, keys: readonly Key[]) => Promise<Iterable<Present>>;
-  /** Names a row among everything that turns settle. */
+  /** Returns a key that is unique among all kinds of rows that turns settle. */
   readonly textOf: (row: Key | Row | Present) => string;
 }
 
 const NONE: ReadonlyMap<string, never> = new Map<string, never>();
 
-/** The rows that are locked now, by their texts. Those that another commit has locked are put into `lockedElsewhere`. */
+/** Returns the rows that it has locked, by their keys. The keys of rows that another commit holds go into `lockedElsewhere`. */
 export async function lockRows<Key, Row, Present>(
   runner: StatementRunner,
   { lock, find, textOf }: Lockable<Key, Row, Present>,

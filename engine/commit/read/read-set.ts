@@ -45,7 +45,7 @@ export interface ReadSet {
   readonly placeKeys: AliasKey[];
 }
 
-/** Once what the turns settle is locked. */
+/** Collects the rows that the turns need. Call it after the rows that they settle have been locked. */
 export function readSetOf(turns: readonly ReadyTurn[]): ReadSet {
   const readSet: ReadSet = {
     instanceIds: [],

@@ -57,7 +57,7 @@ import { signalText, startTimerText, type LockedTriggers } from './trigger-settl
 /** Bounds the snapshot text that one statement brings. Only messages that reach many instances need a second one. */
 const INSTANCES_PER_LOCK = 1_024;
 
-/** Over the batch's own connection: there may be no other one, and to wait for it would never end. */
+/** Loads a model over the batch's own connection. The pool may have no other, so waiting for one could deadlock. */
 export type LoadModel = (deploymentId: string, runner: StatementRunner) => Promise<PackageModel | null>;
 
 export interface LockedSettlements extends LockedTriggers, KnownTasks {
@@ -85,7 +85,7 @@ const SENT = { lock: lockSent, find: sentExist, textOf: (id: string) => id };
 const WAITING = { lock: lockWaiting, find: waitingExist, textOf: (id: string) => id };
 const SIGNALS = { lock: lockSignalDeliveries, find: signalDeliveriesExist, textOf: signalText };
 const START_TIMERS = { lock: lockStartTimers, find: startTimersDue, textOf: startTimerText };
-/** One that is locked elsewhere counts as gone: if it stays pending, a later step takes it. */
+/** An item that is locked elsewhere counts as gone. If it stays pending, a later step takes it. */
 const ITEMS = { lock: lockOperationItems, find: () => Promise.resolve([]), textOf: itemText };
 const LETTERS = {
   lock: lockDeadLetters,
@@ -94,8 +94,8 @@ const LETTERS = {
 };
 
 /**
- * Locks the rows that the turns settle; rows locked elsewhere are skipped and named. The first statement of each kind is
- * sent before it returns: to the database they are one round trip, with whatever the caller sends behind.
+ * Locks the rows that the turns settle, and lists those that are locked elsewhere. It sends the first statement of each kind
+ * before it returns, so they share a round trip with the caller's next statements.
  */
 export async function lockSettlements(
   runner: StatementRunner,
@@ -173,7 +173,7 @@ const NOTHING_LOCKED: LockedSettlements = {
   ...NO_TASKS,
 };
 
-/** One that is locked elsewhere counts as gone: in both cases its check is handled again. */
+/** A buffered message that is locked elsewhere counts as gone, because its check is handled again in both cases. */
 async function lockBuffered(
   runner: StatementRunner,
   settlements: readonly Settlement[],
@@ -182,7 +182,6 @@ async function lockBuffered(
   return ids.length === 0 ? NOTHING_LOCKED.buffered : lockBufferedMessages(runner, ids);
 }
 
-/** The state that `applyTurns` works on, filled step by step under the locks of one transaction. */
 export interface BatchStateOptions {
   readonly loadModel: LoadModel;
   readonly liveDeployments: () => readonly LiveDeployment[];
@@ -236,7 +235,7 @@ export class BatchState implements LockedState {
     this.calls = new CallTargets(this.models, liveDeployments(), options.maxRetries);
   }
 
-  /** Also learns the transaction's time. `taskIds`: those of which a result may be recorded. */
+  /** Reads the inbox rows of the keys and of the tasks' results, and also the transaction's time. */
   async readInbox(keys: readonly InboxKey[], taskIds: readonly string[]): Promise<void> {
     const { nowMs, rows } = await findInboxRows(this.#runner, keys, taskIds);
     this.time.readMs = nowMs;
@@ -264,10 +263,10 @@ export class BatchState implements LockedState {
     this.takenPlaces = new Map(await Promise.all(counts));
   }
 
-  /** Answers the ids of the instances that hold one of the values. */
+  /** Returns the ids of the instances that hold one of the alias values. */
   async readAliases(keys: readonly AliasKey[]): Promise<readonly string[]> {
     if (keys.length === 0) return [];
-    // Once each: many messages of a batch may have the same key.
+    // Each key is read once, although many messages of a batch may have it.
     const wanted = new Map(keys.map((key) => [aliasText(key), key]));
     const rows = await findInstancesByAlias(this.#runner, [...wanted.values()]);
     for (const row of rows) {
@@ -277,7 +276,7 @@ export class BatchState implements LockedState {
     return rows.map((row) => row.instanceId);
   }
 
-  /** Answers whether anything was new to look up. */
+  /** Locks the instances. Returns false if the batch had already tried all of them. */
   async lock(instanceIds: Iterable<string>): Promise<boolean> {
     const ids: string[] = [];
     for (const id of instanceIds) {
@@ -300,7 +299,7 @@ export class BatchState implements LockedState {
     await this.takeInstances(await lockInstancesOfTasks(this.#runner, taskIds));
   }
 
-  /** Instances that this transaction has locked, or will have before anything else that it runs. */
+  /** Adds instances that this transaction has locked, or will lock before it runs any other statement. */
   async takeInstances(locked: readonly LockedInstance[]): Promise<void> {
     for (const instance of locked) {
       this.instances.set(instance.id, instance);
@@ -315,7 +314,7 @@ export class BatchState implements LockedState {
     await this.loadModels(deploymentIds);
   }
 
-  /** Parts of instances that are locked. Those that were asked for before are not read again. */
+  /** Reads parts of locked instances, except those that the batch already has. */
   async readParts(keys: readonly PartKey[]): Promise<void> {
     const wanted = new Map<string, PartKey>();
     for (const { instanceId, partId } of keys) {
@@ -344,7 +343,7 @@ export class BatchState implements LockedState {
     return true;
   }
 
-  /** @param size null: they are counted already */
+  /** @param size null if the parts have already been counted */
   async #takeParts(rows: readonly PartRow[], size: BatchSize | null): Promise<void> {
     const called = new Set<string>();
     for (const { instanceId, partId, data } of rows) {
@@ -390,7 +389,7 @@ export class BatchState implements LockedState {
     return { access, value: null, revision, decoded };
   }
 
-  /** Gets what turned out to be missing; false when nothing was. */
+  /** Reads the missing rows. Returns false if none was missing. */
   async supply(needs: MissingRows): Promise<boolean> {
     const hasLocked = await this.lock(needs.instanceIds);
     const hasLooked = await this.readUnique(needs.uniqueKeys);
@@ -408,7 +407,7 @@ export class BatchState implements LockedState {
     }
   }
 
-  /** Deployments that instances are to be migrated to. */
+  /** Looks up the deployments that instances are to be migrated to, and loads their models. */
   async readMigrationTargets(deploymentIds: readonly string[]): Promise<void> {
     for (const id of await findMigrationTargets(this.#runner, unique(deploymentIds))) {
       this.migrationTargets.add(id);
@@ -416,7 +415,7 @@ export class BatchState implements LockedState {
     await this.loadModels([...this.migrationTargets]);
   }
 
-  /** Answers whether anything was new to look up. */
+  /** Looks up the holders of unique alias values. Returns false if all were already known. */
   async readUnique(keys: ReadonlyMap<string, AliasKey>): Promise<boolean> {
     const unknown = [...keys].filter(([text]) => !this.uniqueHolders.has(text));
     if (unknown.length === 0) return false;

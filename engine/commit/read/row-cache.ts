@@ -16,7 +16,7 @@ import type { Settlement } from '../../turns/turn.ts';
 import type { Known } from './read-set.ts';
 import { needsBody } from './task-settlements.ts';
 
-/** Guesses: a few seconds of a replica at full load. For work that takes longer, a round trip is nothing. */
+/** Both limits are guesses at a few seconds of a replica's full load. For longer work, one more round trip does not matter. */
 export const MAX_TASKS = 8_192;
 export const MAX_SNAPSHOT_CHARACTERS = 8 * 1024 * 1024;
 
@@ -24,12 +24,12 @@ export const PAUSE_MS = 1_000;
 
 export interface CachedInstance extends WrittenInstance {
   readonly snapshot: string;
-  /** The idempotency keys of the calls that it waits for. */
+  /** The idempotency keys of the calls that the instance waits for. */
   readonly callKeys: readonly string[];
 }
 
 interface CachedTask extends TaskRecord {
-  /** When its lock ends, unless it is extended. */
+  /** The task's lock ends at this time, unless it is extended. */
   readonly untilMs: number;
 }
 
@@ -55,7 +55,7 @@ export class RowCache {
     this.#timeAskedAt = this.#nowMs();
   }
 
-  /** The database did not confirm what `take` gave. */
+  /** Notes that the database did not confirm the rows that `take` returned. */
   outdated(): void {
     this.#outdatedAt = this.#nowMs();
   }
@@ -68,7 +68,7 @@ export class RowCache {
       this.#characters += instance.snapshot.length;
     }
     if (this.#characters <= MAX_SNAPSHOT_CHARACTERS) return;
-    // Many at once: to find the first of a map, the runtime steps over all that were deleted before it.
+    // A tenth is evicted at once, because V8 finds a map's first entry by stepping over all deleted ones.
     for (const id of this.#instances.keys()) {
       if (this.#characters <= MAX_SNAPSHOT_CHARACTERS * 0.9) return;
       this.#forget(id);
@@ -89,7 +89,7 @@ export class RowCache {
     }
   }
 
-  /** Undefined: the task is not cached. */
+  /** Returns the id of the task's instance, or undefined if the task is not cached. */
   instanceOf(taskId: string): string | undefined {
     return this.#tasks.get(taskId)?.instanceId;
   }
@@ -101,7 +101,7 @@ export class RowCache {
     return task;
   }
 
-  /** One for each settlement of the batch; null: it must read. */
+  /** Returns the cached rows for each settlement of the batch, or null if the batch must read them. */
   take({ settlements, instanceIds }: Known): readonly KnownCall[] | null {
     const nowMs = this.#nowMs();
     const calls = settlements
@@ -153,7 +153,7 @@ function cachedTask(task: HandedTask, workerId: string, nowMs: number): CachedTa
     terms: null,
     policy: task.policy,
     retries: task.retries,
-    // Only a backoff and a lost lock depend on these two.
+    // Only a backoff and a lost lock depend on `failures` and `lostLocks`.
     failures: 0,
     lostLocks: 0,
     contentType: task.contentType,

@@ -29,7 +29,7 @@ export function isTrigger(settles: Settlement): settles is TriggerSettlement {
   return settles.kind === 'signal' || settles.kind === 'startTimer';
 }
 
-/** Names the row among everything that turns settle. */
+/** Returns a key that is unique among all kinds of rows that turns settle. */
 export function triggerText(settles: TriggerSettlement): string {
   return settles.kind === 'signal' ? signalText(settles.id) : startTimerText(settles);
 }
@@ -66,7 +66,7 @@ export class TriggerOutcomes implements SettledTriggers {
   readonly #nowMs: number;
   readonly #models: ReadonlyMap<string, PackageModel>;
 
-  /** @param models by deployment id; those of the start timers are among them */
+  /** @param models the models by deployment id, including those of the start timers */
   constructor(locked: LockedTriggers, nowMs: number, models: ReadonlyMap<string, PackageModel>) {
     this.#models = models;
     this.#locked = locked;

@@ -15,19 +15,19 @@ import type { InstanceWork } from '../../turns/instance-work.ts';
 
 export interface FailureWrites {
   readonly writes: readonly Promise<unknown>[];
-  /** Resolved with the writes: the tasks that a repair has let go, per channel. Null: no instance was repaired. */
+  /** Resolves to the number of tasks that repairs have released, by channel. It is null if no instance was repaired. */
   readonly released: Promise<ReadonlyMap<string, number>> | null;
 }
 
 const NONE: FailureWrites = { writes: [], released: null };
 
-/** To be sent behind the timers and the deliveries, so that those of a failed instance are held. */
+/** Send these writes after those of timers and deliveries, so that a failed instance's new rows are held too. */
 export function writeFailures(runner: StatementRunner, works: readonly InstanceWork[]): FailureWrites {
   if (!works.some((work) => isFailed(work.snapshot) || isFailed(work.readSnapshot))) return NONE;
   const changed = works.filter((work) => incidentKey(work.snapshot) !== incidentKey(work.readSnapshot));
   const resolved = changed.filter((work) => incidentKey(work.readSnapshot) !== null);
   const raised = changed.filter((work) => incidentKey(work.snapshot) !== null);
-  // One that stays failed may have timers and tasks that were made just now.
+  // An instance that stays failed may have got new timers and tasks in this batch.
   const held = works.filter(
     (work) =>
       isFailed(work.snapshot) &&
@@ -43,7 +43,7 @@ export function writeFailures(runner: StatementRunner, works: readonly InstanceW
   return { writes: [...writes, released], released };
 }
 
-/** To be sent before the withdrawals: a cancellation in the same batch must find the locks ended. */
+/** Send these writes before the withdrawals, because a cancellation in the same batch must find the locks ended. */
 export function writeBlocks(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
   const writes: Promise<unknown>[] = [];
   for (const { block, origin } of works)
@@ -56,8 +56,8 @@ function isFailed(snapshot: Snapshot | null): boolean {
 }
 
 /**
- * Tells incidents apart: a repair that fails at another token raises a new one.
- * Null: the instance has no incident of its own. A suspension has that of its task.
+ * Returns a key that tells incidents apart, so that a repair that fails at another token raises a new one. It is null if the
+ * instance has no incident of its own. A suspended instance has only its task's incident.
  */
 function incidentKey(snapshot: Snapshot | null): string | null {
   const { code, tokenId = null } = snapshot?.failure ?? {};
@@ -91,7 +91,7 @@ function failedCallId(work: InstanceWork): number {
   return callIdsOf(snapshot)(tokens.find(({ id }) => id === snapshot.failure?.tokenId)?.scopeId ?? 0);
 }
 
-/** To be sent behind the rows of the instances. */
+/** Marks the instances that their model has terminated. Send this write after the instances' rows. */
 export function writeTerminations(
   runner: StatementRunner,
   works: readonly InstanceWork[],

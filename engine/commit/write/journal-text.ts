@@ -9,7 +9,7 @@ import type { JournalEntry } from '../../turns/instance-work.ts';
 /** This bounds all payloads of one turn together. A row could hold far more, but a turn may send ten thousand. It is a guess. */
 const MAX_TURN_BYTES = 4 * 1024 * 1024;
 
-/** @param maxPayloadBytes of a larger payload only the size is said */
+/** @param maxPayloadBytes a larger payload is replaced by its size */
 export function journalText(entries: readonly JournalEntry[], maxPayloadBytes: number): string {
   if (entries.every(({ payload }) => payload === undefined)) return JSON.stringify(entries);
   let left = MAX_TURN_BYTES;

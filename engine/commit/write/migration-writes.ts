@@ -13,13 +13,13 @@ import { terminalPolicyOf } from './outbox-row.ts';
 
 export interface MigrationWrites {
   readonly writes: readonly Promise<unknown>[];
-  /** Resolved with the writes: how many of the tasks can be fetched, per channel. */
+  /** Resolves to the number of migrated tasks that can be fetched, by channel. */
   readonly fetchable: Promise<ReadonlyMap<string, number>>;
 }
 
 const NONE: MigrationWrites = { writes: [], fetchable: Promise.resolve(new Map()) };
 
-/** Sends its statements at once, in this order, and waits for none. `works`: those that have changed. */
+/** Writes the migrations among the changed instances. It sends its statements in order, without waiting for answers. */
 export function writeMigrations(
   runner: StatementRunner,
   works: readonly InstanceWork[],
@@ -62,7 +62,7 @@ function migratedCalls(work: InstanceWork, models: ReadonlyMap<string, PackageMo
   });
 }
 
-/** A failed instance that stays so, at an element that has another id now. */
+/** Returns the new element id of an instance that stays failed, if that id has changed. */
 function movedFailure({
   origin,
   readSnapshot,

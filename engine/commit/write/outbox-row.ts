@@ -83,7 +83,7 @@ export function outboxRows(
   };
 }
 
-/** A call's terms go before its channel's, and those before the service's. Undefined: there are none, and the task has no contract. */
+/** A call's terms override its channel's, which override the service's. Returns undefined for a task without a contract. */
 function termsOf(
   { retry }: SendEffect,
   task: TaskPolicy | null,
@@ -96,7 +96,7 @@ function termsOf(
   return (backoff ?? timeoutMs) === null ? own : { ...(own ?? DEFAULT_TERMS), backoff, timeoutMs };
 }
 
-/** Short enough for an index, and not the customer's id in plain. Two keys with one hash would only share their turns. */
+/** The hash fits an index and hides a customer's id. Two keys with the same hash would only share their turns. */
 function keyHash(key: string): string {
   return sha256(key).toString('hex', 0, 8);
 }

@@ -22,7 +22,7 @@ export interface SentRows {
   readonly direct: ReadonlyMap<TransactionalSink, readonly OutboxRow[]>;
 }
 
-/** Splits what the instances send. @param values by instance */
+/** Splits the instances' sends between the outbox and the direct sinks. @param values the stored values by instance */
 export function sentRows(
   works: readonly InstanceWork[],
   { outboxRowOf, models, sinks }: SendOptions,
@@ -41,7 +41,7 @@ export function sentRows(
   return { outbox, direct };
 }
 
-/** Begins to write what direct sinks take. `parkings` gets one for each, to be told how the commit ended. */
+/** Begins the writes of the direct sinks. Each adds an entry to `parkings`, which must be told how the commit ended. */
 export function park(
   runner: StatementRunner,
   works: readonly InstanceWork[],

@@ -31,8 +31,8 @@ export function writeParts(runner: StatementRunner, works: readonly InstanceWork
 }
 
 /**
- * An ended instance calls nothing any more, and neither does one that was migrated to a process that holds no call
- * activity: what it has called need not stay for it.
+ * Records which deployments each instance has called. The records go when the instance ends, or is migrated to a process without
+ * a call activity, because it then no longer needs those deployments.
  */
 export function writeCalls(
   runner: StatementRunner,
@@ -63,7 +63,7 @@ export function writeCalls(
   return writes;
 }
 
-/** @param works those whose instance is kept */
+/** @param works the instances whose rows are kept */
 export function writeCalledInstances(
   runner: StatementRunner,
   works: readonly InstanceWork[],
@@ -82,7 +82,7 @@ export function writeCalledInstances(
   return [upsertCalledInstances(runner, rows)];
 }
 
-/** Only making a record can wait for another commit; those that were there are locked already. */
+/** Only the insert of a record can wait for another commit, because existing records are already locked. */
 export function writeDataRecords(
   runner: StatementRunner,
   records: readonly RecordWrite[],

@@ -1,6 +1,6 @@
 /**
- * The large values that an instance has once the commit is through, as its new tasks may refer to them: whole, or by one of
- * their main parts, such as `payload.order`. Values are known by their identity, so nothing is compared.
+ * The large values that an instance has after the commit. Its new tasks may refer to a whole value, or to a main part such as
+ * `payload.order`. Values are recognised by their identity, so nothing is compared.
  */
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
@@ -91,7 +91,7 @@ function partsOf(whole: Value): readonly Part[] {
   return parts;
 }
 
-/** Measures what stands before and behind the part, so that the part itself need not be encoded. */
+/** Locates a part by measuring the JSON before and after it, so that the part itself need not be encoded. */
 function placeOf({ keys }: Part, whole: Value, json: Buffer): NonNullable<Part['place']> {
   let [start, end, node] = [0, json.length, whole];
   for (const key of keys) {

@@ -13,7 +13,7 @@ import { COUNTED_ALIAS } from '../../turns/message-targets.ts';
 import { calledIn } from '../apply/call-targets.ts';
 import { textsAt } from './term-writes.ts';
 
-/** @param gone those of the works whose rows this commit deletes */
+/** @param gone the instances whose rows this commit deletes */
 export function writeSubjects(
   runner: StatementRunner,
   works: readonly InstanceWork[],

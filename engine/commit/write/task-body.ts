@@ -5,10 +5,10 @@ import type { SendEffect } from '../../core/state/effect.ts';
 import type { BodyValue, SentContent } from '../../ports/transport.ts';
 import type { StoredValues } from './stored-values.ts';
 
-/** Values are looked for in so many levels of contexts, as in `{ request: { order: order } }`. Each level costs a walk. */
+/** Values are looked for in this many levels of contexts, as in `{ request: { order: order } }`. Each level costs a walk. */
 const MAX_LEVELS = 3;
 
-/** The same bytes as `encodeBody` gives. Null: the body is not JSON, or has none of the values. */
+/** Returns the same bytes as `encodeBody`, or null if the body is not JSON or has none of the stored values. */
 export function encodeTaskBody(
   { contentType, body, expectsAnswer }: Pick<SendEffect, 'contentType' | 'body' | 'expectsAnswer'>,
   stored: StoredValues,

@@ -9,12 +9,12 @@ import { endAttempts } from '../../store/tasks/end-attempts.ts';
 import { upgradeTask } from '../../store/tasks/replay.ts';
 import type { AttemptEnd } from '../../tasks/end-attempt.ts';
 
-/** To be sent before the withdrawals, holds and blocks of the batch, which have the last word on a task. */
+/** Send these writes before the batch's withdrawals, holds and blocks, which must override them. */
 export function writeEnds(runner: StatementRunner, ends: readonly AttemptEnd[]): Promise<unknown>[] {
   const writes: Promise<unknown>[] = [];
   if (ends.some(({ next, attempt }) => next !== 'done' || attempt !== null))
     writes.push(endAttempts(runner, ends));
-  // A person is behind each of these, so they come singly.
+  // Upgrades and resolutions come from operators and are rare, so each gets its own statement.
   for (const { call, facts, task } of ends) {
     const { action, taskId } = call;
     if (action.kind === 'rearm' && action.replay?.upgrade) {
@@ -29,8 +29,8 @@ export function writeEnds(runner: StatementRunner, ends: readonly AttemptEnd[]):
 }
 
 /**
- * To be sent behind the writes of the tasks. Resolves to the number of tasks that became fetchable, by channel.
- * Null: no turn concerns a run.
+ * Send these writes after those of the tasks. The result is the number of tasks that became fetchable, by channel, or null if no
+ * turn concerns a run.
  */
 export function writeRuns(
   runner: StatementRunner,

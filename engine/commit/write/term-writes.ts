@@ -1,8 +1,8 @@
 /**
  * Keeps the index of searchable values in step with the snapshots.
  *
- * T1 An instance has exactly the terms of its stored snapshot, at the paths that its deployment declares.
- * T2 A turn that changes none of those values writes nothing, and walks no variable that it has left alone.
+ * - An instance has exactly the terms of its stored snapshot, at the paths that its deployment declares.
+ * - A turn that changes none of those values writes nothing, and walks no variable that it has left alone.
  */
 import { firstNamesOf, leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
 import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
@@ -12,7 +12,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { deleteTerms, insertTerms } from '../../store/instances/terms.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 
-/** @param works those whose rows are kept */
+/** @param works the instances whose rows are kept */
 export function writeTerms(
   runner: StatementRunner,
   works: readonly InstanceWork[],

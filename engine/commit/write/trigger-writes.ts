@@ -1,9 +1,9 @@
 /**
  * A batch's writes for signals and start timers: new waits, throws, and the rows that its turns have handled.
  *
- * T1 Waits are written before throws, so a wait that begins in this commit gets the signal. The turns of one commit are
- *    concurrent, so either order of two instances is correct.
- * T2 A throw creates no delivery for the throwing instance, because the core has already given it the signal.
+ * - Waits are written before throws, so a wait that begins in this commit gets the signal. The turns of one commit are
+ *   concurrent, so either order of two instances is correct.
+ * - A throw creates no delivery for the throwing instance, because the core has already given it the signal.
  */
 import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
@@ -25,13 +25,13 @@ import type { SettledTriggers } from '../read/trigger-settlements.ts';
 
 export interface TriggerWrites {
   readonly writes: readonly Promise<unknown>[];
-  /** Resolved with the writes: there are deliveries that are due now. */
+  /** Resolves to true if the writes have made signal deliveries due. */
   readonly hasSignals: Promise<boolean>;
 }
 
 const NO_SIGNALS = Promise.resolve(false);
 
-/** Sends its statements at once, in this order, and waits for none. `works`: those that have changed. */
+/** Writes the triggers of the changed instances. It sends its statements in order, without waiting for answers. */
 export function writeTriggers(
   runner: StatementRunner,
   works: readonly InstanceWork[],
@@ -68,7 +68,7 @@ export function writeTriggers(
   return { writes: [...writes, ...due], hasSignals };
 }
 
-/** All of these rows are locked, by themselves or by their instance: another count is a fault of ours. */
+/** The rows or their instances are locked, so any other count is a bug in the engine. */
 async function expectCount(changed: Promise<number>, count: number, what: string): Promise<void> {
   const found = await changed;
   if (found !== count) throw new Error(`${String(found)} of ${String(count)} ${what} were there`);

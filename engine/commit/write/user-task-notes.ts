@@ -8,7 +8,7 @@ import type { InstanceWork, JournalEntry } from '../../turns/instance-work.ts';
 
 export interface UserTaskNote {
   readonly tokenId: number;
-  /** Only the entry for the beginning has it. */
+  /** Only the entry for the task's beginning has the id. */
   readonly userTaskId?: string;
   readonly assignee: string | null;
   readonly priority: number;

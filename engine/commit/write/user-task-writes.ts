@@ -96,7 +96,7 @@ export function writeUserTasks(
   ];
 }
 
-/** A row for each user task of an instance. @param snapshot with all its parts */
+/** Returns a row for each user task of an instance. The snapshot must have all its parts. */
 export function userTaskRows(owner: Owner, snapshot: Snapshot): UserTaskWrite[] {
   const tasks = openTasks(snapshot, snapshot.parts ?? []);
   return [...tasks].map(([tokenId, task]) => rowOf(owner, snapshot, tokenId, task));
@@ -158,7 +158,7 @@ function rowOf(
   };
 }
 
-/** Snapshots are immutable, and one with many called processes gets many rows. */
+/** Caches an index of each snapshot's scopes. Snapshots are immutable, and one with many called processes gets many rows. */
 const indexes = new WeakMap<
   Snapshot | Part,
   { readonly scopes: ReadonlyMap<number, Scope>; readonly scopeIds: ReadonlyMap<number, number> }

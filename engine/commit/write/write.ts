@@ -77,18 +77,18 @@ export interface WriteOptions {
   readonly models: ReadonlyMap<string, PackageModel>;
   readonly outboxRowOf: OutboxRowOf;
   readonly sinks: DirectSinks;
-  /** Gets what is parked: whoever runs the transaction says how it ended. */
+  /** Collects the writes of transactional sinks. The caller must tell them how the transaction ended. */
   readonly parkings: Parking[];
   /** Ended instances are not kept, unless their process has a retention: `sutra.instance.retention` is zero. */
   readonly dropsEnded: boolean;
-  /** But their history is: `sutra.history.retention` is not zero. */
+  /** The history of a deleted instance is kept: `sutra.history.retention` is not zero. */
   readonly keepsHistory: boolean;
   /** The largest payload in the history. */
   readonly maxAuditBytes: number;
   readonly largeValues: LargeValues;
   /** This maps each instance to the large values that its snapshot referred to when it was read. */
   readonly valueIds: ReadonlyMap<string, ReadonlySet<string>>;
-  /** No replica can run that would take such a task's stored body for the whole. */
+  /** A task's body may refer to stored values, because no replica that is too old to resolve them can run. */
   readonly mayReferToValues: boolean;
   /** `sutra.dead-letter.max-count`. */
   readonly maxDeadLetters: number;
@@ -99,26 +99,25 @@ export interface WriteOptions {
 export interface Written {
   readonly transports: ReadonlySet<string>;
   readonly earliestTimerMs: number | null;
-  /** Signals are on their way to others. */
+  /** The commit has made signal deliveries due. */
   readonly hasSignals: boolean;
   /** Buffered messages may have become deliverable. */
   readonly hasBufferChecks: boolean;
-  /** Tasks that went to another deployment, or whose instance was repaired, per channel. */
+  /** Counts, by channel, the tasks that have become fetchable, as after a migration or a repair. */
   readonly fetchable: ReadonlyMap<string, number>;
   /** The instances whose tasks were withdrawn, which may have ended locks. */
   readonly withdrawnFrom: readonly InstanceOrigin[];
-  /** Starts that were given up. */
+  /** The dead letters of starts that were refused permanently. */
   readonly letters: LetterCounts;
   /** Instances that wait for a call, as they were written. */
   readonly waiting: readonly CachedInstance[];
 }
 
 /**
- * Sends all statements one behind the other, and COMMIT behind them, without waiting for answers in between: to the
- * database it is one round trip. They are executed in the order in which they are sent. Where an answer decides how to go
- * on, COMMIT waits for the answers.
+ * Sends all statements and then COMMIT without waiting for answers, so they take one round trip. The database runs them in that
+ * order. COMMIT waits for the answers only if one of them decides how to go on.
  *
- * What waits for the answers holds none of the instances: the collector would copy them for as long as the commit takes.
+ * The code that awaits the answers holds no instance, because the garbage collector would copy it during the commit.
  */
 export function writeBatch(
   transaction: Transaction,
@@ -189,8 +188,8 @@ function sumOf(counts: readonly (ReadonlyMap<string, number> | null)[]): Readonl
 }
 
 /**
- * Waits for every answer before it throws: the transaction must not be settled under statements that are
- * on their way. Of several failures the first that is a cause and not a consequence.
+ * Waits for every answer before it throws, because the transaction must not end while statements are under way. Of several
+ * failures, it throws the first that is not a consequence of another.
  */
 export async function allAnswered(writes: readonly Promise<unknown>[]): Promise<void> {
   try {
@@ -209,8 +208,8 @@ function isAborted(failure: unknown): boolean {
 }
 
 /**
- * Rows of instances, inbox, receipts and history, and the tasks that go: one statement. `waiting` is whole once the writes
- * are answered.
+ * Writes instances, inbox rows, receipts and history, and deletes finished tasks, in one statement. The entries of `waiting` are
+ * complete once the database has answered.
  */
 function writeMain(
   runner: StatementRunner,
@@ -458,7 +457,7 @@ function withdraws(work: InstanceWork): boolean {
   return work.isCancelled || work.withdrawnKeys.length > 0;
 }
 
-/** Asks again for what was withdrawn, so COMMIT waits for it. */
+/** Withdraws tasks and deliveries. It may send further statements after its first answer, so COMMIT must wait for it. */
 function writeWithdrawals(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
   if (!works.some(withdraws)) return [];
   const cancelledIds = works.filter((work) => work.isCancelled).map((work) => work.origin.id);
