@@ -7,6 +7,7 @@ import { hasReleases, releases } from '../release/release-build.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { eventually } from '../support/eventually.ts';
 import { killCount } from '../support/kill-count.ts';
+import { sql } from '../support/own-servers.ts';
 import { startKillStage } from './kill-stage.ts';
 
 async function startSending(t, target, command?) {
@@ -50,7 +51,12 @@ for (const target of postgresqlOnly()) {
   if (hasReleases) {
     test(`an engine of release 0.3.0 gets the messages one by one on ${target.name}`, async (t) => {
       const { program } = releases.find(({ version }) => version === '0.3.0');
-      const { sendMany, metrics, assertStoredOnce } = await startSending(t, target, [program]);
+      const create = async () => {
+        const store = await target.create();
+        await sql(store.url, 'DROP SCHEMA public CASCADE; CREATE SCHEMA public');
+        return store;
+      };
+      const { sendMany, metrics, assertStoredOnce } = await startSending(t, { create }, [program]);
       await sendMany();
       await sendMany();
       assert.match(await metrics(), /^sutra_http_requests_total\{.*status="404".*\} 1$/m);

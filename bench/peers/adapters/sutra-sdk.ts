@@ -33,12 +33,19 @@ export function makeAdapter({ url: baseUrl, settings }: AdapterOptions, events: 
       const { Client, Worker } = (await import(
         pathToFileURL(load.resolve('sutra-engine/worker')).href
       )) as typeof Sdk;
-      // 0.2.0 has no transport 'auto'.
-      const isOld = (load('./package.json') as { version: string }).version === '0.2.0';
-      client = new Client({ baseUrl, ...(isOld ? {} : { transport: 'auto' }) });
+      // 0.2.0 has no transport 'auto', and 0.3.0 has neither batchSends nor lazyValues.
+      const { version } = load('./package.json') as { version: string };
+      const isOld = version === '0.2.0';
+      const isNew = !isOld && version !== '0.3.0';
+      client = new Client({
+        baseUrl,
+        ...(!isOld && { transport: 'auto' }),
+        ...(isNew && { batchSends: true }),
+      });
       worker = new Worker({
         baseUrl,
         transport: isOld ? 'stream' : 'auto',
+        ...(isNew && { lazyValues: true }),
         concurrency: numberOf(settings, 'concurrency'),
         channels: { [pull]: handler },
       });
