@@ -141,6 +141,10 @@ const REQUESTS = [
     /\/messages\/publication$/,
     [{ name: 'unheard', correlationKey: MARKER, timeToLive: 600_000, variables: card, tenantId: 'test' }],
   ],
+  [
+    /\/messages\/batch$/,
+    [{ path: '/orders', messages: [{ idempotencyKey: 'a', body: JSON.stringify(card) }] }],
+  ],
   [/\/messages\/correlation$/, [{ name: 'orders', variables: { card: 'none' }, tenantId: 'test' }]],
   [/^PUT \S+ariables\/\{name\}$/, [{ value: MARKER }]],
   [/^POST \/engine-rest\S+ariables$/, [{ modifications: typed }]],
