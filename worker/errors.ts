@@ -14,7 +14,7 @@ export type FailureOutcome = 'not_started' | 'failed' | 'unknown';
 export interface RetryableOptions extends NonRetryableOptions {
   /** The task may be fetched again after this ISO 8601 duration. Default: the channel's retry time. */
   readonly retryAfter?: string;
-  /** Sets the failures that are left, from 0. Default: one less than before. */
+  /** Sets the number of retries that are left, which may be 0. Default: one less than before. */
   readonly retries?: number;
 }
 
@@ -62,7 +62,7 @@ export class NonRetryableError extends Error {
   }
 }
 
-/** An outcome that the process models: goes to the boundary event or event sub-process for `code`. */
+/** An outcome that the process models. The boundary event or event sub-process for `code` catches it. */
 export class BpmnError extends Error {
   override readonly name = 'BpmnError';
   readonly code: string;
@@ -121,14 +121,14 @@ export class WithdrawnError extends Error {
 /** The call's deadline has passed. */
 export class DeadlineError extends Error {
   override readonly name = 'DeadlineError';
-  /** The worker decided this, not the engine. */
+  /** There is no `why`, because the worker and not the engine has ended the work. */
   declare readonly why?: undefined;
 }
 
 /** The worker stops and its drain time is over. The task is given back, with no retry spent. */
 export class DrainError extends Error {
   override readonly name = 'DrainError';
-  /** The worker decided this, not the engine. */
+  /** There is no `why`, because the worker and not the engine has ended the work. */
   declare readonly why?: undefined;
 }
 
@@ -168,12 +168,12 @@ export class StepFailedError extends Error {
   }
 }
 
-/** A wait is over. The instance, step or worker goes on. */
+/** A wait has timed out. The instance, step or worker goes on. */
 export class WaitTimeoutError extends Error {
   override readonly name = 'WaitTimeoutError';
 }
 
-/** An option is missing, unknown, or not what it may be. Thrown by the constructor, with all faults. */
+/** An option is missing, unknown or invalid. The constructor throws one error that lists all problems. */
 export class WorkerOptionsError extends Error {
   override readonly name = 'WorkerOptionsError';
 }

@@ -39,7 +39,7 @@ _RESULT_AFTER_STOP = (
 
 
 class Run:
-    """It is also the handler's `Context`."""
+    """A run is also its handler's `Context`."""
 
     def __init__(self, task: Task, lock: Lock, on_end: Callable[[Event], None], sends_stacks: bool) -> None:
         self.task = task
@@ -153,7 +153,7 @@ class Run:
             fields = {"outcome": "unknown", **report.fields} if is_cut_short else report.fields
             self._report(Report(report.call, fields, report.error), True)
         elif report.call == "failure":
-            # It stopped as it was told to, which is no failure of the work.
+            # The handler has stopped because it was told to, which is no failure of the work.
             self._lose(loss)
         elif loss.code is None or (isinstance(loss, WithdrawnError) and (self.task.effect or loss.why == "cancelled")):
             self._report(report, loss.code is not None)
@@ -190,7 +190,7 @@ class Run:
         return None
 
     def _report_refusal(self, report: Report, refusal: CallError, is_held: bool) -> None:
-        """The lock is still ours, and the engine does not take the report. It is told that, in the plainest form."""
+        """Reports a plain failure after the engine has refused a report while the lock still holds."""
         log.warning("task %s: its %s was refused: %s", self.task.id, report.call, refusal.code)
         if report.call != "failure":
             kind = NonRetryableError if refusal.status == 400 or is_too_large(refusal) else RetryableError
@@ -228,7 +228,7 @@ class Run:
         return self._end(Event("lock-lost", self.task, None, reason))
 
     def _end(self, event: Event) -> bool:
-        """False: it had ended before."""
+        """Ends the run. Returns False if it had already ended."""
         with self._state:
             had_ended, self._has_ended = self._has_ended, True
         if not had_ended:

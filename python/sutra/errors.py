@@ -1,4 +1,4 @@
-"""What a handler raises, why it is told to stop, and what a call to the engine raises."""
+"""The errors that a handler raises, the reasons for stopping a handler, and the errors of calls to the engine."""
 
 from collections.abc import Mapping
 from typing import Any, Literal
@@ -6,7 +6,7 @@ from typing import Any, Literal
 from ._time import Duration, seconds_of
 
 Outcome = Literal["not_started", "failed", "unknown"]
-"""What is known about the work's effect. After `unknown`, a task with `effect: once` is not retried."""
+"""Says whether failed work had its effect. After `unknown`, a task with `effect: once` is not retried."""
 
 WhyGone = Literal["cancelled", "lost", "exhausted", "done"]
 """Why a task is gone: it is not wanted, its lock ended, it has no attempt left, or another attempt did it."""
@@ -56,7 +56,7 @@ class AbortedError(Exception):
     """The reason why a handler should stop. `code` is the engine's, or None if the worker decided."""
 
     why: WhyGone | None = None
-    """None for a deadline and for a worker that stops."""
+    """This is None for a deadline and for a worker that stops."""
 
     def __init__(self, message: str, code: str | None = None, why: WhyGone | None = None) -> None:
         super().__init__(message)

@@ -33,7 +33,7 @@ from .task import Event, EventName, Handler, QueryHandler, Task
 
 # The end of a fixed token's life is kept for giving tasks back.
 _TOKEN_RESERVE_SECONDS = 15
-# A loop that is only late, as after a pause of the process, moves on within so many of the watchdog's ticks.
+# A loop that is only late, as after a pause of the process, moves on within this many of the watchdog's ticks.
 _OVERDUE_TICKS, _TICK_SECONDS = 4, 0.5
 
 
@@ -125,11 +125,11 @@ class Worker:
 
     @property
     def worker_id(self) -> str:
-        """With `release`: the id of its registration, once it has one."""
+        """Once a worker with a `release` has registered, this is the id of its registration."""
         return self._fetcher.worker_id
 
     def on(self, name: EventName, listener: Callable[[Event], object]) -> None:
-        """Listeners are called from the worker's threads. What they raise is logged."""
+        """Listeners are called from the worker's threads. Their exceptions are logged."""
         if name not in get_args(EventName):
             log.warning(
                 "there is no event %r, so its listener is never called; there are %s", name, get_args(EventName)

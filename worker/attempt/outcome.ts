@@ -54,7 +54,7 @@ function completionIdOf({ id, attempts }: Task): string {
   return `${id}-${attempts}`;
 }
 
-/** An id gets a failure a receipt, which costs the engine a turn. So only tasks with a contract send one. */
+/** A failure with an id gets a receipt, which costs the engine a turn. So only tasks with a contract send the id. */
 export function failureId(task: Task): Readonly<Record<string, unknown>> {
   return task.effect === undefined ? {} : { completionId: completionIdOf(task) };
 }

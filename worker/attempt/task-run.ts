@@ -1,16 +1,16 @@
 /**
  * One attempt at one task: its handler runs while its lock is kept, then the engine is told how it ended.
  *
- * U1 A run has exactly one end: completed, failed or lost. It is told once, through `onEnd`.
- * U2 `run` never rejects, and settles with its handler, or when `giveBack` is asked for.
- * U3 Under a lock that a verdict has ended nothing is reported. One that only our own reckoning has ended is reported once:
- *    the engine decides, and refuses what is late by the token. The result of a withdrawn task is reported too, so that the
- *    engine can undo or record it. For an undoable task so is a failure, because compensation waits for it.
- * U4 A report is repeated, byte for byte, until it is answered or the lock has ended. Meanwhile the lock is extended only for a
- *    task with a contract, where losing it may cost an incident.
- * U5 `completed` means that the engine said so.
- * U6 Unlocking says that the work has not begun. So a task with `effect: once` is never unlocked once its handler has run: its
- *    outcome is reported as unknown.
+ * - A run has exactly one end: completed, failed or lost. It is told once, through `onEnd`.
+ * - `run` never rejects, and settles with its handler, or when `giveBack` is asked for.
+ * - Nothing is reported under a lock that the engine has ended. If only the worker's clock has ended it, the report is sent once,
+ *   and the engine refuses it if it is late. The result of a withdrawn task is reported too, so that the
+ *   engine can undo or record it. For an undoable task so is a failure, because compensation waits for it.
+ * - A report is repeated, byte for byte, until it is answered or the lock has ended. Meanwhile the lock is extended only for a
+ *   task with a contract, where losing it may cost an incident.
+ * - `completed` means that the engine said so.
+ * - Unlocking says that the work has not begun. So a task with `effect: once` is never unlocked once its handler has run: its
+ *   outcome is reported as unknown.
  */
 import type { BackoffOptions } from '../backoff.ts';
 import { parseDuration } from '../duration.ts';
@@ -104,12 +104,12 @@ export class TaskRun implements Running {
     return { id: this.task.id, lockToken: this.#options.locked.lockToken };
   }
 
-  /** Its handler is done, and its outcome is on its way to the engine. */
+  /** The handler is done, and its outcome is on its way to the engine. */
   get isReporting(): boolean {
     return this.#isReporting;
   }
 
-  /** Its handler was told to stop. */
+  /** The handler was told to stop. */
   get isAborted(): boolean {
     return this.#work.signal.aborted;
   }
@@ -152,7 +152,7 @@ export class TaskRun implements Running {
     this.#work.abort(loss.reason);
   }
 
-  /** Ends the run whatever its handler does, and unlocks its task: with one call, for which nobody waits long. */
+  /** Ends the run whatever its handler does, and unlocks its task with a single call that is not repeated. */
   async giveBack(reason: AbortReason): Promise<void> {
     this.#keeper.stop();
     this.abort({ reason, code: null });
@@ -193,7 +193,7 @@ export class TaskRun implements Running {
       if (isWorthTelling && report.call !== 'failure') await this.#report(report, true);
       else this.#end({ kind: 'lost', ...loss });
     } else if (loss !== null && report.call === 'failure') {
-      // It stopped as it was told to; that is no failure of the work.
+      // The handler has stopped because it was told to, which is no failure of the work.
       if (loss.reason instanceof DrainError) await this.#unlock(loss.reason);
       else this.#end({ kind: 'lost', ...loss });
     } else {
