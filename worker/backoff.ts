@@ -11,7 +11,7 @@ const FIRST_MS = 100;
 const EAGER_MAX_MS = 1_000;
 const EAGER_TIME_MS = 120_000;
 /** Jitter is added to a `Retry-After`, because many callers are told the same time. */
-const ASKED_JITTER = 0.1;
+const SERVER_WAIT_JITTER = 0.1;
 
 export interface BackoffOptions {
   /** The longest wait must be at least 100 ms. */
@@ -36,16 +36,16 @@ export class Backoff {
     this.#failingSince = null;
   }
 
-  /** Returns the milliseconds to wait after a failure. `askedMs` is the wait that the server asked for, if any. */
-  next(askedMs: number | null): number {
+  /** Returns the milliseconds to wait after a failure. `serverWaitMs` is the wait that the server asked for, if any. */
+  next(serverWaitMs: number | null): number {
     const { maxMs, now, random } = this.#options;
     this.#failingSince ??= now();
     const capMs = now() - this.#failingSince < EAGER_TIME_MS ? Math.min(EAGER_MAX_MS, maxMs) : maxMs;
     const limitMs = Math.min(this.#nextMs, capMs);
     this.#nextMs = Math.min(2 * limitMs, maxMs);
     const ownMs = limitMs * (0.5 + random() / 2);
-    if (askedMs === null || askedMs <= 0) return ownMs;
-    return Math.min(askedMs * (1 + ASKED_JITTER * random()), maxMs);
+    if (serverWaitMs === null || serverWaitMs <= 0) return ownMs;
+    return Math.min(serverWaitMs * (1 + SERVER_WAIT_JITTER * random()), maxMs);
   }
 }
 

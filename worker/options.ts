@@ -292,12 +292,12 @@ export function logToConsole(line: string): void {
 
 class OptionsReader {
   readonly #values: Readonly<Record<string, unknown>>;
-  readonly #faults: string[];
+  readonly #problems: string[];
   readonly #prefix: string;
 
-  constructor(values: Readonly<Record<string, unknown>>, faults: string[] = [], prefix = '') {
+  constructor(values: Readonly<Record<string, unknown>>, problems: string[] = [], prefix = '') {
     this.#values = values;
-    this.#faults = faults;
+    this.#problems = problems;
     this.#prefix = prefix;
   }
 
@@ -307,7 +307,7 @@ class OptionsReader {
 
   refuseUnknown(known: readonly string[]): void {
     for (const key of Object.keys(this.#values)) {
-      if (!known.includes(key)) this.#fault(key, `is no option; there are ${known.join(', ')}`);
+      if (!known.includes(key)) this.#refuse(key, `is no option; there are ${known.join(', ')}`);
     }
   }
 
@@ -318,7 +318,7 @@ class OptionsReader {
       if (!url.protocol.startsWith('http') || url.search !== '' || url.hash !== '') throw new TypeError();
       return url.href.replace(/\/+$/, '');
     } catch {
-      this.#fault('baseUrl', 'must be an http or https URL such as http://127.0.0.1:8080');
+      this.#refuse('baseUrl', 'must be an http or https URL such as http://127.0.0.1:8080');
       return '';
     }
   }
@@ -330,7 +330,7 @@ class OptionsReader {
       (entries.length === 0 && !(isObject(value) && this.has('queries'))) ||
       entries.length > MAX_CHANNELS
     ) {
-      this.#fault('channels', `must be an object of 1 to ${MAX_CHANNELS} handlers by the names of channels`);
+      this.#refuse('channels', `must be an object of 1 to ${MAX_CHANNELS} handlers by the names of channels`);
     }
     return new Map(entries.map(([name, entry]) => [name, this.#channel(name, entry)]));
   }
@@ -339,7 +339,7 @@ class OptionsReader {
     const value = this.#values[key];
     if (value === undefined) return null;
     if (typeof value === 'string' && isName(value)) return value;
-    this.#fault(key, `must be a text of 1 to ${MAX_NAME_LENGTH} characters, without white space around it`);
+    this.#refuse(key, `must be a text of 1 to ${MAX_NAME_LENGTH} characters, without white space around it`);
     return null;
   }
 
@@ -348,7 +348,7 @@ class OptionsReader {
     const stopsOnRejection = this.flag('stopOnRejection') ?? false;
     for (const key of transport === 'poll' || transport === 'auto' ? STREAM_KEYS : []) {
       if (this.has(key) && !(transport === 'auto' && AUTO_KEYS.some((each) => each === key)))
-        this.#fault(key, "has an effect only together with transport: 'stream'");
+        this.#refuse(key, "has an effect only together with transport: 'stream'");
     }
     const queries = this.#queries();
     const usual = queries.size > 0 && concurrency > 1 ? 1 : 0;
@@ -370,7 +370,7 @@ class OptionsReader {
     const entries = isObject(value) ? Object.entries(value) : [];
     const isFine = entries.every(([name, handler]) => isName(name) && typeof handler === 'function');
     if (value !== undefined && (!isFine || entries.length === 0 || entries.length > MAX_QUERIES)) {
-      this.#fault(
+      this.#refuse(
         'queries',
         `must be an object of 1 to ${MAX_QUERIES} functions by names of 1 to ${MAX_NAME_LENGTH} characters`,
       );
@@ -381,14 +381,14 @@ class OptionsReader {
   /** The first of `values` is the default. */
   oneOf<Value extends string>(key: string, values: readonly [Value, ...Value[]]): Value | null {
     const found = this.has(key) ? values.find((value) => value === this.#values[key]) : values[0];
-    if (found === undefined) this.#fault(key, `must be ${values.map((value) => `'${value}'`).join(' or ')}`);
+    if (found === undefined) this.#refuse(key, `must be ${values.map((value) => `'${value}'`).join(' or ')}`);
     return found ?? null;
   }
 
   flag(key: string): boolean | null {
     const value = this.#values[key];
     if (typeof value === 'boolean') return value;
-    if (value !== undefined) this.#fault(key, 'must be true or false');
+    if (value !== undefined) this.#refuse(key, 'must be true or false');
     return null;
   }
 
@@ -396,7 +396,7 @@ class OptionsReader {
     const value = this.#values[key];
     if (value === undefined) return null;
     if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value;
-    this.#fault(key, `must be a whole number from ${min} to ${max}`);
+    this.#refuse(key, `must be a whole number from ${min} to ${max}`);
     return null;
   }
 
@@ -405,7 +405,7 @@ class OptionsReader {
     if (value === undefined) return null;
     const ms = typeof value === 'string' ? parseDuration(value) : null;
     if (ms !== null && ms >= minMs) return ms;
-    this.#fault(key, `must be an ISO-8601 duration of at least ${minMs} ms, such as PT30S`);
+    this.#refuse(key, `must be an ISO-8601 duration of at least ${minMs} ms, such as PT30S`);
     return null;
   }
 
@@ -413,15 +413,15 @@ class OptionsReader {
     const value = this.#values['auth'];
     if (value === undefined) return null;
     if (isObject(value)) {
-      const reader = new OptionsReader(value, this.#faults, 'auth.');
+      const reader = new OptionsReader(value, this.#problems, 'auth.');
       reader.refuseUnknown(CLIENT_KEYS);
       for (const [index, key] of CLIENT_KEYS.entries()) {
         const isFine =
           index < 3 || reader.has(key) ? typeof value[key] === 'string' && value[key] !== '' : true;
-        if (!isFine) reader.#fault(key, 'must be a string that is not empty');
+        if (!isFine) reader.#refuse(key, 'must be a string that is not empty');
       }
     } else if (typeof value !== 'function' && !isToken(value)) {
-      this.#fault('auth', 'must be a key or token, a function that returns one, or client credentials');
+      this.#refuse('auth', 'must be a key or token, a function that returns one, or client credentials');
     }
     return value as Auth;
   }
@@ -430,27 +430,27 @@ class OptionsReader {
     const value = this.#values['tls'];
     if (value === undefined) return null;
     if (isObject(value))
-      new OptionsReader(value, this.#faults, 'tls.').refuseUnknown(['cert', 'key', 'passphrase', 'ca']);
+      new OptionsReader(value, this.#problems, 'tls.').refuseUnknown(['cert', 'key', 'passphrase', 'ca']);
     const problem = isObject(value) ? tlsProblem(value) : 'must be an object of cert, key, passphrase and ca';
-    if (problem !== null) this.#fault('tls', problem);
-    if (this.has('fetch')) this.#fault('tls', 'has no effect together with fetch');
-    if (baseUrl.startsWith('http:')) this.#fault('tls', 'needs a baseUrl that begins with https');
+    if (problem !== null) this.#refuse('tls', problem);
+    if (this.has('fetch')) this.#refuse('tls', 'has no effect together with fetch');
+    if (baseUrl.startsWith('http:')) this.#refuse('tls', 'needs a baseUrl that begins with https');
     return value;
   }
 
   release(): Settings['release'] {
     const given = ['release', 'tenant', 'module'].filter((key) => this.has(key));
     if (this.has('release') && Object.keys(Object(this.#values['channels']) as object).length === 0)
-      this.#fault('release', 'needs a channel');
+      this.#refuse('release', 'needs a channel');
     if (this.has('release')) return Object.fromEntries(given.map((key) => [key, this.name(key) ?? '']));
-    for (const key of given) this.#fault(key, 'has an effect only together with release');
+    for (const key of given) this.#refuse(key, 'has an effect only together with release');
     return null;
   }
 
   batchSends(): boolean {
     const isOn = this.flag('batchSends') ?? false;
     if (isOn && typeof this.#values['headers'] === 'function')
-      this.#fault(
+      this.#refuse(
         'batchSends',
         'cannot be combined with a function as headers, because a batch shares its headers',
       );
@@ -462,7 +462,7 @@ class OptionsReader {
     if (value === undefined) return {};
     const isMap = isObject(value) && Object.values(value).every((text) => typeof text === 'string');
     if (!isMap && typeof value !== 'function') {
-      this.#fault('headers', 'must be an object of texts, or a function that gives one');
+      this.#refuse('headers', 'must be an object of texts, or a function that gives one');
     }
     return value as HeaderSource;
   }
@@ -470,7 +470,7 @@ class OptionsReader {
   callable<Callable>(key: string): Callable | null {
     const value = this.#values[key];
     if (value === undefined) return null;
-    if (typeof value !== 'function') this.#fault(key, 'must be a function');
+    if (typeof value !== 'function') this.#refuse(key, 'must be a function');
     return value as Callable;
   }
 
@@ -480,28 +480,28 @@ class OptionsReader {
     // Some libraries' schemas are functions.
     const props = (value as Record<string, unknown> | null)?.['~standard'];
     if (!isObject(props) || props['version'] !== 1 || typeof props['validate'] !== 'function') {
-      this.#fault('schema', 'must be a Standard Schema of version 1');
+      this.#refuse('schema', 'must be a Standard Schema of version 1');
     }
     return value as StandardSchemaV1;
   }
 
   finish(): void {
-    if (this.#faults.length > 0) throw new WorkerOptionsError(this.#faults.join('; '));
+    if (this.#problems.length > 0) throw new WorkerOptionsError(this.#problems.join('; '));
   }
 
   #channel(name: string, entry: unknown): ChannelSettings {
     const prefix = `channels['${name}'].`;
     const values = typeof entry === 'function' ? { handler: entry } : isObject(entry) ? entry : {};
-    const reader = new OptionsReader(values, this.#faults, prefix);
+    const reader = new OptionsReader(values, this.#problems, prefix);
     reader.refuseUnknown(CHANNEL_KEYS);
     if (!isName(name)) {
-      this.#fault(
+      this.#refuse(
         'channels',
         `has a name that is not of 1 to ${MAX_NAME_LENGTH} characters, or has white space around it`,
       );
     }
     const handler = reader.callable<Handler<never>>('handler');
-    if (handler === null) reader.#fault('handler', 'must be a function');
+    if (handler === null) reader.#refuse('handler', 'must be a function');
     return {
       name,
       handler: handler ?? ((): void => {}),
@@ -511,8 +511,8 @@ class OptionsReader {
     };
   }
 
-  #fault(key: string, what: string): void {
-    this.#faults.push(`${this.#prefix}${key} ${what}`);
+  #refuse(key: string, what: string): void {
+    this.#problems.push(`${this.#prefix}${key} ${what}`);
   }
 }
 

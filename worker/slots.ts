@@ -18,7 +18,7 @@ export interface ChannelRoom {
 }
 
 /** The next fetch may ask for this many tasks, on these channels. */
-export interface Wish {
+export interface Demand {
   readonly maxTasks: number;
   /** Only channels that have room are listed. */
   readonly channels: readonly { readonly name: string; readonly maxTasks: number }[];
@@ -62,7 +62,7 @@ export class Slots<Run extends Running> {
   }
 
   /** Returns null if no channel has room. */
-  wish(): Wish | null {
+  demand(): Demand | null {
     const channels = this.#channels
       .map(({ name, maxTasks }) => ({ name, maxTasks: this.#roomOf(name, maxTasks) }))
       .filter(({ maxTasks }) => maxTasks > 0);

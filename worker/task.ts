@@ -87,34 +87,37 @@ export interface LockReference {
 export function readTask(value: unknown): LockedTask | null {
   if (!isObject(value)) return null;
   const { id, channel, lockToken, lockExpiresAt, headers = {}, attempts, retries, deadline } = value;
-  const lockExpiresAtMs = Date.parse(textOf(lockExpiresAt));
+  const lockExpiresAtMs = Date.parse(stringOrEmpty(lockExpiresAt));
   const isWhole =
-    textOf(id) !== '' && textOf(channel) !== '' && textOf(lockToken) !== '' && isObject(headers);
+    stringOrEmpty(id) !== '' &&
+    stringOrEmpty(channel) !== '' &&
+    stringOrEmpty(lockToken) !== '' &&
+    isObject(headers);
   if (!isWhole || typeof attempts !== 'number' || !Number.isFinite(lockExpiresAtMs)) return null;
   const body = readBody(value);
   if (body === null) return null;
   const task: Task = {
-    id: textOf(id),
-    channel: textOf(channel),
-    tenant: textOf(value['tenant']),
-    module: textOf(value['module']),
-    version: textOf(value['version']),
-    deploymentId: textOf(value['deploymentId']),
-    processId: textOf(value['processId']),
-    elementId: textOf(value['elementId']),
-    instanceId: textOf(value['instanceId']),
-    idempotencyKey: textOf(value['idempotencyKey']),
+    id: stringOrEmpty(id),
+    channel: stringOrEmpty(channel),
+    tenant: stringOrEmpty(value['tenant']),
+    module: stringOrEmpty(value['module']),
+    version: stringOrEmpty(value['version']),
+    deploymentId: stringOrEmpty(value['deploymentId']),
+    processId: stringOrEmpty(value['processId']),
+    elementId: stringOrEmpty(value['elementId']),
+    instanceId: stringOrEmpty(value['instanceId']),
+    idempotencyKey: stringOrEmpty(value['idempotencyKey']),
     headers: headers as Readonly<Record<string, string>>,
-    contentType: textOf(value['contentType']),
+    contentType: stringOrEmpty(value['contentType']),
     body: body.value,
     attempts,
     retries: typeof retries === 'number' ? retries : 0,
     priority: typeof value['priority'] === 'number' ? value['priority'] : 0,
-    createdAt: textOf(value['createdAt']),
+    createdAt: stringOrEmpty(value['createdAt']),
     deadline: typeof deadline === 'string' ? deadline : null,
     ...contractOf(value),
   };
-  return { task, lockToken: textOf(lockToken), lockExpiresAtMs };
+  return { task, lockToken: stringOrEmpty(lockToken), lockExpiresAtMs };
 }
 
 function contractOf({
@@ -131,7 +134,7 @@ function contractOf({
 
 export function readReference(value: unknown): LockReference | null {
   if (!isObject(value)) return null;
-  const reference = { id: textOf(value['id']), lockToken: textOf(value['lockToken']) };
+  const reference = { id: stringOrEmpty(value['id']), lockToken: stringOrEmpty(value['lockToken']) };
   return reference.id === '' || reference.lockToken === '' ? null : reference;
 }
 
@@ -144,7 +147,7 @@ function readBody(value: Readonly<Record<string, unknown>>): { readonly value: u
   }
 }
 
-function textOf(value: unknown): string {
+function stringOrEmpty(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 

@@ -256,7 +256,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   #startLoop(): void {
     const { pollTimeoutMs, pollMarginMs, maxBackoffMs } = this.#settings;
     const loop: PollLoop = new PollLoop({
-      wish: () => (this.#state === 'running' && this.#loop === loop ? this.#slots.wish() : null),
+      demand: () => (this.#state === 'running' && this.#loop === loop ? this.#slots.demand() : null),
       released: (signal) => this.#slots.released(signal),
       poll: (poll) => this.#poll(poll),
       channelCount: this.#settings.channels.size,
@@ -274,7 +274,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   }
 
   #poll(poll: Poll): Promise<PollOutcome> {
-    const { wish } = poll;
+    const { demand } = poll;
     const { tokenMarginMs, pollTimeoutMs } = this.#settings;
     const authorizer = this.#authorizer;
     if (authorizer !== null && authorizer.endsAt - monotonicNow() < tokenMarginMs + pollTimeoutMs) {
@@ -284,8 +284,8 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     this.#stream?.start();
     this.#isAnswerComing = false;
     this.#events.emit('polling', {
-      maxTasks: wish.maxTasks,
-      channels: wish.channels.map(({ name }) => name),
+      maxTasks: demand.maxTasks,
+      channels: demand.channels.map(({ name }) => name),
     });
     return this.#fetcher.fetch({
       ...poll,
@@ -320,7 +320,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     if (this.#state !== 'running' || this.#loop === null) return Number.POSITIVE_INFINITY;
     // The loop is overdue if it has ended, or is idle although a slot is free.
     if (this.#loop.state === 'stopped') return 0;
-    if (this.#loop.state === 'idle') return this.#slots.wish() === null ? Number.POSITIVE_INFINITY : 0;
+    if (this.#loop.state === 'idle') return this.#slots.demand() === null ? Number.POSITIVE_INFINITY : 0;
     return this.#loop.overdueAt;
   }
 

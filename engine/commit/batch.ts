@@ -305,11 +305,11 @@ async function carry(
   const { planCompletion, retryDefaults } = options;
   // Triage needs the time only for start timers and for results that no call waits for, and the row cache holds neither.
   const nowMs = state.time.readMs ?? NaN;
-  const sorting = new Triage(turns, locked, { nowMs, planCompletion, retryDefaults, models: state.models });
-  const ready = sorting.ready();
+  const triage = new Triage(turns, locked, { nowMs, planCompletion, retryDefaults, models: state.models });
+  const ready = triage.ready();
   const applied = await applyUnderLocks(ready, state);
   if (state.time.wasAsked) options.remembered.timeAsked();
-  const { answers, settled, rejectedTaskIds } = sorting.settle(applied);
+  const { answers, settled, rejectedTaskIds } = triage.settle(applied);
   if (rejectedTaskIds.length > 0) await graceRejectedTasks(transaction, rejectedTaskIds, options.graceMs);
   const changed = [...applied.works.values()].filter((work) => work.hasChanged);
   const spans: OpenSpan[] = [];

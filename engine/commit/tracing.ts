@@ -50,7 +50,7 @@ function traceTurns(work: InstanceWork, tracer: Tracer, spans: OpenSpan[]): Trac
     const failure = isLast && work.snapshot?.status === 'failed' ? work.snapshot.failure?.code : undefined;
     spans.push([
       span,
-      failure ?? (entries[0]?.event === 'taskFailed' ? (textOf(entries[0], 'code') ?? null) : null),
+      failure ?? (entries[0]?.event === 'taskFailed' ? (detailString(entries[0], 'code') ?? null) : null),
     ]);
     first ??= span.context;
   }
@@ -70,14 +70,14 @@ function turnSpan(
       attributes: {},
     };
   }
-  const [channel, parkedAt] = [textOf(cause, 'channel'), textOf(cause, 'parkedAt')];
+  const [channel, parkedAt] = [detailString(cause, 'channel'), detailString(cause, 'parkedAt')];
   const attributes = {
     'sutra.cause': cause.event,
     'sutra.element.id': cause.elementId ?? undefined,
     'sutra.channel': channel,
-    'sutra.task.id': textOf(cause, 'taskId'),
-    'sutra.task.locked_at': textOf(cause, 'lockedAt'),
-    'sutra.worker.id': textOf(cause, 'workerId'),
+    'sutra.task.id': detailString(cause, 'taskId'),
+    'sutra.task.locked_at': detailString(cause, 'lockedAt'),
+    'sutra.worker.id': detailString(cause, 'workerId'),
   };
   return parkedAt === undefined
     ? { name: `turn ${processId}`, kind: 'internal', attributes }
@@ -98,7 +98,7 @@ function instanceAttributes({ origin: { id, tenant, module, processId } }: Insta
   };
 }
 
-function textOf({ detail }: JournalEntry, name: string): string | undefined {
+function detailString({ detail }: JournalEntry, name: string): string | undefined {
   const value = detail[name];
   return typeof value === 'string' ? value : undefined;
 }

@@ -27,7 +27,7 @@ import type { Database } from '../store/driver/database.ts';
 import { readDeadLetter, type DeadLetterRow } from '../store/queries/dead-letters.ts';
 import { deleteSent, lockSent, type SentRow } from '../store/send-queue.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
-import { isMessageForGood, keyOfRefused, messageLetter, reasonOf } from '../turns/dead-letter.ts';
+import { isPermanentMessageRefusal, keyOfRefused, messageLetter, reasonOf } from '../turns/dead-letter.ts';
 import { busyError } from '../turns/turn-answers.ts';
 import { turnFor, type SubmitTurn, type TurnAnswer, type TurnRequest } from '../turns/turn.ts';
 import { commandCause, type Actor } from './command-cause.ts';
@@ -87,7 +87,11 @@ export class DeadLetters {
   /** Stores a dead letter if the channel keeps them. Returns the refusal to throw, with the letter's id if one was stored. */
   async keep(route: ChannelRoute, delivery: InboundDelivery, refusal: unknown): Promise<unknown> {
     const { channel } = route;
-    if (!channel.keepsDeadLetters || !(refusal instanceof EngineError) || !isMessageForGood(refusal)) {
+    if (
+      !channel.keepsDeadLetters ||
+      !(refusal instanceof EngineError) ||
+      !isPermanentMessageRefusal(refusal)
+    ) {
       return refusal;
     }
     return this.store(route, delivery, refusal);
@@ -223,7 +227,7 @@ export class DeadLetters {
       return taken;
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
-      if (isMessageForGood(error)) {
+      if (isPermanentMessageRefusal(error)) {
         this.#count('refused');
         await refuseDeadLetter(this.#options.database, letter, reasonOf(error));
       }

@@ -22,7 +22,7 @@ import {
 import { deleteBufferedMessages, readBufferedMessage, type StoredMessage } from '../store/buffer/messages.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
-import { isMessageForGood, messageLetter } from '../turns/dead-letter.ts';
+import { isPermanentMessageRefusal, messageLetter } from '../turns/dead-letter.ts';
 import type { BufferPort, BufferSweep, SettledTurn } from '../turns/ports.ts';
 import type { BufferedAnswer, SubmitTurn, TurnRequest } from '../turns/turn.ts';
 
@@ -129,7 +129,7 @@ export class MessageBuffer implements BufferPort {
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
       if (isTooEarly(error) || passingCodes.has(error.code)) return 'stays';
-      if (!isMessageForGood(error) && error.code !== 'SUTRA.CODEC.PAYLOAD_TOO_LARGE') throw error;
+      if (!isPermanentMessageRefusal(error) && error.code !== 'SUTRA.CODEC.PAYLOAD_TOO_LARGE') throw error;
       await this.#refuse(message, error);
       return 'left';
     }

@@ -12,7 +12,7 @@ import { startsOf } from './message-targets.ts';
 import type { SignalSettlement, StartTimerSettlement } from './turn.ts';
 
 /** Tells whether a refusal is permanent. The engine's own failure never is, so that it loses no start or signal. */
-export function isForGood(error: EngineError): boolean {
+export function isPermanentRefusal(error: EngineError): boolean {
   return error.attributes['retryable'] === false && error.code !== 'SUTRA.INTAKE.TURN_FAILED';
 }
 
@@ -20,8 +20,8 @@ export function isForGood(error: EngineError): boolean {
 const refusedByChannel = /^SUTRA\.(?:CODEC|INBOUND)\./;
 
 /** Tells whether a refused message becomes a dead letter, if its channel keeps them. */
-export function isMessageForGood(error: EngineError): boolean {
-  if (error.attributes['retryable'] !== undefined) return isForGood(error);
+export function isPermanentMessageRefusal(error: EngineError): boolean {
+  if (error.attributes['retryable'] !== undefined) return isPermanentRefusal(error);
   return refusedByChannel.test(error.code) && error.code !== 'SUTRA.CODEC.PAYLOAD_TOO_LARGE';
 }
 

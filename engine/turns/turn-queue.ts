@@ -75,7 +75,7 @@ const besideAfterMs = 5;
 const maxBusyShare = 0.5;
 
 /** Paced messages are checked again after this long. It is a guess, and short beside the time over which `Pacing` averages. */
-const lookAgainMs = 2;
+const pacingRecheckMs = 2;
 
 export class TurnQueue implements Service {
   readonly #options: TurnQueueOptions;
@@ -233,9 +233,9 @@ export class TurnQueue implements Service {
     while (this.#batchCount < maxConcurrent) {
       const room = this.#room();
       const heldCount = Math.max(0, this.#waiting.newCount - room);
-      if (heldCount > 0) this.#lookAgain();
+      if (heldCount > 0) this.#schedulePacingRecheck();
       if (this.#waiting.count - heldCount < (this.#batchCount === 0 ? 1 : minBeside)) {
-        this.#considerBeside();
+        this.#scheduleSecondBatch();
         return;
       }
       if (!this.#beginBatch(room)) return;
@@ -263,22 +263,22 @@ export class TurnQueue implements Service {
   }
 
   /** The timer keeps the process alive, because senders wait for their answers. */
-  #lookAgain(): void {
+  #schedulePacingRecheck(): void {
     if (this.#pacingTimer !== null) return;
     this.#pacingTimer = setTimeout(() => {
       this.#pacingTimer = null;
       this.#begin();
-    }, lookAgainMs);
+    }, pacingRecheckMs);
   }
 
   /** Starts a second, small batch after a short wait, if the first is still committing and the thread is idle. */
-  #considerBeside(): void {
+  #scheduleSecondBatch(): void {
     if (this.#besideTimer !== null || this.#batchCount === 0 || this.#waiting.count === 0) return;
-    const besides = this.#finishedCount;
+    const finishedBefore = this.#finishedCount;
     this.#busyShare();
     this.#besideTimer = setTimeout(() => {
       this.#besideTimer = null;
-      if (this.#finishedCount !== besides) {
+      if (this.#finishedCount !== finishedBefore) {
         this.#begin();
         return;
       }

@@ -132,12 +132,12 @@ class Connection:
         self._socket = socket = await WebSocket.connect(url, tls)
         await socket.handshake(url, headers)
         self.send({"type": "register", "version": _VERSION}, dumps(self._listener.registration()).encode())
-        silence = None
+        timeout = None
         while True:
-            line, _, body = (await asyncio.wait_for(socket.receive(), silence)).partition(b"\n")
+            line, _, body = (await asyncio.wait_for(socket.receive(), timeout)).partition(b"\n")
             head = json.loads(line)
             if head["type"] == "registered":
-                silence = _MISSED_PINGS * seconds_of(head["pingInterval"], "pingInterval")
+                timeout = _MISSED_PINGS * seconds_of(head["pingInterval"], "pingInterval")
             with self._changed:
                 self._take(head, body)
                 self._changed.notify_all()

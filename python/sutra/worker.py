@@ -370,19 +370,19 @@ class Worker:
 
 
 def _reserved_slots(
-    transport: str, queries: Mapping[str, QueryHandler] | None, asked: int | None, concurrency: int
+    transport: str, queries: Mapping[str, QueryHandler] | None, reserved: int | None, concurrency: int
 ) -> int:
     """Checks the options of a stream, and returns how many slots only queries may take."""
     if transport not in ("poll", "stream", "auto"):
         raise ValueError('transport must be "poll", "stream" or "auto"')
     if queries is None:
-        if asked is not None:
+        if reserved is not None:
             raise ValueError("reserved_slots has an effect only together with queries")
         return 0
     if transport != "stream":
         raise ValueError('queries have an effect only together with transport="stream"')
     if not 1 <= len(queries) <= 100 or not all(map(callable, queries.values())):
         raise ValueError("queries must map 1 to 100 names to handlers")
-    if asked is not None and not (isinstance(asked, int) and 0 <= asked < concurrency):
+    if reserved is not None and not (isinstance(reserved, int) and 0 <= reserved < concurrency):
         raise ValueError("reserved_slots must be a whole number from 0 to one less than concurrency")
-    return min(1, concurrency - 1) if asked is None else asked
+    return min(1, concurrency - 1) if reserved is None else reserved

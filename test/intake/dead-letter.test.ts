@@ -4,11 +4,15 @@ import { describe, it } from 'node:test';
 import { EngineError } from '../../base/engine-error.ts';
 import { DeadLetterReport } from '../../engine/intake/dead-letter-report.ts';
 import { silentMeter } from '../../engine/telemetry/observe.ts';
-import { isMessageForGood, reasonOf } from '../../engine/turns/dead-letter.ts';
+import { isPermanentMessageRefusal, reasonOf } from '../../engine/turns/dead-letter.ts';
 import { collectingLog } from '../support/engine.ts';
 
 describe('a refusal of a message is for good', () => {
-  const rows: readonly (readonly [code: string, retryable: boolean | undefined, isForGood: boolean])[] = [
+  const rows: readonly (readonly [
+    code: string,
+    retryable: boolean | undefined,
+    isPermanentRefusal: boolean,
+  ])[] = [
     ['SUTRA.CODEC.JSON_INVALID', undefined, true],
     ['SUTRA.CODEC.CONTENT_TYPE_UNSUPPORTED', undefined, true],
     ['SUTRA.INBOUND.VALIDATION_FAILED', undefined, true],
@@ -24,10 +28,13 @@ describe('a refusal of a message is for good', () => {
     ['SUTRA.INTAKE.TURN_FAILED', false, false],
     ['SUTRA.PERSISTENCE_UNAVAILABLE', undefined, false],
   ];
-  for (const [code, retryable, isForGood] of rows) {
-    it(`${code}${retryable === undefined ? '' : ` (retryable: ${String(retryable)})`}: ${String(isForGood)}`, () => {
+  for (const [code, retryable, isPermanentRefusal] of rows) {
+    it(`${code}${retryable === undefined ? '' : ` (retryable: ${String(retryable)})`}: ${String(isPermanentRefusal)}`, () => {
       const attributes = retryable === undefined ? {} : { retryable };
-      assert.equal(isMessageForGood(new EngineError(code, 'refused', { attributes })), isForGood);
+      assert.equal(
+        isPermanentMessageRefusal(new EngineError(code, 'refused', { attributes })),
+        isPermanentRefusal,
+      );
     });
   }
 });

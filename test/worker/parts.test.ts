@@ -105,7 +105,7 @@ describe('the back-off', () => {
 });
 
 describe('slots', () => {
-  it('never wish for more than there is room for, whatever is taken, handled and released how often', () => {
+  it('never ask for more than there is room for, whatever is taken, handled and released how often', () => {
     const names = ['a', 'b', 'c'];
     fc.assert(
       fc.property(
@@ -122,7 +122,7 @@ describe('slots', () => {
           const known: { readonly channel: string }[] = [];
           const handled = new Set<unknown>();
           for (const [channel, step, index] of steps) {
-            const room = slots.wish()?.channels.find(({ name }) => name === channel)?.maxTasks ?? 0;
+            const room = slots.demand()?.channels.find(({ name }) => name === channel)?.maxTasks ?? 0;
             const run = { channel };
             // Also one that was released before.
             const any = known[index % Math.max(known.length, 1)];
@@ -139,8 +139,8 @@ describe('slots', () => {
             const count = (name: string): number => running.filter((each) => each.channel === name).length;
             const free = Math.min(concurrency - running.length, 2 * concurrency - slots.runs.size);
             assert.ok(free >= 0 && count('b') <= 2 && count('c') <= 1);
-            assert.equal(slots.wish() === null, free === 0);
-            assert.equal(slots.wish()?.maxTasks ?? 0, free);
+            assert.equal(slots.demand() === null, free === 0);
+            assert.equal(slots.demand()?.maxTasks ?? 0, free);
           }
         },
       ),
@@ -149,11 +149,11 @@ describe('slots', () => {
 });
 
 describe('the poll loop and its watchdog', () => {
-  const wish = { maxTasks: 1, channels: [{ name: 'a', maxTasks: 1 }] };
+  const demand = { maxTasks: 1, channels: [{ name: 'a', maxTasks: 1 }] };
   const backoff = { maxMs: 100, now: () => performance.now(), random: () => 0 };
   const loopOf = (poll: () => Promise<PollOutcome>, failures: Error[] = []): PollLoop =>
     new PollLoop({
-      wish: () => wish,
+      demand: () => demand,
       released: (signal) => new Promise((resolve) => signal.addEventListener('abort', () => resolve())),
       poll,
       maxPollMs: 50,
@@ -165,7 +165,7 @@ describe('the poll loop and its watchdog', () => {
   it('goes on whatever a fetch throws, and even when telling it fails', async () => {
     let count = 0;
     const loop: PollLoop = new PollLoop({
-      wish: () => wish,
+      demand: () => demand,
       released: () => new Promise(() => {}),
       poll: () => {
         count += 1;

@@ -68,7 +68,7 @@ export class LockKeeper {
   /** Extends the lock by the duration that a handler asks for. If the engine says that the lock is gone, `onLost` is called too. */
   async extend(durationMs: number): Promise<Reply> {
     const { callTimeoutMs } = this.#options;
-    return this.#ask(durationMs, callTimeoutMs, (expiresAt) => (this.#expiresAt = expiresAt));
+    return this.#requestExtension(durationMs, callTimeoutMs, (expiresAt) => (this.#expiresAt = expiresAt));
   }
 
   #dueAt(): number {
@@ -98,22 +98,30 @@ export class LockKeeper {
         this.#lose({ reason: new LockLostError('the lock ran out before it was extended'), code: null });
         return;
       }
-      const reply = await this.#ask(this.#durationMs, Math.min(callTimeoutMs, leftMs), (expiresAt) => {
-        // A handler may have asked for more while this call was under way.
-        this.#expiresAt = Math.max(this.#expiresAt, expiresAt);
-      });
+      const reply = await this.#requestExtension(
+        this.#durationMs,
+        Math.min(callTimeoutMs, leftMs),
+        (expiresAt) => {
+          // A handler may have asked for more while this call was under way.
+          this.#expiresAt = Math.max(this.#expiresAt, expiresAt);
+        },
+      );
       if (reply.kind === 'taken') {
         this.#backoff.reset();
         notBefore = 0;
       } else {
         if (reply.kind === 'refused') this.#shorten(reply.code, reply.detail);
-        const askedMs = reply.kind === 'unanswered' ? reply.retryAfterMs : null;
-        notBefore = backoff.now() + this.#backoff.next(askedMs);
+        const serverWaitMs = reply.kind === 'unanswered' ? reply.retryAfterMs : null;
+        notBefore = backoff.now() + this.#backoff.next(serverWaitMs);
       }
     }
   }
 
-  async #ask(durationMs: number, timeoutMs: number, taken: (expiresAt: number) => void): Promise<Reply> {
+  async #requestExtension(
+    durationMs: number,
+    timeoutMs: number,
+    taken: (expiresAt: number) => void,
+  ): Promise<Reply> {
     const signal = this.#signal();
     const reply = await this.#options.extend(formatDuration(durationMs), timeoutMs, signal);
     if (signal.aborted) return reply;

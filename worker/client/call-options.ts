@@ -107,14 +107,14 @@ export function checkOptions(method: Method, options: object): void {
   const known: readonly string[] = OPTIONS[method];
   const given = Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : [name]));
   for (const name of given.filter((each) => !known.includes(each))) {
-    const fault = `${method} has no option ${JSON.stringify(name)}; it has ${known.join(', ')}`;
+    const problem = `${method} has no option ${JSON.stringify(name)}; it has ${known.join(', ')}`;
     const isLost = (option: string): boolean =>
       isNearMiss(name, option) && !given.includes(option) && !DISPENSABLE.includes(option);
     // Only the methods that make work have a key.
     if (STRICT.includes(method) || (known.includes('idempotencyKey') && known.some(isLost)))
-      throw new TypeError(fault);
+      throw new TypeError(problem);
     if (!(isTask(options) && TASK_MEMBERS.includes(name)))
-      warnOnce(logToConsole, `${fault}. The option has no effect.`);
+      warnOnce(logToConsole, `${problem}. The option has no effect.`);
   }
 }
 

@@ -141,7 +141,7 @@ async function requestToken(client: ClientCredentials, send: typeof fetch): Prom
   const basic = btoa(`${encodeURIComponent(clientId)}:${encodeURIComponent(clientSecret)}`);
   const form = new URLSearchParams({ grant_type: 'client_credentials' });
   for (const name of ['scope', 'audience'] as const) if (optional[name]) form.set(name, optional[name]);
-  const askedAt = Date.now();
+  const requestedAt = Date.now();
   const answer = await new HttpCaller({ fetch: send, headers: {} }).call({
     url: tokenUrl,
     headers: { authorization: `Basic ${basic}`, 'content-type': 'application/x-www-form-urlencoded' },
@@ -155,5 +155,7 @@ async function requestToken(client: ClientCredentials, send: typeof fetch): Prom
     const code = typeof error === 'string' && /^[a-z_]{1,40}$/.test(error) ? ` ${error}` : '';
     throw new Error(`the token endpoint answered ${answer.status}${code}, without a token`);
   }
-  return Number(seconds) > 0 ? { token, expiresAt: new Date(askedAt + Number(seconds) * 1_000) } : { token };
+  return Number(seconds) > 0
+    ? { token, expiresAt: new Date(requestedAt + Number(seconds) * 1_000) }
+    : { token };
 }

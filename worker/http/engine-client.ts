@@ -86,7 +86,7 @@ const ANSWER_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly un
   'bpmn-error': { outcome: ['ACCEPTED', 'DUPLICATE'] },
   failure: { status: ['PENDING', 'TERMINAL', 'IGNORED', 'REJECTED', 'FAILED'] },
 };
-const VERDICT_STATUSES: readonly number[] = [400, 404, 409, 413, 415, 422];
+const REFUSAL_STATUSES: readonly number[] = [400, 404, 409, 413, 415, 422];
 export const REVOKED = 'SUTRA.WORKER.REVOKED';
 /** This 403 is about one secret, and not about the worker's own credentials. */
 const DENIED = 'SUTRA.CREDENTIAL.DENIED';
@@ -133,11 +133,12 @@ export class EngineClient {
     return async (bounds) => {
       const reply = await this.#request('POST', path, body, { frame, ...bounds }, MAX_ANSWER_BYTES);
       if (reply.kind !== 'taken') return reply;
-      if (call === 'credentials') return typeof reply.body['value'] === 'string' ? reply : strange(200);
-      const isIts = Object.entries(ANSWER_FIELDS[call] ?? {}).every(([name, values]) =>
+      if (call === 'credentials')
+        return typeof reply.body['value'] === 'string' ? reply : malformedReply(200);
+      const hasExpectedFields = Object.entries(ANSWER_FIELDS[call] ?? {}).every(([name, values]) =>
         values.includes(reply.body[name]),
       );
-      return reply.body['taskId'] === taskId && isIts ? reply : strange(200);
+      return reply.body['taskId'] === taskId && hasExpectedFields ? reply : malformedReply(200);
     };
   }
 
@@ -181,7 +182,7 @@ export class EngineClient {
     if (status === 200 || status === 201) {
       const serverNowMs = date === null ? Number.NaN : parseHttpDate(date);
       return body === null
-        ? strange(status)
+        ? malformedReply(status)
         : {
             kind: 'taken',
             body,
@@ -192,7 +193,7 @@ export class EngineClient {
     }
     const code = body?.['code'];
     const isEngines = typeof code === 'string' && code.split('.')[0] === 'SUTRA';
-    if (isEngines && (VERDICT_STATUSES.includes(status) || code === DENIED)) {
+    if (isEngines && (REFUSAL_STATUSES.includes(status) || code === DENIED)) {
       const { detail, attributes } = body ?? {};
       return {
         kind: 'refused',
@@ -208,12 +209,12 @@ export class EngineClient {
       return { kind: 'refused', status, code: 'SUTRA.HTTP.BODY_TOO_LARGE', detail, attributes: {} };
     }
     const message = isEngines ? `${status} ${code}` : `${status}, not from an engine that can answer`;
-    const askedMs = retryAfterMs(headers.get('retry-after'), date);
+    const serverWaitMs = retryAfterMs(headers.get('retry-after'), date);
     return {
       kind: 'unanswered',
       message,
       status,
-      retryAfterMs: askedMs,
+      retryAfterMs: serverWaitMs,
       isAborted: false,
       ...(isEngines ? { code } : {}),
     };
@@ -231,10 +232,10 @@ export class EngineClient {
 }
 
 function withTasks(reply: Reply): Reply {
-  return reply.kind === 'taken' && !Array.isArray(reply.body['tasks']) ? strange(200) : reply;
+  return reply.kind === 'taken' && !Array.isArray(reply.body['tasks']) ? malformedReply(200) : reply;
 }
 
-function strange(status: number): UnansweredReply {
+function malformedReply(status: number): UnansweredReply {
   const message = `${status} without what an engine's answer has`;
   return { kind: 'unanswered', message, status, retryAfterMs: null, isAborted: false };
 }

@@ -12,7 +12,7 @@ import { formatDuration, parseDuration } from '../duration.ts';
 import type { EngineClient, Reply, TakenReply } from '../http/engine-client.ts';
 import type { Standing } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';
-import type { Wish } from '../slots.ts';
+import type { Demand } from '../slots.ts';
 import { readReference, readTask, type LockedTask, type LockReference } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
 import type { Poll, PollOutcome } from './poll-loop.ts';
@@ -55,12 +55,12 @@ export class TaskFetcher {
       transport !== 'poll' && [...channels.values()].every(({ maxTasks }) => maxTasks === null);
   }
 
-  async fetch({ wish, isPatient, signal, onHeaders }: Poll): Promise<PollOutcome> {
+  async fetch({ demand, isPatient, signal, onHeaders }: Poll): Promise<PollOutcome> {
     const { settings, client } = this.#options;
     const waitMs = isPatient ? this.#pollTimeoutMs : 0;
-    const maxTasks = Math.min(wish.maxTasks, this.#maxTasks);
+    const maxTasks = Math.min(demand.maxTasks, this.#maxTasks);
     const fields = {
-      channels: channelEntries(wish, settings, maxTasks),
+      channels: channelEntries(demand, settings, maxTasks),
       maxTasks,
       asyncResponseTimeout: formatDuration(waitMs),
       ...(settings.lockDurationMs === null ? {} : { lockDuration: formatDuration(settings.lockDurationMs) }),
@@ -70,7 +70,7 @@ export class TaskFetcher {
     const renewAt = monotonicNow() + waitMs / 2;
     const pushed = { taskCount: 0, failure: null as PollOutcome | null };
     const take = (answer: TakenReply): PollOutcome =>
-      this.#take(answer, this.#sharesSlots ? this.#sharedRoom() : { ...wish, maxTasks }, lastFreeAtStart);
+      this.#take(answer, this.#sharesSlots ? this.#sharedRoom() : { ...demand, maxTasks }, lastFreeAtStart);
     const standing: Standing<Reply> = {
       total: () => pushed.taskCount + this.#options.freeCount(),
       onTasks: (answer) => {
@@ -91,7 +91,7 @@ export class TaskFetcher {
     return pushed.failure ?? outcome;
   }
 
-  #sharedRoom(): Wish {
+  #sharedRoom(): Demand {
     const maxTasks = this.#options.freeCount();
     return {
       maxTasks,
@@ -106,7 +106,7 @@ export class TaskFetcher {
     return { kind: 'failed', error: callErrorOf(reply), retryAfterMs };
   }
 
-  #take(reply: TakenReply, { maxTasks, channels }: Wish, lastFreeAtStart: number): PollOutcome {
+  #take(reply: TakenReply, { maxTasks, channels }: Demand, lastFreeAtStart: number): PollOutcome {
     const { onTasks, onUnwanted, lastFreeAt } = this.#options;
     const values = reply.body['tasks'] as readonly unknown[];
     // If the event loop was blocked, the answer may have arrived at any time since it was last free.
@@ -114,7 +114,7 @@ export class TaskFetcher {
     const room = new Map(channels.map(({ name, maxTasks: most }) => [name, most]));
     const tasks: FetchedTask[] = [];
     const unwanted: LockReference[] = [];
-    let strangeCount = 0;
+    let unusableCount = 0;
     for (const value of values) {
       const locked = readTask(value);
       const left = locked === null ? 0 : (room.get(locked.task.channel) ?? 0);
@@ -123,23 +123,25 @@ export class TaskFetcher {
         tasks.push(this.#timed(locked, reply, takenAt));
         continue;
       }
-      strangeCount += 1;
+      unusableCount += 1;
       const reference = readReference(value);
       if (reference !== null) unwanted.push(reference);
     }
     onTasks(tasks);
-    if (strangeCount === 0) return { kind: 'answered', taskCount: tasks.length };
+    if (unusableCount === 0) return { kind: 'answered', taskCount: tasks.length };
     onUnwanted(unwanted);
-    const error = new Error(`the answer had ${strangeCount} tasks that were not asked for or not understood`);
+    const error = new Error(
+      `the answer had ${unusableCount} tasks that were not asked for or not understood`,
+    );
     return { kind: 'failed', error, retryAfterMs: null };
   }
 
   #timed(locked: LockedTask, reply: TakenReply, takenAt: number): FetchedTask {
     const { settings } = this.#options;
     const { task, lockExpiresAtMs } = locked;
-    const askedMs = settings.channels.get(task.channel)?.lockDurationMs ?? settings.lockDurationMs;
+    const requestedMs = settings.channels.get(task.channel)?.lockDurationMs ?? settings.lockDurationMs;
     const serverNowMs = reply.serverNowMs ?? Date.now();
-    const lockDurationMs = askedMs ?? estimate(lockExpiresAtMs - serverNowMs);
+    const lockDurationMs = requestedMs ?? estimateLockDuration(lockExpiresAtMs - serverNowMs);
     const deadlineMs = Math.min(
       ...[task.deadline, task.attemptDeadline].map((at) => (at ? Date.parse(at) : Infinity)),
     );
@@ -172,8 +174,8 @@ export class TaskFetcher {
 }
 
 /** A channel without settings of its own is sent as a plain name. */
-function channelEntries(wish: Wish, { channels }: Settings, maxTasks: number): readonly unknown[] {
-  return wish.channels.map(({ name, maxTasks: room }) => {
+function channelEntries(demand: Demand, { channels }: Settings, maxTasks: number): readonly unknown[] {
+  return demand.channels.map(({ name, maxTasks: room }) => {
     const lockDurationMs = channels.get(name)?.lockDurationMs ?? null;
     const entry = {
       name,
@@ -188,7 +190,7 @@ function channelEntries(wish: Wish, { channels }: Settings, maxTasks: number): r
  * Estimates a channel's lock duration from the lock's end and the answer's date, both by the server's clock. The date is cut to
  * seconds, so the difference is up to a second too long, and most durations are whole seconds.
  */
-function estimate(differenceMs: number): number {
+function estimateLockDuration(differenceMs: number): number {
   const seconds = Math.floor(differenceMs / 1_000);
   if (seconds >= 2) return seconds * 1_000;
   return Math.max(Math.floor(differenceMs / 3), 100);

@@ -19,7 +19,7 @@
  */
 import { Backoff, type BackoffOptions } from '../backoff.ts';
 import { messageOf, isError } from '../errors.ts';
-import type { Wish } from '../slots.ts';
+import type { Demand } from '../slots.ts';
 import { sleep } from '../timing.ts';
 
 export type LoopState = 'idle' | 'polling' | 'backing-off' | 'stopped';
@@ -32,7 +32,7 @@ export type PollOutcome =
   | { readonly kind: 'failed'; readonly error: Error; readonly retryAfterMs: number | null };
 
 export interface Poll {
-  readonly wish: Wish;
+  readonly demand: Demand;
   /** A patient fetch waits for tasks, and any other returns at once. */
   readonly isPatient: boolean;
   readonly signal: AbortSignal;
@@ -41,7 +41,7 @@ export interface Poll {
 }
 
 export interface PollLoopOptions {
-  readonly wish: () => Wish | null;
+  readonly demand: () => Demand | null;
   /** Resolves when a slot was released, or the signal aborts. */
   readonly released: (signal: AbortSignal) => Promise<void>;
   readonly poll: (poll: Poll) => Promise<PollOutcome>;
@@ -108,9 +108,9 @@ export class PollLoop {
   }
 
   async #step(signal: AbortSignal): Promise<void> {
-    const { wish: wishNow, released, maxPollMs } = this.#options;
-    const wish = wishNow();
-    if (wish === null) {
+    const { demand: currentDemand, released, maxPollMs } = this.#options;
+    const demand = currentDemand();
+    if (demand === null) {
       this.#enter('idle', Number.POSITIVE_INFINITY);
       await released(signal);
       return;
@@ -119,7 +119,7 @@ export class PollLoop {
     this.#enter('polling', maxPollMs);
     const startedAt = now();
     const wasPatient = this.#isPatient;
-    const outcome = await this.#poll(wish, signal);
+    const outcome = await this.#poll(demand, signal);
     if (signal.aborted || outcome.kind === 'given-up') return;
     if (outcome.kind === 'failed') {
       await this.#fail(outcome.error, outcome.retryAfterMs, signal);
@@ -133,18 +133,18 @@ export class PollLoop {
     else await this.#pause(this.#hasty.next(null), signal);
   }
 
-  async #poll(wish: Wish, stopping: AbortSignal): Promise<PollOutcome> {
-    const giving = new AbortController();
+  async #poll(demand: Demand, stopping: AbortSignal): Promise<PollOutcome> {
+    const fetching = new AbortController();
     const watching = new AbortController();
-    const giveUp = (): void => giving.abort();
+    const giveUp = (): void => fetching.abort();
     stopping.addEventListener('abort', giveUp);
-    if (wish.channels.length !== this.#options.channelCount)
-      void this.#watchForRoom(wish, giveUp, watching.signal);
+    if (demand.channels.length !== this.#options.channelCount)
+      void this.#watchForRoom(demand, giveUp, watching.signal);
     try {
       return await this.#options.poll({
-        wish,
+        demand,
         isPatient: this.#isPatient,
-        signal: giving.signal,
+        signal: fetching.signal,
         onHeaders: () => watching.abort(),
       });
     } finally {
@@ -153,13 +153,13 @@ export class PollLoop {
     }
   }
 
-  async #watchForRoom(asked: Wish, giveUp: () => void, signal: AbortSignal): Promise<void> {
-    const names = new Set(asked.channels.map(({ name }) => name));
+  async #watchForRoom(requested: Demand, giveUp: () => void, signal: AbortSignal): Promise<void> {
+    const names = new Set(requested.channels.map(({ name }) => name));
     for (;;) {
       await this.#options.released(signal);
       if (signal.aborted) return;
-      const wish = this.#options.wish();
-      if (wish?.channels.some(({ name }) => !names.has(name)) === true) {
+      const demand = this.#options.demand();
+      if (demand?.channels.some(({ name }) => !names.has(name)) === true) {
         giveUp();
         return;
       }

@@ -38,7 +38,7 @@ interface StandingFetch {
   readonly standing: Standing<HttpAnswer>;
   readonly sentAt: number;
   /** The last total that the engine was told. It is infinite once the fetch is being ended. */
-  toldTotal: number;
+  announcedTotal: number;
 }
 
 /** The handshake has failed. A WebSocket does not tell why. */
@@ -152,7 +152,7 @@ export class StreamConnection {
         return end(answerOf(reply, sentAt));
       });
       if (isFetch && standing !== undefined && this.#canStand) {
-        this.#fetch = { id, standing, sentAt, toldTotal: 0 };
+        this.#fetch = { id, standing, sentAt, announcedTotal: 0 };
         this.send({ id, standing: true, ...head }, body ?? '{}');
         // The body may have asked for less, because of the engine's ceiling on `maxTasks`.
         this.announceRoom();
@@ -188,13 +188,13 @@ export class StreamConnection {
   #newTotal(): number | undefined {
     const fetch = this.#fetch;
     const total = fetch?.standing.total() ?? 0;
-    if (fetch === null || total <= fetch.toldTotal) return undefined;
-    fetch.toldTotal = total;
+    if (fetch === null || total <= fetch.announcedTotal) return undefined;
+    fetch.announcedTotal = total;
     return total;
   }
 
   #endFetch(): void {
-    if (this.#fetch !== null) this.#fetch.toldTotal = Infinity;
+    if (this.#fetch !== null) this.#fetch.announcedTotal = Infinity;
     this.send({ type: 'end-fetch' });
   }
 

@@ -79,18 +79,18 @@ export function timerText(key: TimerKey): string {
   return `${key.instanceId}/${String(key.waitId)}`;
 }
 
-const TIMERS = { lock: lockTimers, find: timersExist, textOf: timerText };
-const OUTBOX = { lock: lockOutboxRows, find: outboxRowsExist, textOf: (id: string) => id };
-const SENT = { lock: lockSent, find: sentExist, textOf: (id: string) => id };
-const WAITING = { lock: lockWaiting, find: waitingExist, textOf: (id: string) => id };
-const SIGNALS = { lock: lockSignalDeliveries, find: signalDeliveriesExist, textOf: signalText };
-const START_TIMERS = { lock: lockStartTimers, find: startTimersDue, textOf: startTimerText };
+const TIMERS = { lock: lockTimers, find: timersExist, rowKeyOf: timerText };
+const OUTBOX = { lock: lockOutboxRows, find: outboxRowsExist, rowKeyOf: (id: string) => id };
+const SENT = { lock: lockSent, find: sentExist, rowKeyOf: (id: string) => id };
+const WAITING = { lock: lockWaiting, find: waitingExist, rowKeyOf: (id: string) => id };
+const SIGNALS = { lock: lockSignalDeliveries, find: signalDeliveriesExist, rowKeyOf: signalText };
+const START_TIMERS = { lock: lockStartTimers, find: startTimersDue, rowKeyOf: startTimerText };
 /** An item that is locked elsewhere counts as gone. If it stays pending, a later step takes it. */
-const ITEMS = { lock: lockOperationItems, find: () => Promise.resolve([]), textOf: itemText };
+const ITEMS = { lock: lockOperationItems, find: () => Promise.resolve([]), rowKeyOf: itemText };
 const LETTERS = {
   lock: lockDeadLetters,
   find: deadLettersExist,
-  textOf: (key: LetterKey | string) => (typeof key === 'string' ? key : key.id),
+  rowKeyOf: (key: LetterKey | string) => (typeof key === 'string' ? key : key.id),
 };
 
 /**

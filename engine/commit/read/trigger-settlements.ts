@@ -14,7 +14,7 @@ import { startScheduleOf } from '../../deployments/start-points.ts';
 import { timesAfter } from '../../deployments/start-timer-times.ts';
 import type { DeadLetterWrite } from '../../store/dead-letters.ts';
 import type { LockedStartTimer, StartTimerKey, StartTimerRow } from '../../store/triggers/start-timers.ts';
-import { isForGood, startLetter } from '../../turns/dead-letter.ts';
+import { isPermanentRefusal, startLetter } from '../../turns/dead-letter.ts';
 import type { Settlement, SignalSettlement, StartTimerSettlement } from '../../turns/turn.ts';
 
 export type TriggerSettlement = SignalSettlement | StartTimerSettlement;
@@ -89,7 +89,7 @@ export class TriggerOutcomes implements SettledTriggers {
   refuse(settles: TriggerSettlement, error: EngineError): void {
     if (settles.kind === 'signal' && error.code === 'SUTRA.INBOUND.INSTANCE_FAILED') {
       this.heldIds.push(settles.id);
-    } else if (isForGood(error)) {
+    } else if (isPermanentRefusal(error)) {
       this.settle(settles);
       const letter = startLetter(settles, error);
       if (letter !== null) this.letters.push(letter);
